@@ -1,10 +1,12 @@
 //! The model card: the record under which a risk model is registered.
 //!
-//! `schemas/records/model/2.json` is its schema; the card is also valid under version 1.
+//! `schemas/records/model/3.json` is its schema.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+
+use crate::{Currency, Threat};
 
 /// Description of one model.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
@@ -35,8 +37,53 @@ pub struct Card {
     /// The evaluation, unless none was possible.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub evaluation: Option<Evaluation>,
+    /// The currency of the model's amounts; `None` if the training data has no values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub currency: Option<Currency>,
+    /// The random controls on which the scores are calibrated, if there were enough.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub calibration: Option<Calibration>,
+    /// The heads for threats.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub threats: Vec<ThreatCard>,
     /// Warnings for the approver.
     pub warnings: Vec<Warning>,
+}
+
+/// The member's random controls of goods in the training data.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Calibration {
+    /// Controls.
+    pub controls: u64,
+    /// Controls with a finding.
+    pub findings: u64,
+}
+
+/// The head for one threat.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct ThreatCard {
+    /// The threat.
+    pub threat: Threat,
+    /// Results in the training data with a finding of this threat.
+    pub findings: u64,
+    /// Features that the head uses, the most important first.
+    pub importance: Vec<Importance>,
+    /// The evaluation; `None` unless the test cases have both outcomes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub evaluation: Option<ThreatEvaluation>,
+}
+
+/// Evaluation of a head on the test cases of the overall score.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct ThreatEvaluation {
+    /// Test cases.
+    pub cases: u64,
+    /// Test cases with a finding of this threat.
+    pub findings: u64,
+    /// Metrics of the head.
+    pub metrics: Metrics,
+    /// Metrics of the overall score on this threat.
+    pub single: Metrics,
 }
 
 /// Size and learning rate of a model.
@@ -79,6 +126,25 @@ pub struct Data {
     pub unbiased_controls: u64,
     /// Random and campaign controls with a finding.
     pub unbiased_findings: u64,
+    /// Results that were entered long after their control, and count as known from the next day.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub assumed_known: u64,
+    /// Fields that are ignored because their presence depends on the outcome, sorted by member.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ignored_fields: Vec<IgnoredField>,
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
+}
+
+/// A field of one member's results.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct IgnoredField {
+    /// Owner of the results.
+    pub member: String,
+    /// Name of the field.
+    pub field: String,
 }
 
 /// The results of one member under one agreement.
@@ -93,7 +159,7 @@ pub struct Source {
     pub results: u64,
     /// Labelled lines.
     pub rows: u64,
-    /// Lines with a finding.
+    /// Results with a finding. In feature version 1, lines with a finding.
     pub findings: u64,
 }
 
@@ -124,6 +190,50 @@ pub struct Evaluation {
     pub gain: Option<Metrics>,
     /// The model on parts of the test cases.
     pub segments: Vec<Segment>,
+    /// The model on the random controls among the test cases; `None` if the basis is `truth`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub random: Option<RandomControls>,
+    /// The recovered duties and taxes by ranking; `None` without a head for revenue or without such amounts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub money: Option<Recovered>,
+}
+
+/// The model on random controls, which resemble all declarations.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct RandomControls {
+    /// Test cases.
+    pub cases: u64,
+    /// Irregular test cases.
+    pub findings: u64,
+    /// Mean of the scores; 0 without cases.
+    pub mean_score: Figure,
+    /// The metrics; `None` if there are too few findings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub metrics: Option<Metrics>,
+}
+
+/// The recovered duties and taxes of the test cases.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct Recovered {
+    /// The currency in which the amounts are compared. Amounts without an exchange rate are left out.
+    pub currency: Currency,
+    /// Test cases with a recovered amount.
+    pub findings: u64,
+    /// The shares at 1, 2, 5 and 10 % of the cases.
+    pub budgets: Vec<RecoveredShares>,
+}
+
+/// The share of the recovered amount in the top cases of three rankings.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct RecoveredShares {
+    /// The share of the cases, in percent.
+    pub percent: u8,
+    /// By the money at stake.
+    pub at_stake: Figure,
+    /// By the score for revenue.
+    pub score: Figure,
+    /// By the declared value alone.
+    pub value: Figure,
 }
 
 /// A way to select consignments.

@@ -2,106 +2,152 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use precinto_protocol::aeo::{DAY_MS, Scheme};
+use precinto_protocol::aeo::{DAY_MS, Date, Scheme};
 use precinto_records::parse_time;
 use serde_json::Value;
 
-use crate::features::RATES;
+use crate::{
+    fields::{Field, Fields},
+    references::{Hs, Money},
+};
 
 /// Hash of the values by which results are grouped, such as an exporter and an HS code. Keys exist
 /// only in memory.
 pub(crate) type Key = u64;
 
-/// A consignment as it was declared.
+/// A consignment as it was declared. `None` is a field that is absent or withheld.
 #[derive(Clone, Debug)]
 pub struct Consignment {
     /// Start of the consignment's day in its own time zone, Unix time in milliseconds.
     pub(crate) day_ms: u64,
+    /// The same day as a date.
+    pub(crate) day: Date,
+    pub(crate) direction: Option<Key>,
+    /// Year of the HS edition.
+    pub(crate) edition: Option<u16>,
+    pub(crate) importer: Option<Key>,
+    pub(crate) exporter: Option<Key>,
+    pub(crate) declarant: Option<Key>,
+    pub(crate) departure: Option<Key>,
+    pub(crate) office: Option<Key>,
+    pub(crate) transport: Option<Key>,
     /// At least one line.
     pub(crate) lines: Vec<Line>,
 }
 
-/// A line of a consignment. `None` is a field that is absent or withheld.
+/// A line of a consignment.
 #[derive(Clone, Debug)]
 pub(crate) struct Line {
     pub(crate) number: Option<u16>,
+    pub(crate) hs: Option<Hs>,
     pub(crate) origin: Option<[u8; 2]>,
-    /// The line's group for each rate, in the order of [`FEATURES`](crate::FEATURES).
-    pub(crate) groups: [Option<Key>; RATES],
     pub(crate) log_mass: Option<f32>,
-    pub(crate) log_value: Option<f32>,
-    /// Groups within which masses, and values per kilogram, are comparable.
-    pub(crate) peers: [Option<Key>; 2],
-    /// HS subheading, departure, origin and mass: the key of the leak check's lookup.
-    pub(crate) tuple: Option<Key>,
-}
-
-impl Line {
-    /// Logarithms of the mass and of the value per kilogram.
-    pub(crate) fn amounts(&self) -> [Option<f32>; 2] {
-        [self.log_mass, self.log_value.zip(self.log_mass).map(|(value, mass)| value - mass)]
-    }
+    /// The customs value, unless it is zero.
+    pub(crate) value: Option<Money>,
+    /// Only a declaration has taxes.
+    pub(crate) taxes: Option<Money>,
+    /// The right code, if a control found the declared one wrong.
+    pub(crate) found_hs: Option<Hs>,
 }
 
 impl Consignment {
     /// Reads a valid declaration at the border of `member`.
     pub fn of_declaration(declaration: &Value, member: &str) -> Consignment {
-        let day_ms = declaration["accepted"].as_str().and_then(start_of_day);
-        Consignment::read(declaration, member, day_ms.unwrap_or(0))
+        Consignment::read(declaration, member, declaration["accepted"].as_str(), 0)
     }
 
-    /// Reads a declaration or a control result. A document without lines gets one empty line.
-    pub(crate) fn read(document: &Value, member: &str, day_ms: u64) -> Consignment {
-        let importer = operator(document, "importer");
-        let exporter = operator(document, "exporter").or_else(|| operator(document, "seller"));
-        let declarant = operator(document, "declarant");
-        let departure = document["route"]["departure"].as_str();
+    /// Reads a declaration or a control result of the RFC 3339 `time`, or else of the day before
+    /// `latest_ms`. A document without lines gets one empty line.
+    pub(crate) fn read(
+        document: &Value,
+        member: &str,
+        time: Option<&str>,
+        latest_ms: u64,
+    ) -> Consignment {
         // Each administration numbers its own offices; a place is the same for all.
         let office = document["office"].as_str().map(|office| (member, office));
         let office = office.or(document["place"].as_str().map(|place| ("", place)));
-        let transport = document["transport_mode"].as_str();
-        let read_line = |line: &Value| {
-            let [hs6, hs4, hs2] = [6, 4, 2].map(|digits| line["hs"].as_str()?.get(..digits));
-            let origin = line["origin"].as_str();
-            let log_mass = logarithm(&line["net_mass"]);
-            let (hs_origin, exporter_hs) = (hs6.zip(origin), exporter.zip(hs6));
-            Line {
-                number: line["line"].as_u64().and_then(|it| it.try_into().ok()),
-                origin: origin.and_then(|it| it.as_bytes().try_into().ok()),
-                groups: [
-                    key("importer", importer),
-                    key("exporter", exporter),
-                    key("declarant", declarant),
-                    key("hs6", hs6),
-                    key("hs4", hs4),
-                    key("hs2", hs2),
-                    key("origin", origin),
-                    key("departure", departure),
-                    key("office", office),
-                    key("transport", transport),
-                    key("hs6_origin", hs_origin),
-                    key("exporter_hs6", exporter_hs),
-                    key("importer_hs4", importer.zip(hs4)),
-                    key("own_hs6_origin", hs_origin.zip(Some(member))),
-                    key("own_exporter_hs6", exporter_hs.zip(Some(member))),
-                ],
-                log_mass,
-                log_value: logarithm(&line["value"]["amount"]),
-                peers: [
-                    key("mass", hs6),
-                    key("value", hs6.zip(line["value"]["currency"].as_str())),
-                ],
-                tuple: key(
-                    "tuple",
-                    hs6.zip(log_mass.map(f32::to_bits)).zip(Some((departure, origin))),
-                ),
-            }
-        };
-        let mut lines: Vec<Line> = entries(&document["lines"]).map(read_line).collect();
+        let mut lines: Vec<Line> = entries(&document["lines"]).map(Line::read).collect();
         if lines.is_empty() {
-            lines.push(read_line(&Value::Null));
+            lines.push(Line::read(&Value::Null));
         }
-        Consignment { day_ms, lines }
+        Consignment {
+            // Without a zone, this is the latest instant that is certainly not after the local midnight.
+            day_ms: time.and_then(start_of_day).unwrap_or(latest_ms.saturating_sub(DAY_MS)),
+            day: time.and_then(|it| Date::parse(it.get(..10)?)).unwrap_or(Date::of_ms(latest_ms)),
+            direction: document["direction"].as_str().map(key),
+            edition: document["hs_edition"].as_str().and_then(|it| it.parse().ok()),
+            importer: operator(document, "importer"),
+            exporter: operator(document, "exporter").or_else(|| operator(document, "seller")),
+            declarant: operator(document, "declarant"),
+            departure: document["route"]["departure"].as_str().map(key),
+            office: office.map(key),
+            transport: document["transport_mode"].as_str().map(key),
+            lines,
+        }
+    }
+
+    /// Returns the local day of the declaration or of the control.
+    pub fn day(&self) -> Date {
+        self.day
+    }
+
+    /// Returns how fully a line states a field, in thirds. Only an HS code can be partial.
+    pub(crate) fn states(&self, line: &Line, field: Field) -> u8 {
+        let is_stated = match field {
+            Field::Hs => return line.hs.map_or(0, |hs| hs.digits() / 2),
+            Field::Importer => self.importer.is_some(),
+            Field::Exporter => self.exporter.is_some(),
+            Field::Declarant => self.declarant.is_some(),
+            Field::Departure => self.departure.is_some(),
+            Field::Office => self.office.is_some(),
+            Field::Origin => line.origin.is_some(),
+            Field::NetMass => line.log_mass.is_some(),
+            Field::Value => line.value.is_some(),
+        };
+        3 * u8::from(is_stated)
+    }
+
+    /// Returns the consignment without some fields.
+    pub(crate) fn without(&self, fields: Fields) -> Consignment {
+        let kept = |field| !fields.has(field);
+        let line = |line: &Line| Line {
+            hs: line.hs.filter(|_| kept(Field::Hs)),
+            origin: line.origin.filter(|_| kept(Field::Origin)),
+            log_mass: line.log_mass.filter(|_| kept(Field::NetMass)),
+            value: line.value.filter(|_| kept(Field::Value)),
+            ..*line
+        };
+        Consignment {
+            importer: self.importer.filter(|_| kept(Field::Importer)),
+            exporter: self.exporter.filter(|_| kept(Field::Exporter)),
+            declarant: self.declarant.filter(|_| kept(Field::Declarant)),
+            departure: self.departure.filter(|_| kept(Field::Departure)),
+            office: self.office.filter(|_| kept(Field::Office)),
+            lines: self.lines.iter().map(line).collect(),
+            ..*self
+        }
+    }
+}
+
+impl Line {
+    fn read(line: &Value) -> Line {
+        let mass = line["net_mass"].as_str().and_then(|it| it.parse::<f64>().ok());
+        let hs = |code: &Value| code.as_str().and_then(Hs::parse);
+        Line {
+            number: line["line"].as_u64().and_then(|it| it.try_into().ok()),
+            hs: hs(&line["hs"]),
+            origin: line["origin"].as_str().and_then(|it| it.as_bytes().try_into().ok()),
+            log_mass: mass.filter(|it| *it > 0.0 && it.is_finite()).map(|it| it.ln() as f32),
+            value: Money::read(&line["value"]).filter(|it| it.amount > 0.0),
+            taxes: Money::read(&line["taxes"]),
+            found_hs: hs(&line["checked"]["hs"]["found"]),
+        }
+    }
+
+    /// Returns the logarithm of `value` for each kilogram of this line.
+    pub(crate) fn log_per_kg(&self, value: Money) -> Option<f32> {
+        Some(value.log() - self.log_mass?)
     }
 }
 
@@ -111,19 +157,14 @@ pub(crate) fn entries(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Returns the midnight before an RFC 3339 time, in that time's own zone.
-pub(crate) fn start_of_day(time: &str) -> Option<u64> {
+fn start_of_day(time: &str) -> Option<u64> {
     parse_time(&format!("{}T00:00:00{}", time.get(..10)?, time.get(19..)?))
 }
 
-/// Returns the latest instant that is certainly not after the local midnight before `time_ms`.
-pub(crate) fn start_of_unknown_day(time_ms: u64) -> u64 {
-    time_ms.saturating_sub(DAY_MS)
-}
-
-fn key(name: &str, values: Option<impl Hash>) -> Option<Key> {
+pub(crate) fn key(values: impl Hash) -> Key {
     let mut hasher = DefaultHasher::new();
-    (name, values?).hash(&mut hasher);
-    Some(hasher.finish())
+    values.hash(&mut hasher);
+    hasher.finish()
 }
 
 /// Returns the first operator of a role. The identifier is normalized, so that results of different
@@ -131,11 +172,5 @@ fn key(name: &str, values: Option<impl Hash>) -> Option<Key> {
 fn operator(document: &Value, role: &str) -> Option<Key> {
     let operator = entries(&document["operators"]).find(|it| it["role"] == role)?;
     let scheme: Scheme = operator["scheme"].as_str()?.parse().ok()?;
-    key(scheme.name(), scheme.normalize_stored(operator["value"].as_str()?).ok())
-}
-
-/// Returns the natural logarithm of a decimal text; zero counts as missing.
-fn logarithm(decimal: &Value) -> Option<f32> {
-    let number: f64 = decimal.as_str()?.parse().ok()?;
-    (number > 0.0 && number.is_finite()).then(|| number.ln() as f32)
+    Some(key((scheme.name(), scheme.normalize_stored(operator["value"].as_str()?).ok()?)))
 }

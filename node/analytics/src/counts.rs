@@ -1,118 +1,253 @@
-//! Controls and findings by group, from which the features are computed.
+//! Controls and findings by group, member and kind of check, from which the features are computed.
 
 use std::{
     collections::{BTreeMap, HashMap},
     sync::Arc,
 };
 
-use crate::{ControlResult, consignment::Key};
+use precinto_protocol::aeo::{DAY_MS, Date};
 
-/// Resolution of medians: steps per unit of the natural logarithm, about 3 % each.
-const STEPS: f32 = 32.0;
+use crate::{
+    Consignment, ControlResult, Currency, References,
+    consignment::{Key, Line, key},
+    features::{GROUPS, Group, keys},
+    fields::Presence,
+    label::CHECKS,
+    medians::{Medians, change},
+    references::Hs,
+    threat::{HEADS, Heads},
+};
 
-/// Statistics of a set of control results.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Counts {
-    pub(crate) overall: Tally,
-    groups: HashMap<Key, Tally>,
-    /// Histograms of logarithmic amounts.
-    amounts: HashMap<Key, BTreeMap<i16, i64>>,
+/// Days in which the weight of a result in a recent rate halves.
+const HALF_LIFE_DAYS: f64 = 30.0;
+
+/// The day with the weight 1, in 2060. An `f64` holds the weights of 80 years before and after it.
+const EPOCH: Date = Date(32_872);
+
+/// Statistics of a set of labelled control results.
+#[derive(Default)]
+pub(crate) struct Counts {
+    /// A member keeps its index after its last result is removed.
+    pub(crate) members: Vec<Member>,
+    pub(crate) groups: HashMap<Key, Tally>,
+    /// For each kind of group, all results that have the fields for it.
+    pub(crate) totals: [Tally; GROUPS],
+    pub(crate) medians: Medians,
+    /// For the group of a declared HS subheading, the codes that controls found instead.
+    pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
+    /// Results by the start of their day.
+    days_ms: BTreeMap<u64, i64>,
 }
 
-/// The controls of one group. A result counts once, however many of its lines are in the group.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Tally {
-    pub(crate) controls: i64,
-    pub(crate) findings: i64,
-    /// Findings by member.
-    pub(crate) finders: BTreeMap<Arc<str>, i64>,
-    /// Findings by type of irregularity.
-    pub(crate) irregularities: BTreeMap<Arc<str>, i64>,
+pub(crate) struct Member {
+    pub(crate) id: Arc<str>,
+    pub(crate) presence: Presence,
+    /// Lines with a value, by currency.
+    pub(crate) currencies: BTreeMap<Currency, i64>,
+}
+
+/// The controls of one group.
+#[derive(Default)]
+pub(crate) struct Tally(pub(crate) Vec<Cell>);
+
+/// The controls of one group in one stratum.
+pub(crate) struct Cell {
+    /// The member's index times [`CHECKS`], plus the kind of check.
+    pub(crate) stratum: usize,
+    pub(crate) controls: Sum,
+    pub(crate) findings: Option<Box<Findings>>,
+}
+
+#[derive(Default)]
+pub(crate) struct Findings {
+    pub(crate) by_head: [Sum; HEADS],
+    pub(crate) by_type: Vec<(Arc<str>, Heads, i64)>,
+}
+
+/// A sum of results. Of a result with several lines, a group has the share of its own lines.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Sum {
+    pub(crate) results: i64,
+    pub(crate) shares: f64,
+    /// `results` and `shares` again, each result multiplied by the [`weight`] of its day.
+    pub(crate) recent_results: f64,
+    pub(crate) recent_shares: f64,
+}
+
+/// The part that one result has in one group.
+#[derive(Default)]
+struct Part {
+    /// Indices of the lines, sorted.
+    lines: Vec<usize>,
+    findings: [f64; HEADS],
+}
+
+/// Returns the weight of a day. Only ratios of weights are used, so no sum changes as time passes.
+pub(crate) fn weight(day_ms: u64) -> f64 {
+    let days = (day_ms / DAY_MS) as f64 - f64::from(EPOCH.0);
+    (days / HALF_LIFE_DAYS).clamp(-980.0, 980.0).exp2()
+}
+
+/// Returns the groups in which the masses, and the values per kilogram in a currency, are compared.
+pub(crate) fn peers(hs6: Key, currency: Option<Currency>) -> Key {
+    key((hs6, currency))
 }
 
 impl Counts {
-    /// Adds a result. A result without a label changes nothing.
-    pub fn add(&mut self, result: &ControlResult) {
-        self.count(result, 1);
+    /// Returns the start of the day of the newest control.
+    pub(crate) fn newest_day_ms(&self) -> Option<u64> {
+        self.days_ms.keys().next_back().copied()
     }
 
-    /// Removes a result that was added before.
-    pub fn remove(&mut self, result: &ControlResult) {
-        self.count(result, -1);
+    pub(crate) fn member(&self, id: &str) -> Option<usize> {
+        self.members.iter().position(|it| *it.id == *id)
     }
 
-    /// Returns the number of labelled results.
-    pub fn results(&self) -> u64 {
-        self.overall.controls.unsigned_abs()
-    }
-
-    pub(crate) fn group(&self, key: Key) -> Option<&Tally> {
-        self.groups.get(&key)
-    }
-
-    /// Returns the median of a group's logarithmic amounts.
-    pub(crate) fn median(&self, key: Key) -> Option<f32> {
-        let histogram = self.amounts.get(&key)?;
-        let (total, mut below) = (histogram.values().sum::<i64>(), 0);
-        let middle = histogram.iter().find(|(_, count)| {
-            below += **count;
-            2 * below >= total
-        });
-        middle.map(|(step, _)| f32::from(*step) / STEPS)
-    }
-
-    fn count(&mut self, result: &ControlResult, sign: i64) {
+    /// Adds a result, or with the `sign` -1 removes one that was added with the same references.
+    pub(crate) fn count(&mut self, result: &ControlResult, references: &References, sign: i64) {
         let Some(found) = result.label() else { return };
-        self.overall.controls += sign;
-        self.overall.findings += sign * i64::from(found);
-        // For each group, the lines with a finding.
-        let mut groups: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
-        for (at, (line, label)) in result.consignment.lines.iter().zip(&result.labels).enumerate() {
-            let Some(found) = label else { continue };
-            for key in line.groups.into_iter().flatten() {
-                groups.entry(key).or_default().extend(found.then_some(at));
+        let consignment = &result.consignment;
+        let member = self.member(&result.member).unwrap_or_else(|| {
+            let (id, presence) = (result.member.clone(), Presence::default());
+            self.members.push(Member { id, presence, currencies: BTreeMap::new() });
+            self.members.len() - 1
+        });
+        self.members[member].presence.count(result, found, sign);
+        change(&mut self.days_ms, consignment.day_ms, sign);
+        let shares = found.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
+        // `None` is the total of a kind of group. It has each line once, however many successors its code has.
+        let mut parts: BTreeMap<(usize, Option<Key>), Part> = BTreeMap::new();
+        for (at, line) in consignment.lines.iter().enumerate() {
+            if let Some(value) = line.value {
+                change(&mut self.members[member].currencies, value.currency, sign);
             }
-            for (key, amount) in line.peers.into_iter().zip(line.amounts()) {
-                let Some((key, amount)) = key.zip(amount) else { continue };
-                let histogram = self.amounts.entry(key).or_default();
-                change(histogram, (amount * STEPS).round() as i16, sign);
-                if histogram.is_empty() {
-                    self.amounts.remove(&key);
+            let codes = line.hs.map(|hs| references.lineage(hs, consignment.edition));
+            let codes = codes.map_or(vec![None], |codes| codes.into_iter().map(Some).collect());
+            for (generation, code) in codes.into_iter().enumerate() {
+                let keys = keys(consignment, line, code, consignment.direction);
+                if let Some(hs6) = keys[Group::Hs6 as usize] {
+                    self.count_amounts((consignment, line), hs6, references, sign);
+                    // A code of an earlier edition is no hint for a declaration of a later one.
+                    if let Some(found) = line.found_hs.filter(|_| generation == 0) {
+                        self.count_found_code(hs6, found, sign);
+                    }
+                }
+                let keys = keys.into_iter().enumerate().filter(|it| it.1.is_some());
+                for key in keys.flat_map(|(group, key)| [(group, key), (group, None)]) {
+                    let part = parts.entry(key).or_default();
+                    if part.lines.last() != Some(&at) {
+                        part.lines.push(at);
+                        for (finding, shares) in
+                            part.findings.iter_mut().zip(shares.iter().flatten())
+                        {
+                            *finding += shares[at];
+                        }
+                    }
                 }
             }
         }
-        for (key, found) in groups {
+        let (stratum, weight) =
+            (member * CHECKS + result.check as usize, weight(consignment.day_ms));
+        for ((group, key), part) in parts {
+            let Some(key) = key else {
+                self.totals[group].count(result, &part, (stratum, weight), sign);
+                continue;
+            };
             let tally = self.groups.entry(key).or_default();
-            tally.count(result, &found, sign);
-            if tally.controls == 0 {
+            tally.count(result, &part, (stratum, weight), sign);
+            if tally.0.is_empty() {
                 self.groups.remove(&key);
             }
+        }
+    }
+
+    /// Counts a line's mass, and its value in its own currency and in that of the exchange rates.
+    fn count_amounts(
+        &mut self,
+        (consignment, line): (&Consignment, &Line),
+        hs6: Key,
+        references: &References,
+        sign: i64,
+    ) {
+        let Some(log_mass) = line.log_mass else { return };
+        self.medians.count(peers(hs6, None), log_mass, sign);
+        let Some(value) = line.value else { return };
+        let converted = references.in_base(value, consignment.day);
+        for value in converted.filter(|it| it.currency != value.currency).into_iter().chain([value])
+        {
+            self.medians.count(peers(hs6, Some(value.currency)), value.log() - log_mass, sign);
+        }
+    }
+
+    fn count_found_code(&mut self, hs6: Key, found: Hs, sign: i64) {
+        let codes = self.found_codes.entry(hs6).or_default();
+        change(codes, found, sign);
+        if codes.is_empty() {
+            self.found_codes.remove(&hs6);
         }
     }
 }
 
 impl Tally {
-    /// Counts a result whose lines at the sorted indices `found` are findings of this group.
-    fn count(&mut self, result: &ControlResult, found: &[usize], sign: i64) {
-        self.controls += sign;
-        if found.is_empty() {
-            return;
-        }
-        self.findings += sign;
-        change(&mut self.finders, result.member.clone(), sign);
-        for (line, kind) in &result.irregularities {
-            if line.is_none_or(|line| found.binary_search(&line).is_ok()) {
-                change(&mut self.irregularities, kind.clone(), sign);
+    fn count(
+        &mut self,
+        result: &ControlResult,
+        part: &Part,
+        (stratum, weight): (usize, f64),
+        sign: i64,
+    ) {
+        let at = self.0.binary_search_by_key(&stratum, |it| it.stratum).unwrap_or_else(|at| {
+            self.0.reserve_exact(1);
+            self.0.insert(at, Cell { stratum, controls: Sum::default(), findings: None });
+            at
+        });
+        let cell = &mut self.0[at];
+        let share = part.lines.len() as f64 / result.consignment.lines.len() as f64;
+        cell.controls.count(share, weight, sign);
+        if part.findings.iter().any(|share| *share > 0.0) {
+            let findings = cell.findings.get_or_insert_default();
+            findings.count(result, part, weight, sign);
+            if findings.by_head.iter().all(|it| it.results == 0) {
+                cell.findings = None;
             }
+        }
+        if cell.controls.results == 0 {
+            self.0.remove(at);
         }
     }
 }
 
-/// Changes a count, and leaves no entry of zero behind.
-fn change<K: Ord + Clone>(counts: &mut BTreeMap<K, i64>, key: K, by: i64) {
-    let count = counts.entry(key.clone()).or_default();
-    *count += by;
-    if *count == 0 {
-        counts.remove(&key);
+impl Findings {
+    fn count(&mut self, result: &ControlResult, part: &Part, weight: f64, sign: i64) {
+        for (sum, share) in self.by_head.iter_mut().zip(part.findings).filter(|it| it.1 > 0.0) {
+            sum.count(share, weight, sign);
+        }
+        for it in &result.irregularities {
+            if it.line.is_some_and(|line| part.lines.binary_search(&line).is_err()) {
+                continue;
+            }
+            match self.by_type.iter_mut().find(|known| known.0 == it.kind && known.1 == it.heads) {
+                Some(known) => known.2 += sign,
+                None => self.by_type.push((it.kind.clone(), it.heads, sign)),
+            }
+        }
+        self.by_type.retain(|it| it.2 != 0);
+    }
+}
+
+impl Sum {
+    fn count(&mut self, share: f64, weight: f64, sign: i64) {
+        self.results += sign;
+        let sign = sign as f64;
+        // Rounding leaves a trace of removed results, which must not outlast the last one or turn a sum negative.
+        let added = |sum: f64, more: f64| {
+            if self.results == 0 { 0.0 } else { (sum + sign * more).max(0.0) }
+        };
+        *self = Sum {
+            results: self.results,
+            shares: added(self.shares, share),
+            recent_results: added(self.recent_results, weight),
+            recent_shares: added(self.recent_shares, weight * share),
+        };
     }
 }

@@ -6,11 +6,20 @@ use std::{
 };
 
 use crate::{
-    Consignment, ControlResult, Features, Model, ModelError, Parameters, Part, TrainingSet,
-    card::{Evaluation, Figure, Method, Performance, Segment, Warning},
-    consignment::Key,
-    features::{HS_ORIGIN, in_time_order},
-    metrics::{Ranking, estimate},
+    Consignment, ControlResult, History, Input, Model, ModelError, Parameters, Part, Threat,
+    TrainingSet,
+    card::{
+        Evaluation, Figure, Method, Performance, RandomControls, Recovered, RecoveredShares,
+        Segment, ThreatEvaluation, Warning,
+    },
+    consignment::{Key, Line, key},
+    features::HS_ORIGIN,
+    label::Selection,
+    metrics::{BUDGETS, Ranking, estimate},
+    references::Money,
+    score::predict,
+    threat::{HEADS, Heads, OVERALL},
+    training::FEW_RANDOM_FINDINGS,
 };
 
 /// AUC of the lookup above which labels are suspected of leaking.
@@ -20,14 +29,29 @@ const FEW_TEST_FINDINGS: u64 = 30;
 /// Origins that the card lists: those with the most cases.
 const MAX_ORIGINS: usize = 15;
 
-/// Declarations of a synthetic sample, each with whether it is irregular.
-pub type Truth = [(Consignment, bool)];
+/// Declarations of a synthetic sample, each with the type of its irregularity if it has one.
+pub type Truth = [(Consignment, Option<String>)];
+
+/// The evaluation of the overall score, and those of the heads for threats.
+pub type Evaluations = (Evaluation, BTreeMap<Threat, ThreatEvaluation>);
 
 /// A test case.
 struct Case<'a> {
-    consignment: &'a Consignment,
-    label: bool,
-    unbiased: bool,
+    consignment: Consignment,
+    /// For each head, whether the case has a finding.
+    labels: [bool; HEADS],
+    /// `None` for a declaration of a sample.
+    result: Option<&'a ControlResult>,
+}
+
+/// What a model makes of a test case.
+#[derive(Default)]
+struct Ranked {
+    /// For each head of the model, the highest score among the lines.
+    scores: [f64; HEADS],
+    hs_origin: f64,
+    at_stake: Option<Money>,
+    value: Option<Money>,
 }
 
 impl TrainingSet {
@@ -42,76 +66,157 @@ impl TrainingSet {
         model: &Model,
         parameters: Parameters,
         truth: Option<&Truth>,
-    ) -> Result<Option<Evaluation>, ModelError> {
+    ) -> Result<Option<Evaluations>, ModelError> {
         let Some((from_ms, from)) = self.test else { return Ok(None) };
-        let all: Vec<&ControlResult> = self.inputs.iter().map(|it| &it.result).collect();
-        let own: Vec<_> = all.iter().copied().filter(|it| *it.member == *self.member).collect();
+        let is_own = |it: &&Input| it.record.owner == self.member;
+        let own: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
         let mut cases: Vec<Case<'_>> = match truth {
             Some(truth) => truth.iter().map(Case::declared).collect(),
-            None => own.iter().copied().map(Case::controlled).collect(),
+            None => own.iter().map(|it| self.controlled(&it.result)).collect(),
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
-        let consignments: Vec<_> = cases.iter().map(|case| case.consignment).collect();
-        let features = in_time_order(&all, &consignments);
-        let lookup = Lookup::new(all.iter().copied().filter(|it| it.known_ms < from_ms));
+        let earlier = self.inputs.iter().map(|it| &*it.result).filter(|it| !self.is_holdout(it));
+        let (ranked, lookup) = (self.rank(model, &self.inputs, &cases), Lookup::new(earlier));
+        let column = |ranked: &[Ranked], head: usize| -> Vec<f64> {
+            ranked.iter().map(|it| it.scores[head]).collect()
+        };
 
-        let pooled = worst(&features, |line| model.predict(line));
+        let pooled = column(&ranked, OVERALL);
         let mut scores = vec![(Method::Pooled, pooled.clone())];
-        if own.len() < all.len()
-            && let Some(local) = self.local_model(parameters)?
+        if own.len() < self.inputs.len()
+            && let Some(local) = self.local_model(own.clone(), parameters)?
         {
-            let features = in_time_order(&own, &consignments);
-            scores.push((Method::Local, worst(&features, |line| local.predict(line))));
+            scores.push((Method::Local, column(&self.rank(&local, &own, &cases), OVERALL)));
         }
-        let rate = |line: &Features| Some(line[HS_ORIGIN]).filter(|it| !it.is_nan()).unwrap_or(1.0);
-        scores.push((Method::HsOrigin, worst(&features, |line| rate(line).into())));
-        let looked_up = consignments.iter().map(|it| lookup.rate(it).unwrap_or(lookup.overall));
+        scores.push((Method::HsOrigin, ranked.iter().map(|it| it.hs_origin).collect()));
+        let looked_up =
+            cases.iter().map(|it| lookup.rate(&it.consignment).unwrap_or(lookup.overall));
         scores.push((Method::Lookup, looked_up.collect()));
         scores.push((Method::Random, vec![0.0; cases.len()]));
 
-        let rank = |(method, scores): (Method, Vec<f64>)| {
-            (method, Ranking::new(scores.into_iter().zip(cases.iter().map(|case| case.label))))
+        let rank = |scores: &[f64], head: usize| {
+            Ranking::new(scores.iter().copied().zip(cases.iter().map(|case| case.labels[head])))
         };
-        let rankings: Vec<_> = scores.into_iter().map(rank).collect();
-        let methods: Option<Vec<_>> = rankings.iter().map(performance).collect();
+        let findings = |head: usize| cases.iter().filter(|case| case.labels[head]).count() as u64;
+        let rankings: Vec<_> = scores.iter().map(|(of, it)| (*of, rank(it, OVERALL))).collect();
+        let Some(methods) = rankings.iter().map(performance).collect() else { return Ok(None) };
         let local = rankings.iter().find(|(method, _)| *method == Method::Local);
-        Ok(methods.map(|methods| Evaluation {
+        let evaluation = Evaluation {
             from: from.to_string(),
             basis: if truth.is_some() { "truth" } else { "controls" }.into(),
             cases: cases.len() as u64,
-            findings: cases.iter().filter(|case| case.label).count() as u64,
+            findings: findings(OVERALL),
             methods,
             gain: local.and_then(|(_, local)| estimate(&rankings[0].1, Some(local))),
             segments: segments(&cases, &pooled, &lookup),
-        }))
+            random: truth.is_none().then(|| random_controls(&cases, &pooled)),
+            money: self.recovered(&cases, &ranked),
+        };
+        let of_threat = |threat: Threat| {
+            let head = threat.head();
+            let metrics = estimate(&rank(&column(&ranked, head), head), None)?;
+            let single = estimate(&rank(&pooled, head), None)?;
+            let (cases, findings) = (cases.len() as u64, findings(head));
+            Some((threat, ThreatEvaluation { cases, findings, metrics, single }))
+        };
+        Ok(Some((evaluation, model.threats.iter().filter_map(|it| of_threat(it.0)).collect())))
+    }
+
+    fn controlled<'a>(&self, result: &'a ControlResult) -> Case<'a> {
+        let labels = std::array::from_fn(|head| result.has_finding(head));
+        Case { consignment: self.shown(result, 0.0), labels, result: Some(result) }
+    }
+
+    /// Scores each case with those of `inputs` that were known before its day.
+    fn rank(&self, model: &Model, inputs: &[Input], cases: &[Case<'_>]) -> Vec<Ranked> {
+        let cases: Vec<_> = cases.iter().map(|case| &case.consignment).collect();
+        let history = History::new(self.references.clone());
+        history.replay(inputs.iter().map(Input::entry), &cases, |history, day| {
+            let scorer = history.scorer(model, &self.member);
+            let rank = |at: &usize| {
+                let (lines, mut ranked) = (scorer.measure(cases[*at]), Ranked::default());
+                for (index, head) in model.heads() {
+                    let scores = predict(&lines, index, head);
+                    ranked.scores[index] = scores.iter().copied().fold(0.0, f64::max);
+                    if index == Threat::Revenue.head() {
+                        let sum = |scores: &[f64]| Some(scorer.at_stake(cases[*at], scores)?.0);
+                        (ranked.at_stake, ranked.value) =
+                            (sum(&scores), sum(&vec![1.0; lines.len()]));
+                    }
+                }
+                let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
+                let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
+                Ranked { hs_origin: rates.fold(0.0, f64::max), ..ranked }
+            };
+            day.iter().map(rank).collect()
+        })
     }
 
     /// Trains the model that the member would have had without its partners, if it could have one.
-    fn local_model(&self, parameters: Parameters) -> Result<Option<Model>, ModelError> {
-        let own = self.inputs.iter().filter(|it| it.record.owner == self.member).cloned();
-        match TrainingSet::new(&self.member, own.collect()) {
-            Ok(local) if local.can_fit(Part::BeforeTest) => {
-                Model::read(&local.fit(Part::BeforeTest, parameters)?).map(Some)
+    fn local_model(
+        &self,
+        own: Vec<Input>,
+        parameters: Parameters,
+    ) -> Result<Option<Model>, ModelError> {
+        match TrainingSet::new(&self.member, own, self.references.clone()) {
+            Ok(local) if local.can_fit(OVERALL, Part::BeforeTest) => {
+                Ok(Some(local.fit(Part::BeforeTest, (parameters, &[]), &mut || ())?.0))
             }
             _ => Ok(None),
         }
     }
+
+    /// Returns the shares of the recovered amounts that the top cases of three rankings hold.
+    fn recovered(&self, cases: &[Case<'_>], ranked: &[Ranked]) -> Option<Recovered> {
+        let currency = self.currency.filter(|_| ranked.iter().any(|it| it.at_stake.is_some()))?;
+        let amount = |money: Option<Money>| {
+            money.filter(|it| it.currency == currency).map_or(0.0, |it| it.amount)
+        };
+        let converted = |case: &Case<'_>| {
+            self.references.convert(case.result?.recovered?, currency, case.consignment.day)
+        };
+        let amounts: Vec<f64> = cases.iter().map(|case| amount(converted(case))).collect();
+        let total = Some(amounts.iter().sum::<f64>()).filter(|it| *it > 0.0)?;
+        let share = |percent: u8, by: &dyn Fn(&Ranked) -> f64| {
+            let mut order: Vec<usize> = (0..cases.len()).collect();
+            order.sort_by(|a, b| by(&ranked[*b]).total_cmp(&by(&ranked[*a])));
+            order.truncate((cases.len() * usize::from(percent)).div_ceil(100));
+            Figure(order.iter().map(|at| amounts[*at]).sum::<f64>() / total)
+        };
+        let shares = |percent| RecoveredShares {
+            percent,
+            at_stake: share(percent, &|it| amount(it.at_stake)),
+            score: share(percent, &|it| it.scores[Threat::Revenue.head()]),
+            value: share(percent, &|it| amount(it.value)),
+        };
+        let findings = amounts.iter().filter(|it| **it > 0.0).count() as u64;
+        Some(Recovered { currency, findings, budgets: BUDGETS.map(shares).into() })
+    }
 }
 
 impl<'a> Case<'a> {
-    fn declared((consignment, label): &'a (Consignment, bool)) -> Case<'a> {
-        Case { consignment, label: *label, unbiased: false }
-    }
-
-    fn controlled(result: &'a ControlResult) -> Case<'a> {
-        let label = result.label() == Some(true);
-        Case { consignment: &result.consignment, label, unbiased: result.is_unbiased() }
+    fn declared((consignment, irregularity): &(Consignment, Option<String>)) -> Case<'a> {
+        let heads = irregularity.as_deref().map(|it| Heads::of(it, false));
+        let labels = std::array::from_fn(|head| heads.is_some_and(|it| it.has(head)));
+        Case { consignment: consignment.clone(), labels, result: None }
     }
 }
 
-/// Returns the highest score among each case's lines.
-fn worst(cases: &[Vec<Features>], score: impl Fn(&Features) -> f64) -> Vec<f64> {
-    cases.iter().map(|lines| lines.iter().map(&score).fold(0.0, f64::max)).collect()
+fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
+    let is_random =
+        |case: &Case<'_>| case.result.is_some_and(|it| it.selection == Selection::Random);
+    let random = cases.iter().zip(scores).filter(|(case, _)| is_random(case));
+    let random: Vec<(f64, bool)> = random.map(|(case, it)| (*it, case.labels[OVERALL])).collect();
+    let findings = random.iter().filter(|it| it.1).count() as u64;
+    let ranking = (findings >= FEW_RANDOM_FINDINGS).then(|| Ranking::new(random.iter().copied()));
+    RandomControls {
+        cases: random.len() as u64,
+        findings,
+        mean_score: Figure(
+            random.iter().fold(0.0, |sum, it| sum + it.0) / random.len().max(1) as f64,
+        ),
+        metrics: ranking.and_then(|it| estimate(&it, None)),
+    }
 }
 
 fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
@@ -131,20 +236,32 @@ struct Lookup {
 impl Lookup {
     fn new<'a>(results: impl Iterator<Item = &'a ControlResult>) -> Lookup {
         let mut seen: HashMap<Key, (f64, f64)> = HashMap::new();
-        for (line, label) in results.flat_map(|it| it.consignment.lines.iter().zip(&it.labels)) {
-            if let Some((key, label)) = line.tuple.zip(*label) {
-                let (lines, findings) = seen.entry(key).or_default();
-                *lines += 1.0;
-                *findings += f64::from(label);
+        for result in results {
+            for (line, share) in result.consignment.lines.iter().zip(result.shares(OVERALL)) {
+                if let Some(key) = Lookup::key(&result.consignment, line) {
+                    let (lines, findings) = seen.entry(key).or_default();
+                    *lines += 1.0;
+                    *findings += share;
+                }
             }
         }
         let (lines, findings) = seen.values().fold((0.0, 0.0), |a, b| (a.0 + b.0, a.1 + b.1));
         Lookup { seen, overall: findings / f64::max(lines, 1.0) }
     }
 
+    fn key(consignment: &Consignment, line: &Line) -> Option<Key> {
+        Some(key((
+            line.hs?.first(6)?,
+            line.log_mass?.to_bits(),
+            consignment.departure,
+            line.origin,
+        )))
+    }
+
     /// Returns the highest rate among the lines that were seen before.
     fn rate(&self, consignment: &Consignment) -> Option<f64> {
-        let seen = consignment.lines.iter().filter_map(|line| self.seen.get(&line.tuple?));
+        let keys = consignment.lines.iter().filter_map(|line| Lookup::key(consignment, line));
+        let seen = keys.filter_map(|key| self.seen.get(&key));
         seen.map(|(lines, findings)| findings / lines).reduce(f64::max)
     }
 }
@@ -155,12 +272,13 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &Lookup) -> Vec<Segment>
     let mut selected = vec![false; cases.len()];
     order.iter().take(cases.len().div_ceil(20)).for_each(|at| selected[*at] = true);
     let segment = |kind: &str, origin: Option<String>, members: Vec<usize>| {
-        let ranking = Ranking::new(members.iter().map(|at| (scores[*at], cases[*at].label)));
+        let ranking =
+            Ranking::new(members.iter().map(|at| (scores[*at], cases[*at].labels[OVERALL])));
         Segment {
             kind: kind.into(),
             origin,
             cases: members.len() as u64,
-            findings: members.iter().filter(|at| cases[**at].label).count() as u64,
+            findings: members.iter().filter(|at| cases[**at].labels[OVERALL]).count() as u64,
             selected: members.iter().filter(|at| selected[**at]).count() as u64,
             auc: ranking.curve().auc().map(Figure),
         }
@@ -180,8 +298,12 @@ fn segments(cases: &[Case<'_>], scores: &[f64], lookup: &Lookup) -> Vec<Segment>
     let having =
         |has: &dyn Fn(&Case<'_>) -> bool| (0..cases.len()).filter(|at| has(&cases[*at])).collect();
     let others = [
-        segment("unbiased", None, having(&|case| case.unbiased)),
-        segment("unseen", None, having(&|case| lookup.rate(case.consignment).is_none())),
+        segment(
+            "unbiased",
+            None,
+            having(&|case| case.result.is_some_and(ControlResult::is_unbiased)),
+        ),
+        segment("unseen", None, having(&|case| lookup.rate(&case.consignment).is_none())),
     ];
     let by_origin = origins.map(|(origin, members)| segment("origin", Some(origin), members));
     others.into_iter().filter(|it| it.cases > 0).chain(by_origin).collect()
@@ -212,6 +334,14 @@ impl Evaluation {
                 self.findings
             );
             warnings.push(Warning::new("few-test-findings", message));
+        }
+        if let Some(RandomControls { cases, findings, metrics: None, .. }) = self.random {
+            let message = format!(
+                "The test period has too few random controls to measure the model at the border: \
+                 {cases}, of which {findings} had a finding, and {FEW_RANDOM_FINDINGS} findings are \
+                 needed. Precision on selected controls is usually much higher than on all declarations."
+            );
+            warnings.push(Warning::new("few-random-controls", message));
         }
         warnings
     }

@@ -1,21 +1,123 @@
-//! The features of a line, for training and for scoring.
+//! The definitions of the features: the columns of the table, and the groups behind the rates.
 
 use crate::{
-    Consignment, ControlResult, Counts,
-    consignment::{Key, Line},
+    Consignment,
+    consignment::{Key, Line, key},
+    fields::Field,
+    references::Code,
 };
 
-/// Version of the definitions below. A model is valid only with the version that it was trained on.
-pub const FEATURE_VERSION: u64 = 1;
+/// Version of the definitions with which models are trained. A model scores with the version that it was trained on.
+pub const FEATURE_VERSION: u64 = 2;
 
-/// Number of features that are rates of findings; these come first.
-pub(crate) const RATES: usize = 15;
+/// A set of results with a rate of findings.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Group {
+    Importer,
+    Exporter,
+    Declarant,
+    Hs6,
+    Hs4,
+    Hs2,
+    Origin,
+    Departure,
+    Office,
+    Transport,
+    Hs6Origin,
+    ExporterHs6,
+    ImporterHs4,
+    Direction,
+}
 
-/// Index of the feature `rate_hs6_origin`, which is also a baseline of the evaluation.
-pub(crate) const HS_ORIGIN: usize = 10;
+/// Number of kinds of groups.
+pub(crate) const GROUPS: usize = Group::Direction as usize + 1;
 
-/// Weight of the overall rate in a group's rate, in controls.
-const SMOOTHING: f64 = 10.0;
+/// A line's key for each [`Group`]; `None` if the line lacks a field of the group.
+pub(crate) type Keys = [Option<Key>; GROUPS];
+
+/// Returns the groups of a line whose HS code is `code`. Each `direction` has groups of its own.
+pub(crate) fn keys(
+    of: &Consignment,
+    line: &Line,
+    code: Option<Code>,
+    direction: Option<Key>,
+) -> Keys {
+    let [hs6, hs4, hs2] = [6, 4, 2].map(|digits| {
+        let (hs, edition) = code?;
+        Some(key((hs.first(digits)?, edition.filter(|_| digits == 6))))
+    });
+    let origin = line.origin.map(key);
+    let alone = |value: Option<Key>| Some((value?, 0));
+    let values = [
+        alone(of.importer),
+        alone(of.exporter),
+        alone(of.declarant),
+        alone(hs6),
+        alone(hs4),
+        alone(hs2),
+        alone(origin),
+        alone(of.departure),
+        alone(of.office),
+        alone(of.transport),
+        hs6.zip(origin),
+        of.exporter.zip(hs6),
+        of.importer.zip(hs4),
+        Some((0, 0)),
+    ];
+    std::array::from_fn(|group| Some(key((group, direction, values[group]?))))
+}
+
+impl Group {
+    /// Returns the optional fields that the group needs.
+    pub(crate) fn fields(self) -> &'static [Field] {
+        match self {
+            Group::Importer => &[Field::Importer],
+            Group::Exporter => &[Field::Exporter],
+            Group::Declarant => &[Field::Declarant],
+            Group::Hs6 | Group::Hs4 | Group::Hs2 => &[Field::Hs],
+            Group::Origin => &[Field::Origin],
+            Group::Departure => &[Field::Departure],
+            Group::Office => &[Field::Office],
+            Group::Transport | Group::Direction => &[],
+            Group::Hs6Origin => &[Field::Hs, Field::Origin],
+            Group::ExporterHs6 => &[Field::Exporter, Field::Hs],
+            Group::ImporterHs4 => &[Field::Importer, Field::Hs],
+        }
+    }
+
+    /// Returns the wider group whose rate stands in if a line lacks a field, so that omitting the
+    /// origin or the last digits does not hide risky goods.
+    pub(crate) fn wider(self) -> Option<Group> {
+        match self {
+            Group::Hs6Origin => Some(Group::Hs6),
+            Group::Hs6 => Some(Group::Hs4),
+            Group::Hs4 => Some(Group::Hs2),
+            Group::ExporterHs6 => Some(Group::Exporter),
+            Group::ImporterHs4 => Some(Group::Importer),
+            _ => None,
+        }
+    }
+}
+
+/// The results behind a rate.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Scope {
+    All,
+    /// Those of the consignment's own member.
+    Own,
+    /// All, with weights that halve as the results age.
+    Recent,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Kind {
+    Rate(Group, Scope),
+    Mass,
+    Value,
+    ValuePerKg,
+    MassVsMedian,
+    ValueVsMedian,
+}
 
 /// A column of the feature table.
 #[derive(Clone, Copy, Debug)]
@@ -24,92 +126,106 @@ pub struct Feature {
     pub name: &'static str,
     /// The feature's subject in plain words.
     pub subject: &'static str,
+    pub(crate) kind: Kind,
 }
 
-const fn feature(name: &'static str, subject: &'static str) -> Feature {
-    Feature { name, subject }
+impl Feature {
+    /// Returns the features of a version, which are the first of [`FEATURES`]; `None` for an unknown version.
+    pub fn of_version(version: u64) -> Option<&'static [Feature]> {
+        match version {
+            1 => Some(&FEATURES[..20]),
+            FEATURE_VERSION => Some(&FEATURES),
+            _ => None,
+        }
+    }
+
+    /// Returns the optional fields that the feature needs.
+    pub(crate) fn fields(&self) -> &'static [Field] {
+        match self.kind {
+            Kind::Rate(group, _) => group.fields(),
+            Kind::Mass => &[Field::NetMass],
+            Kind::Value => &[Field::Value],
+            Kind::ValuePerKg => &[Field::NetMass, Field::Value],
+            Kind::MassVsMedian => &[Field::Hs, Field::NetMass],
+            Kind::ValueVsMedian => &[Field::Hs, Field::NetMass, Field::Value],
+        }
+    }
+}
+
+const fn amount(name: &'static str, subject: &'static str, kind: Kind) -> Feature {
+    Feature { name, subject, kind }
+}
+
+const fn rate(name: &'static str, group: Group, scope: Scope) -> Feature {
+    let subject = match group {
+        Group::Importer => "importer",
+        Group::Exporter => "exporter",
+        Group::Declarant => "declarant",
+        Group::Hs6 => "HS subheading",
+        Group::Hs4 => "HS heading",
+        Group::Hs2 => "HS chapter",
+        Group::Origin => "country of origin",
+        Group::Departure => "country of departure",
+        Group::Office => "customs office",
+        Group::Transport => "mode of transport",
+        Group::Hs6Origin => "HS subheading and origin",
+        Group::ExporterHs6 => "exporter and HS subheading",
+        Group::ImporterHs4 => "importer and HS heading",
+        Group::Direction => "direction",
+    };
+    Feature { name, subject, kind: Kind::Rate(group, scope) }
 }
 
 /// All features, in column order.
-pub const FEATURES: [Feature; 20] = [
-    feature("rate_importer", "importer"),
-    feature("rate_exporter", "exporter"),
-    feature("rate_declarant", "declarant"),
-    feature("rate_hs6", "HS subheading"),
-    feature("rate_hs4", "HS heading"),
-    feature("rate_hs2", "HS chapter"),
-    feature("rate_origin", "country of origin"),
-    feature("rate_departure", "country of departure"),
-    feature("rate_office", "customs office"),
-    feature("rate_transport", "mode of transport"),
-    feature("rate_hs6_origin", "HS subheading and origin"),
-    feature("rate_exporter_hs6", "exporter and HS subheading"),
-    feature("rate_importer_hs4", "importer and HS heading"),
-    feature("rate_own_hs6_origin", "HS subheading and origin"),
-    feature("rate_own_exporter_hs6", "exporter and HS subheading"),
-    feature("log_mass", "net mass"),
-    feature("log_value", "customs value"),
-    feature("log_value_per_kg", "value per kilogram"),
-    feature("mass_vs_median", "net mass"),
-    feature("value_per_kg_vs_median", "value per kilogram"),
+pub const FEATURES: [Feature; 26] = [
+    rate("rate_importer", Group::Importer, Scope::All),
+    rate("rate_exporter", Group::Exporter, Scope::All),
+    rate("rate_declarant", Group::Declarant, Scope::All),
+    rate("rate_hs6", Group::Hs6, Scope::All),
+    rate("rate_hs4", Group::Hs4, Scope::All),
+    rate("rate_hs2", Group::Hs2, Scope::All),
+    rate("rate_origin", Group::Origin, Scope::All),
+    rate("rate_departure", Group::Departure, Scope::All),
+    rate("rate_office", Group::Office, Scope::All),
+    rate("rate_transport", Group::Transport, Scope::All),
+    rate("rate_hs6_origin", Group::Hs6Origin, Scope::All),
+    rate("rate_exporter_hs6", Group::ExporterHs6, Scope::All),
+    rate("rate_importer_hs4", Group::ImporterHs4, Scope::All),
+    rate("rate_own_hs6_origin", Group::Hs6Origin, Scope::Own),
+    rate("rate_own_exporter_hs6", Group::ExporterHs6, Scope::Own),
+    amount("log_mass", "net mass", Kind::Mass),
+    amount("log_value", "customs value", Kind::Value),
+    amount("log_value_per_kg", "value per kilogram", Kind::ValuePerKg),
+    amount("mass_vs_median", "net mass", Kind::MassVsMedian),
+    amount("value_per_kg_vs_median", "value per kilogram", Kind::ValueVsMedian),
+    rate("rate_direction", Group::Direction, Scope::All),
+    rate("recent_importer", Group::Importer, Scope::Recent),
+    rate("recent_exporter", Group::Exporter, Scope::Recent),
+    rate("recent_hs6", Group::Hs6, Scope::Recent),
+    rate("recent_hs6_origin", Group::Hs6Origin, Scope::Recent),
+    rate("recent_exporter_hs6", Group::ExporterHs6, Scope::Recent),
 ];
+
+/// Index of the feature `rate_hs6_origin`, which is also a baseline of the evaluation.
+pub(crate) const HS_ORIGIN: usize = 10;
+
+/// Index of the feature `log_value`.
+pub(crate) const VALUE: usize = 16;
+
+/// Index of the feature `value_per_kg_vs_median`.
+pub(crate) const VALUE_VS_MEDIAN: usize = 19;
 
 /// The feature values of one line; NaN is missing. XGBoost compares `f32` values, so wider ones
 /// would send some rows of an imported model down another branch.
 pub type Features = [f32; FEATURES.len()];
 
-impl Counts {
-    /// Computes the features of each line of a declaration, with the line's number.
-    pub fn features_by_line(&self, declaration: &Consignment) -> Vec<(u16, Features)> {
-        declaration.lines.iter().map(|it| (it.number.unwrap_or(1), self.features(it))).collect()
-    }
-
-    /// Computes the features of a line from these counts.
-    pub(crate) fn features(&self, line: &Line) -> Features {
-        let mut features = [f32::NAN; FEATURES.len()];
-        let rates = line.groups.map(|key| Some(self.relative_rate(key?)));
-        let [mass, unit_value] = line.amounts();
-        let against =
-            |amount: Option<f32>, peers: Option<Key>| Some(amount? - self.median(peers?)?);
-        let [masses, unit_values] = line.peers;
-        let amounts = [
-            mass,
-            line.log_value,
-            unit_value,
-            against(mass, masses),
-            against(unit_value, unit_values),
-        ];
-        for (feature, value) in features.iter_mut().zip(rates.into_iter().chain(amounts)) {
-            *feature = value.unwrap_or(f32::NAN);
-        }
-        features
-    }
-
-    /// Returns a group's smoothed rate of findings as a multiple of the overall rate. An unknown
-    /// group has exactly 1, however the overall rate drifts or jumps when a partner joins.
-    fn relative_rate(&self, key: Key) -> f32 {
-        let Some(group) = self.group(key) else { return 1.0 };
-        let overall = (self.overall.findings as f64 + 1.0) / (self.overall.controls as f64 + 2.0);
-        ((group.findings as f64 / overall + SMOOTHING) / (group.controls as f64 + SMOOTHING)) as f32
-    }
-}
-
-/// Computes the features of each case's lines from the results that were known before its day.
-pub(crate) fn in_time_order(
-    history: &[&ControlResult],
-    cases: &[&Consignment],
-) -> Vec<Vec<Features>> {
-    let mut history = history.to_vec();
-    history.sort_by_key(|result| result.known_ms);
-    let mut order: Vec<usize> = (0..cases.len()).collect();
-    order.sort_by_key(|at| cases[*at].day_ms);
-    let (mut counts, mut history) = (Counts::default(), history.into_iter().peekable());
-    let mut features = vec![Vec::new(); cases.len()];
-    for at in order {
-        while let Some(result) = history.next_if(|it| it.known_ms < cases[at].day_ms) {
-            counts.add(result);
-        }
-        features[at] = cases[at].lines.iter().map(|line| counts.features(line)).collect();
-    }
-    features
+/// The controls behind a rate, as a reason reports them.
+#[derive(Default)]
+pub(crate) struct Evidence {
+    pub(crate) controls: u64,
+    pub(crate) findings: u64,
+    /// Administrations that made the findings.
+    pub(crate) members: u64,
+    /// Findings by type of irregularity.
+    pub(crate) irregularities: std::collections::BTreeMap<std::sync::Arc<str>, i64>,
 }

@@ -1,34 +1,77 @@
-//! The label policy: what a control result says about each of its lines.
+//! The label policy: what a control result says about each of its lines, and from when.
 
 use std::sync::Arc;
 
-use precinto_protocol::aeo::Date;
+use precinto_protocol::{aeo::DAY_MS, hash::sha256};
 use precinto_records::parse_time;
 use serde_json::Value;
 
-use crate::consignment::{Consignment, entries, start_of_day, start_of_unknown_day};
+use crate::{
+    consignment::{Consignment, entries},
+    references::Money,
+    threat::{Heads, OVERALL},
+};
 
 /// Result codes of a finding.
 const FOUND: [&str; 4] = ["A4", "A5", "B1", "B3"];
 /// Result code of goods that were examined and were as declared.
 const SATISFACTORY: &str = "A1";
-/// Types of control (EU code list CL716) that examine the goods themselves.
-const OF_GOODS: [&str; 7] = ["20", "30", "40", "42", "43", "44", "45"];
+/// Result code of any other check that found nothing, and of a dismissal.
+const CONSIDERED_SATISFACTORY: &str = "A2";
+
+/// Days between a control and its entry beyond which the entry is taken for the import of a history.
+pub(crate) const LATE_DAYS: u64 = 30;
 
 /// A control result, reduced to what training and scoring need.
 #[derive(Clone, Debug)]
 pub struct ControlResult {
     pub(crate) member: Arc<str>,
     pub(crate) consignment: Consignment,
-    /// The local day of the control.
-    pub(crate) day: Date,
     /// The time from which the result was known, Unix time in milliseconds.
     pub(crate) known_ms: u64,
-    /// The label of each line: whether something was found, or `None` if nobody can say.
-    pub(crate) labels: Vec<Option<bool>>,
-    /// Types of the irregularities, each with the index of its line unless it concerns all lines.
-    pub(crate) irregularities: Vec<(Option<usize>, Arc<str>)>,
+    /// Whether `known_ms` is the time of the control, because the entry was over [`LATE_DAYS`] late.
+    pub(crate) is_entry_assumed: bool,
+    pub(crate) check: Check,
+    pub(crate) outcome: Outcome,
+    pub(crate) irregularities: Vec<Irregularity>,
+    pub(crate) recovered: Option<Money>,
     pub(crate) selection: Selection,
+    /// Seed of the random choices about this result. It is the same on every network.
+    pub(crate) seed: u64,
+}
+
+/// The most thorough check of a control. Each kind has its own rate of findings.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Check {
+    Goods,
+    Scan,
+    Documents,
+    /// Documents, after release.
+    Audit,
+    /// Seals and other checks, or a withheld kind.
+    Other,
+}
+
+/// Number of kinds of checks.
+pub(crate) const CHECKS: usize = 5;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Outcome {
+    Found,
+    /// The goods were examined and were as declared.
+    Satisfactory,
+    /// Another kind of check found nothing.
+    Passed,
+    /// Nothing was checked, or the result is withheld.
+    Unknown,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Irregularity {
+    /// Index of the line; `None` if the irregularity concerns the whole consignment.
+    pub(crate) line: Option<usize>,
+    pub(crate) kind: Arc<str>,
+    pub(crate) heads: Heads,
 }
 
 /// The reason for a control.
@@ -46,42 +89,74 @@ impl ControlResult {
     /// its ledger time, which stands in for withheld times.
     pub fn read(document: &Value, member: &str, recorded_ms: u64) -> ControlResult {
         let [controlled, entered] = ["controlled", "entered"].map(|it| document[it].as_str());
-        let known_ms = entered.and_then(parse_time).unwrap_or(recorded_ms);
+        let controlled_ms = controlled.and_then(parse_time);
         // Clocks may put the entry before the control; a result must never precede its own day.
-        let known_ms = known_ms.max(controlled.and_then(parse_time).unwrap_or(0));
-        let time = controlled.or(entered);
-        let day_ms = time.and_then(start_of_day).unwrap_or(start_of_unknown_day(known_ms));
-        let day = time.and_then(|it| Date::parse(it.get(..10)?)).unwrap_or(Date::of_ms(known_ms));
-        let consignment = Consignment::read(document, member, day_ms);
+        let entered_ms = entered.and_then(parse_time).unwrap_or(recorded_ms);
+        let entered_ms = entered_ms.max(controlled_ms.unwrap_or(0));
+        let assumed_ms = controlled_ms.filter(|it| entered_ms - it > LATE_DAYS * DAY_MS);
+        let consignment = Consignment::read(document, member, controlled.or(entered), entered_ms);
         let irregularity = |it: &Value| {
             let number = it["line"].as_u64().and_then(|it| u16::try_from(it).ok());
             let mut lines = consignment.lines.iter();
-            let line = number.and_then(|_| lines.position(|line| line.number == number));
-            (line, it["type"].as_str().unwrap_or("other").into())
+            let kind = it["type"].as_str().unwrap_or("other");
+            Irregularity {
+                line: number.and_then(|_| lines.position(|line| line.number == number)),
+                kind: kind.into(),
+                heads: Heads::of(kind, it["severity"] == "serious"),
+            }
         };
-        let irregularities: Vec<_> =
-            entries(&document["irregularities"]).map(irregularity).collect();
-        let labels = (0..consignment.lines.len()).map(|at| label(document, &irregularities, at));
         let selection = &document["selection"];
+        let parts = [Some(member), document["reference"].as_str(), controlled];
+        let mut seed = [0; 8];
+        seed.copy_from_slice(&sha256(&parts.map(|it| it.unwrap_or_default().as_bytes())).0[..8]);
         ControlResult {
             member: member.into(),
-            labels: labels.collect(),
+            known_ms: assumed_ms.unwrap_or(entered_ms),
+            is_entry_assumed: assumed_ms.is_some(),
+            check: check(document),
+            outcome: outcome(document),
+            irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
+            recovered: Money::read(&document["recovered"]),
             selection: match (selection["reason"].as_str(), selection["model"].as_str()) {
                 (Some("random"), _) => Selection::Random,
                 (Some("campaign"), _) => Selection::Campaign,
                 (Some("model"), Some(name)) => Selection::Model(name.into()),
                 _ => Selection::Other,
             },
+            seed: u64::from_le_bytes(seed),
             consignment,
-            day,
-            known_ms,
-            irregularities,
         }
+    }
+
+    /// Returns the time from which the result counts as known, Unix time in milliseconds.
+    pub fn known_ms(&self) -> u64 {
+        self.known_ms
     }
 
     /// Whether something was found on any line; `None` if the result has no label.
     pub fn label(&self) -> Option<bool> {
-        self.labels.iter().copied().max().flatten()
+        (self.outcome != Outcome::Unknown).then_some(self.outcome == Outcome::Found)
+    }
+
+    /// Whether the result is a finding for a head. A finding whose irregularities are withheld belongs to no threat.
+    pub(crate) fn has_finding(&self, head: usize) -> bool {
+        self.outcome == Outcome::Found
+            && (head == OVERALL || self.irregularities.iter().any(|it| it.heads.has(head)))
+    }
+
+    /// Returns each line's share in the finding of a head. The shares add up to 1, or to 0 without a finding.
+    pub(crate) fn shares(&self, head: usize) -> Vec<f64> {
+        let mut shares = vec![0.0; self.consignment.lines.len()];
+        if !self.has_finding(head) {
+            return shares;
+        }
+        let lines = self.irregularities.iter().filter(|it| it.heads.has(head)).map(|it| it.line);
+        match lines.collect::<Option<Vec<usize>>>().filter(|named| !named.is_empty()) {
+            Some(named) => named.into_iter().for_each(|at| shares[at] = 1.0),
+            None => shares.fill(1.0),
+        }
+        let lines: f64 = shares.iter().sum();
+        shares.into_iter().map(|it| it / lines).collect()
     }
 
     /// Whether the consignment was selected without regard to its risk.
@@ -90,21 +165,27 @@ impl ControlResult {
     }
 }
 
-fn label(
-    document: &Value,
-    irregularities: &[(Option<usize>, Arc<str>)],
-    at: usize,
-) -> Option<bool> {
-    let result = document["result"].as_str()?;
-    if !FOUND.contains(&result) {
-        return (result == SATISFACTORY).then_some(false);
+fn check(document: &Value) -> Check {
+    // Types of control: EU code list CL716.
+    let kind = |control: &Value| match control.as_str() {
+        Some("40" | "42" | "43" | "44" | "45") => Check::Goods,
+        Some("20" | "30") => Check::Scan,
+        Some("10") if document["kind"] == "post-clearance" => Check::Audit,
+        Some("10") => Check::Documents,
+        _ => Check::Other,
+    };
+    entries(&document["controls"]).map(kind).min().unwrap_or(Check::Other)
+}
+
+fn outcome(document: &Value) -> Outcome {
+    let is_dismissal = document["kind"] == "dismissal"
+        || document["controls"].as_array().is_some_and(Vec::is_empty);
+    match document["result"].as_str() {
+        Some(code) if FOUND.contains(&code) => Outcome::Found,
+        Some(SATISFACTORY) => Outcome::Satisfactory,
+        Some(CONSIDERED_SATISFACTORY) if !is_dismissal => Outcome::Passed,
+        _ => Outcome::Unknown,
     }
-    let concerns = |(line, _): &(Option<usize>, _)| line.is_none_or(|line| line == at);
-    if irregularities.is_empty() || irregularities.iter().any(concerns) {
-        return Some(true);
-    }
-    let mut controls = entries(&document["controls"]).filter_map(Value::as_str);
-    controls.any(|it| OF_GOODS.contains(&it)).then_some(false)
 }
 
 #[cfg(test)]
@@ -112,39 +193,49 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::Threat;
 
-    fn labels(result: &str, control: &str, irregularities: Value) -> Vec<Option<bool>> {
+    fn read(result: &str, controls: &[&str], irregularities: Value) -> ControlResult {
         let document = json!({
-            "result": result, "controls": [control], "irregularities": irregularities,
+            "result": result, "controls": controls, "irregularities": irregularities,
             "lines": [{"line": 3, "hs": "08"}, {"line": 7, "hs": "09"}],
         });
-        ControlResult::read(&document, "uy-dna", 0).labels
+        ControlResult::read(&document, "uy-dna", 0)
     }
 
     #[test]
-    fn a_finding_labels_the_lines_that_it_names() {
-        let (yes, no) = (Some(true), Some(false));
+    fn a_finding_is_shared_among_the_lines_that_it_names() {
         for result in FOUND {
-            assert_eq!(labels(result, "40", json!([{"line": 7}])), [no, yes]);
+            assert_eq!(read(result, &["40"], json!([{"line": 7}])).shares(OVERALL), [0.0, 1.0]);
         }
-        assert_eq!(labels("A5", "10", json!([{"line": 7}])), [None, yes], "papers only");
-        assert_eq!(labels("A5", "40", json!([{"line": 7}, {"type": "drugs"}])), [yes, yes]);
-        assert_eq!(labels("A5", "40", Value::Null), [yes, yes]);
-        assert_eq!(labels("A1", "40", Value::Null), [no, no]);
+        let two = read("A5", &["10"], json!([{"line": 7, "type": "wrong-hs"}, {"type": "drugs"}]));
+        let heads = [Threat::Revenue, Threat::Narcotics, Threat::Weapons].map(Threat::head);
+        assert_eq!(heads.map(|it| two.shares(it)), [[0.0, 1.0], [0.5, 0.5], [0.0, 0.0]]);
+        assert_eq!(read("A5", &["40"], Value::Null).shares(OVERALL), [0.5, 0.5], "withheld");
+        assert_eq!(read("A1", &["40"], Value::Null).shares(OVERALL), [0.0, 0.0]);
+    }
+
+    #[test]
+    fn every_check_has_a_label_and_a_kind() {
+        let checks = [&["10"][..], &["10", "30"], &["30", "42"], &["50"]];
+        let checks = checks.map(|it| read("A2", it, Value::Null)).map(|it| (it.label(), it.check));
+        let kinds = [Check::Documents, Check::Scan, Check::Goods, Check::Other];
+        assert_eq!(checks, kinds.map(|it| (Some(false), it)));
     }
 
     #[test]
     fn results_that_checked_nothing_have_no_label() {
-        for result in ["A2", "A3", "B2", "C1"] {
-            assert_eq!(labels(result, "10", Value::Null), [None, None]);
+        for result in ["A3", "B2", "C1"] {
+            assert_eq!(read(result, &["10"], Value::Null).label(), None);
         }
+        assert_eq!(read("A2", &[], Value::Null).label(), None, "a dismissal");
         assert_eq!(ControlResult::read(&json!({}), "uy-dna", 0).label(), None, "withheld");
     }
 
     #[test]
     fn a_seizure_without_lines_is_one_row() {
         let result = ControlResult::read(&json!({"result": "B1"}), "uy-dna", 0);
-        assert_eq!(result.labels, [Some(true)]);
+        assert_eq!(result.shares(OVERALL), [1.0]);
     }
 
     #[test]
@@ -152,7 +243,7 @@ mod tests {
         let document =
             json!({"controlled": "2026-01-01T00:01:00+09:00", "entered": "2025-12-31T14:59:00Z"});
         let result = ControlResult::read(&document, "kr", 0);
-        assert_eq!(result.day.to_string(), "2026-01-01");
+        assert_eq!(result.consignment.day.to_string(), "2026-01-01");
         assert_eq!(Some(result.consignment.day_ms), parse_time("2025-12-31T15:00:00Z"));
         assert!(result.known_ms >= result.consignment.day_ms);
     }

@@ -2,23 +2,24 @@
 //!
 //! # Mental model
 //! ```text
-//! control result --label policy--> ControlResult --add, remove--> Counts
-//!                                                                   |
-//! declaration or result ---------> Consignment ---------------> features --> Model --> Score
+//! control result --label policy--> ControlResult --insert, remove--> History <-- References
+//!                                                                       |
+//! declaration or result ---------> Consignment -------------------> Scorer --Model--> Score
 //! ```
 //! A [`Consignment`] holds the fields that a declaration and a control result have in common, so
 //! one function computes the features for training and for scoring. Most features are rates of
-//! findings in [`Counts`]. A [`TrainingSet`] replays the results in time order to compute its rows;
-//! a node keeps its counts current, so a new finding changes scores without retraining.
+//! findings in a [`History`]. A [`TrainingSet`] replays the results in time order to compute its rows;
+//! a node keeps its history current, so a new finding changes scores without retraining.
 //!
-//! A [`Model`] is a set of gradient-boosted trees, stored as XGBoost JSON. Its [`card::Card`]
-//! describes the training data and the evaluation. Of an image classifier, this crate has only the
-//! card: see [`classifier`].
+//! A [`Model`] has a [`Head`] of gradient-boosted trees for all findings and one for each [`Threat`], and is
+//! stored as XGBoost JSON. Its [`card::Card`] describes the training data and the evaluation. Of an image
+//! classifier, this crate has only the card: see [`classifier`].
 //!
 //! # Invariants
-//! * A feature of a row depends only on results that were entered before the row's day.
+//! * A feature of a row depends only on results that were known before the row's day.
 //! * The same results and parameters give the same model file, in whatever order the results come.
-//! * Removing a result from the counts undoes adding it exactly.
+//! * Removing a result from a history undoes adding it, except for rounding errors far below the steps of a rate.
+//! * A model scores with the features of the version that it was trained on.
 //! * A model file is validated before `forust-ml`, which validates nothing, sees its trees.
 //!
 //! # What this crate must never depend on
@@ -31,20 +32,36 @@ mod consignment;
 mod counts;
 mod evaluation;
 mod features;
+mod fields;
+mod health;
+mod history;
+mod holdout;
 mod label;
+mod medians;
 mod metrics;
 mod model;
 mod monitor;
+mod rates;
+mod reason;
+mod references;
 mod score;
+mod threat;
+mod trained;
 mod training;
+mod version1;
 mod xgboost;
 
 pub use consignment::Consignment;
-pub use counts::Counts;
-pub use evaluation::Truth;
+pub use evaluation::{Evaluations, Truth};
 pub use features::{FEATURE_VERSION, FEATURES, Feature, Features};
+pub use health::{Health, TrainedOn};
+pub use history::{Fingerprint, History};
 pub use label::ControlResult;
-pub use model::{MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
+pub use model::{Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
 pub use monitor::{Hit, HitRate, HitRates, monitor};
-pub use score::{Reason, Score, score};
+pub use reason::Reason;
+pub use references::{Correlation, Currency, ExchangeRates, PublishedTables, References};
+pub use score::{AtStake, Score, Scorer, ThreatScore};
+pub use threat::Threat;
+pub use trained::{Trained, TrainingError, UNEVALUATED};
 pub use training::{DataError, Input, Part, Row, TrainingSet};

@@ -5,7 +5,7 @@ use std::array;
 use crate::card::{Budget, Estimate, Figure, Metrics};
 
 /// Inspection budgets, in percent of the cases.
-const BUDGETS: [u8; 4] = [1, 2, 5, 10];
+pub(crate) const BUDGETS: [u8; 4] = [1, 2, 5, 10];
 
 /// Bootstrap resamples; the 5th and the 196th value bound the 95 % interval.
 const RESAMPLES: usize = 200;
@@ -122,7 +122,7 @@ pub(crate) fn estimate(ranking: &Ranking, minus: Option<&Ranking>) -> Option<Met
 }
 
 /// SplitMix64, so that the intervals of a card can be reproduced with any release.
-fn split_mix(state: &mut u64) -> u64 {
+pub(crate) fn split_mix(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);

@@ -4,14 +4,19 @@ use forust_ml::{
     GradientBooster, Matrix, constraints::Constraint, gradientbooster::ContributionsMethod,
 };
 
-use crate::{FEATURES, Features, features::RATES, xgboost};
+use crate::{
+    Currency, FEATURES, Features, Threat, features::Kind, fields::Fields, threat::OVERALL, xgboost,
+};
 
-/// Most trees of a model.
+/// Most trees of a head.
 pub const MAX_TREES: usize = 2_000;
 /// Greatest depth of a tree.
 pub const MAX_DEPTH: usize = 10;
 /// Largest model file, in bytes.
 pub const MAX_MODEL_BYTES: usize = 32 * 1024 * 1024;
+
+/// Share of a head's gain from which the model relies on a feature.
+const RELIED_ON: f64 = 0.01;
 
 /// Training parameters.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -36,55 +41,120 @@ impl Default for Parameters {
 pub struct ModelError(pub(crate) String);
 
 /// A validated model.
-pub struct Model(GradientBooster);
+pub struct Model {
+    /// The version of the features that the model was trained on.
+    pub(crate) version: u64,
+    /// The currency of the amounts that the model was trained on.
+    pub(crate) currency: Option<Currency>,
+    /// The head for all findings.
+    pub(crate) overall: Head,
+    /// Sorted by threat.
+    pub(crate) threats: Vec<(Threat, Head)>,
+    /// The optional fields on which some head relies.
+    pub(crate) fields: Fields,
+}
+
+/// The trees of one score.
+pub struct Head(pub(crate) GradientBooster);
+
+/// A row to which a head is fitted.
+pub(crate) struct Example<'a> {
+    pub(crate) features: &'a Features,
+    pub(crate) label: bool,
+    pub(crate) weight: f64,
+}
 
 impl Model {
     /// Reads a model in XGBoost's JSON format.
     ///
     /// # Errors
-    /// If the file is damaged, is not a binary classifier on [`FEATURES`], or exceeds a limit.
+    /// If the file is damaged, is not a binary classifier on the features of a version, or exceeds a limit.
     pub fn read(file: &[u8]) -> Result<Model, ModelError> {
-        xgboost::read(file).map(Model)
+        xgboost::read(file)
     }
 
-    /// Trains a model and returns its file. One thread does the work, which leaves the other cores
-    /// to a node on the same machine.
-    pub(crate) fn fit(
-        rows: &[(&Features, bool)],
-        parameters: Parameters,
-    ) -> Result<Vec<u8>, ModelError> {
+    pub(crate) fn new(
+        version: u64,
+        currency: Option<Currency>,
+        overall: Head,
+        threats: Vec<(Threat, Head)>,
+    ) -> Model {
+        let mut model = Model { version, currency, overall, threats, fields: Fields::default() };
+        let shares = model.heads().flat_map(|(_, head)| FEATURES.iter().zip(head.importance()));
+        let relied: Vec<_> = shares.filter(|it| it.1 >= RELIED_ON).map(|it| it.0).collect();
+        model.fields = Fields::which(|field| relied.iter().any(|it| it.fields().contains(&field)));
+        model
+    }
+
+    /// Sets the currency of a model whose file names none, because other software trained it.
+    #[must_use]
+    pub fn or_in(self, currency: Option<Currency>) -> Model {
+        Model { currency: self.currency.or(currency), ..self }
+    }
+
+    /// Returns the version of the features that the model was trained on.
+    pub fn feature_version(&self) -> u64 {
+        self.version
+    }
+
+    /// Returns the head for all findings.
+    pub fn overall(&self) -> &Head {
+        &self.overall
+    }
+
+    /// Returns all heads, each with its index.
+    pub(crate) fn heads(&self) -> impl Iterator<Item = (usize, &Head)> {
+        let threats = self.threats.iter().map(|(threat, head)| (threat.head(), head));
+        [(OVERALL, &self.overall)].into_iter().chain(threats)
+    }
+}
+
+impl Head {
+    /// Trains a head. One thread does the work, which leaves the other cores to a node on the same machine.
+    pub(crate) fn fit(rows: &[Example<'_>], parameters: Parameters) -> Result<Head, ModelError> {
         // More findings in a group must never lower the score. forust keeps that promise only below
         // splits on constrained columns, so each amount is offered twice: rising and falling.
         let rising = (0..FEATURES.len()).map(|at| (at, Constraint::Positive));
-        let falling = (RATES..FEATURES.len()).map(|at| (at, Constraint::Negative));
+        let amounts =
+            (0..FEATURES.len()).filter(|at| !matches!(FEATURES[*at].kind, Kind::Rate(..)));
+        let falling = amounts.map(|at| (at, Constraint::Negative));
         let (features, constraints): (Vec<_>, Vec<_>) = rising.chain(falling).unzip();
         let column = |at: &usize| {
             let at = *at;
-            rows.iter().map(move |(features, _)| f64::from(features[at]))
+            rows.iter().map(move |row| f64::from(row.features[at]))
         };
         let columns: Vec<f64> = features.iter().flat_map(column).collect();
-        let labels: Vec<f64> = rows.iter().map(|(_, label)| f64::from(*label)).collect();
+        let (labels, weights): (Vec<f64>, Vec<f64>) =
+            rows.iter().map(|row| (f64::from(row.label), row.weight)).unzip();
+        // A leaf needs about one expected finding, or a tenth of all if there are few.
+        let findings: f64 = rows.iter().filter(|it| it.label).map(|it| it.weight).sum();
+        let rarer = findings.min(weights.iter().sum::<f64>() - findings);
         let monotone = constraints.into_iter().enumerate().collect();
         let mut booster = GradientBooster::default()
             .set_iterations(parameters.trees)
             .set_max_depth(parameters.depth)
             .set_learning_rate(parameters.learning_rate)
+            .set_min_leaf_weight((rarer / 10.0).min(1.0) as f32)
             .set_monotone_constraints(Some(monotone))
             .set_parallel(false);
         let data = Matrix::new(&columns, rows.len(), features.len());
-        let fitted = booster.fit_unweighted(&data, &labels, None);
+        let fitted = booster.fit(&data, &labels, &weights, None);
         fitted.map_err(|error| ModelError(format!("training failed: {error}")))?;
         for node in booster.trees.iter_mut().flat_map(|tree| &mut tree.nodes) {
             node.split_feature = features[node.split_feature];
         }
-        Ok(xgboost::write(&booster))
+        Ok(Head(booster))
     }
 
     /// Returns the score of a line, from 0 to 1.
     pub fn predict(&self, features: &Features) -> f64 {
+        logistic(self.log_odds(features))
+    }
+
+    pub(crate) fn log_odds(&self, features: &Features) -> f64 {
         let row = features.map(f64::from);
         let trees = self.0.trees.iter().map(|it| it.predict_row_from_row_slice(&row, &f64::NAN));
-        1.0 / (1.0 + (-self.0.base_score - trees.sum::<f64>()).exp())
+        self.0.base_score + trees.sum::<f64>()
     }
 
     /// Returns each feature's TreeSHAP contribution to the log-odds of the score, then the bias.
@@ -104,12 +174,19 @@ impl Model {
         gains.map(|gain| gain / total.max(f64::MIN_POSITIVE))
     }
 
+    /// Returns the total weight of the rows that the head was trained on. Before the first tree, every
+    /// row has the base score, and so the same Hessian.
+    pub(crate) fn trained_weight(&self) -> f64 {
+        let base = logistic(self.0.base_score);
+        f64::from(self.0.trees[0].nodes[0].hessian_sum) / (base * (1.0 - base))
+    }
+
     /// Returns the number of trees.
     pub fn trees(&self) -> usize {
         self.0.trees.len()
     }
 
-    /// Returns the depth of the deepest tree.
+    /// Returns the depth of the deepest tree; 0 if no tree has a split.
     pub fn depth(&self) -> usize {
         self.0.trees.iter().flat_map(|tree| &tree.nodes).map(|it| it.depth).max().unwrap_or(0)
     }
@@ -118,4 +195,8 @@ impl Model {
     pub fn nodes(&self) -> usize {
         self.0.trees.iter().map(|tree| tree.nodes.len()).sum()
     }
+}
+
+pub(crate) fn logistic(log_odds: f64) -> f64 {
+    1.0 / (1.0 + (-log_odds).exp())
 }

@@ -17,7 +17,7 @@ pub struct HitRate {
     pub controls: u64,
     /// Controls with a finding.
     pub findings: u64,
-    /// Selections without a label, such as dismissals and document checks.
+    /// Selections after which nothing was checked, such as dismissals.
     pub unlabelled: u64,
 }
 
@@ -37,7 +37,7 @@ impl Hit {
             Selection::Random => None,
             Selection::Campaign | Selection::Other => return None,
         };
-        let (year, month, _) = result.day.civil();
+        let (year, month, _) = result.consignment.day.civil();
         Some(Hit { month: format!("{year:04}-{month:02}"), model, found: result.label() })
     }
 }

@@ -1,17 +1,20 @@
-//! The score of a declaration, and its reasons in numbers and in sentences.
-
-use std::cmp::Reverse;
+//! The scores of a declaration.
 
 use serde::Serialize;
 
 use crate::{
-    Consignment, Counts, FEATURES, Model, consignment::Line, counts::Tally, features::RATES,
+    Consignment, Currency, FEATURE_VERSION, FEATURES, Features, Head, History, Model, Reason,
+    Threat,
+    consignment::Line,
+    features::{Evidence, Kind, VALUE, VALUE_VS_MEDIAN},
+    fields::{Field, Fields},
+    rates::Rates,
+    references::Money,
+    threat::{HEADS, OVERALL},
+    version1,
 };
 
-/// Types of irregularities that one reason names at most.
-const MAX_IRREGULARITIES: usize = 3;
-
-/// The score of a declaration.
+/// The scores of a declaration.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct Score {
     /// Score of the riskiest line, from 0 to 1. Scores rank; they are not probabilities.
@@ -20,121 +23,229 @@ pub struct Score {
     pub line: u16,
     /// The features that moved this line's score most, the strongest first.
     pub reasons: Vec<Reason>,
+    /// The score of each threat for which the model has a head.
+    pub threats: Vec<ThreatScore>,
+    /// The money at stake; `None` without a head for revenue, or without comparable amounts.
+    pub at_stake: Option<AtStake>,
+    /// Fields on which the model relies, and which some line lacks.
+    pub absent: Vec<&'static str>,
+    /// Fields that are stated, but cannot be compared with earlier results.
+    pub unchecked: Vec<&'static str>,
+    /// Whether the rates include controls of a later day than the declaration.
+    pub later_results: bool,
 }
 
-/// One feature's part in a score.
+/// The score of a declaration for one threat.
 #[derive(Clone, PartialEq, Debug, Serialize)]
-pub struct Reason {
-    /// Name of the feature.
-    pub feature: &'static str,
-    /// TreeSHAP contribution to the log-odds; a positive one raises the score.
-    pub contribution: f64,
-    /// Value of the feature; `None` if it is missing.
-    pub value: Option<f64>,
-    /// Controls behind a rate.
-    pub controls: u64,
-    /// Controls among these with a finding.
-    pub findings: u64,
-    /// Administrations that made these findings.
-    pub members: u64,
-    /// The most frequent types of irregularities among these findings.
-    pub irregularities: Vec<String>,
-    /// The reason as a sentence.
-    pub text: String,
+pub struct ThreatScore {
+    /// The threat.
+    pub threat: Threat,
+    /// Score of the riskiest line for this threat.
+    pub score: f64,
+    /// Number of that line.
+    pub line: u16,
+    /// The features that moved this score most.
+    pub reasons: Vec<Reason>,
+    /// For revenue, the HS codes that controls found under the line's declared code.
+    pub found_codes: Vec<String>,
 }
 
-/// Scores a declaration by its riskiest line, with at most `reasons` reasons.
-pub fn score(model: &Model, counts: &Counts, declaration: &Consignment, reasons: usize) -> Score {
-    let scored = declaration.lines.iter().map(|line| {
-        let features = counts.features(line);
-        (model.predict(&features), line, features)
-    });
-    let worst = scored.reduce(|worst, next| if next.0 > worst.0 { next } else { worst });
-    let (score, line, features) = worst.expect("a consignment has at least one line");
-    let contributions = if reasons > 0 { model.contributions(&features) } else { Vec::new() };
-    let mut ranked: Vec<_> = contributions.into_iter().take(FEATURES.len()).enumerate().collect();
-    ranked.retain(|(_, contribution)| *contribution != 0.0);
-    ranked.sort_by(|a, b| b.1.abs().total_cmp(&a.1.abs()));
-    let explain = |(at, contribution)| reason(counts, line, (at, features[at]), contribution);
-    let reasons = ranked.into_iter().take(reasons).map(explain).collect();
-    Score { score, line: line.number.unwrap_or(1), reasons }
+/// The sum over the lines of the score for revenue times the line's taxes, or else its value.
+#[derive(Clone, PartialEq, Debug, Serialize)]
+pub struct AtStake {
+    /// The amount, as a decimal number with two decimals.
+    pub amount: String,
+    /// The model's currency, or that of the declaration if there is no exchange rate.
+    pub currency: Currency,
+    /// `taxes` if every line states them, otherwise `value`.
+    pub basis: &'static str,
 }
 
-fn reason(counts: &Counts, line: &Line, (at, value): (usize, f32), contribution: f64) -> Reason {
-    let nothing = Tally::default();
-    let tally = line.groups.get(at).and_then(|key| counts.group((*key)?)).unwrap_or(&nothing);
-    let mut kinds: Vec<_> = tally.irregularities.iter().collect();
-    kinds.sort_by_key(|(_, count)| Reverse(**count));
-    let kinds = kinds.into_iter().take(MAX_IRREGULARITIES).map(|(kind, _)| kind.to_string());
-    let mut reason = Reason {
-        feature: FEATURES[at].name,
-        contribution,
-        value: (!value.is_nan()).then_some(value.into()),
-        controls: tally.controls.unsigned_abs(),
-        findings: tally.findings.unsigned_abs(),
-        members: tally.finders.len() as u64,
-        irregularities: kinds.collect(),
-        text: String::new(),
-    };
-    reason.text = sentence(&reason, at);
-    reason
+/// A history, prepared to compute the features of one version at a member's border.
+pub struct Scorer<'a> {
+    history: &'a History,
+    member: &'a str,
+    currency: Option<Currency>,
+    counts: Counts<'a>,
 }
 
-fn sentence(reason: &Reason, at: usize) -> String {
-    let (name, subject) = (reason.feature, FEATURES[at].subject);
-    let is_relative = name.ends_with("_vs_median");
-    match reason.value {
-        None if is_relative => format!("The {subject} cannot be compared with earlier controls."),
-        None => format!("The declaration does not fully state the {subject}."),
-        Some(_) if at < RATES => rate_sentence(reason, subject),
-        Some(log) if is_relative => {
-            let ratio = amount(log.exp(), 2);
-            format!("The {subject} is {ratio} times the median of this HS subheading.")
+enum Counts<'a> {
+    Version1(&'a version1::Counts),
+    Version2(Rates<'a>),
+}
+
+/// A line with its features for each head.
+pub(crate) struct Measured<'a> {
+    line: &'a Line,
+    pub(crate) features: [Features; HEADS],
+}
+
+impl History {
+    /// Prepares to score with a model at the border of `member`.
+    pub fn scorer<'a>(&'a self, model: &Model, member: &'a str) -> Scorer<'a> {
+        self.features(model.version, model.currency, member)
+    }
+
+    /// Prepares to compute the features of a version. Amounts are in `currency`, or else in the member's usual one.
+    pub fn features<'a>(
+        &'a self,
+        version: u64,
+        currency: Option<Currency>,
+        member: &'a str,
+    ) -> Scorer<'a> {
+        let (counts, currency) = match version {
+            FEATURE_VERSION => (
+                Counts::Version2(Rates::new(&self.counts, &self.references)),
+                currency.or_else(|| self.usual_currency(member)),
+            ),
+            _ => (Counts::Version1(self.version1()), None),
+        };
+        Scorer { history: self, member, currency, counts }
+    }
+}
+
+impl Scorer<'_> {
+    /// Returns the number of results behind the rates.
+    pub fn results(&self) -> u64 {
+        match self.counts {
+            Counts::Version1(counts) => counts.results(),
+            Counts::Version2(_) => self.history.members().map(|it| it.1).sum(),
         }
-        Some(log) => {
-            let unit = if name == "log_mass" { " kg" } else { "" };
-            format!("The {subject} is about {}{unit}.", amount(log.exp(), 3))
+    }
+
+    /// Computes the features of each line for the overall score, with the line's number.
+    pub fn by_line(&self, declaration: &Consignment) -> Vec<(u16, Features)> {
+        let lines = self.measure(declaration).into_iter();
+        lines.map(|it| (it.line.number.unwrap_or(1), it.features[OVERALL])).collect()
+    }
+
+    pub(crate) fn measure<'c>(&self, of: &'c Consignment) -> Vec<Measured<'c>> {
+        let features = |line| match &self.counts {
+            Counts::Version1(counts) => [counts.features(of, line, self.member); HEADS],
+            Counts::Version2(rates) => {
+                rates.features(&rates.subject(of, line, self.member), self.currency)
+            }
+        };
+        of.lines.iter().map(|line| Measured { line, features: features(line) }).collect()
+    }
+
+    /// Scores a declaration by its riskiest line, with at most `reasons` reasons for each score.
+    /// `model` is the one that this scorer was prepared for.
+    pub fn score(&self, model: &Model, declaration: &Consignment, reasons: usize) -> Score {
+        let lines = self.measure(declaration);
+        let rank = |at: usize, head: &Head| {
+            let scores = predict(&lines, at, head);
+            let worst = (0..scores.len()).reduce(|a, b| if scores[b] > scores[a] { b } else { a });
+            let worst = worst.expect("a consignment has at least one line");
+            let reasons = self.explain((declaration, &lines[worst]), (at, head), reasons);
+            (scores[worst], lines[worst].line, reasons, scores)
+        };
+        let mut at_stake = None;
+        let threat = |(threat, head): &(Threat, Head)| {
+            let (score, line, reasons, scores) = rank(threat.head(), head);
+            let mut found_codes = Vec::new();
+            if let (Threat::Revenue, Counts::Version2(rates)) = (threat, &self.counts) {
+                at_stake = self.at_stake(declaration, &scores);
+                found_codes = rates.found_codes(&rates.subject(declaration, line, self.member));
+            }
+            ThreatScore {
+                threat: *threat,
+                score,
+                line: line.number.unwrap_or(1),
+                reasons,
+                found_codes,
+            }
+        };
+        let threats = model.threats.iter().map(threat).collect();
+        let (score, line, reasons, _) = rank(OVERALL, &model.overall);
+        let is_absent =
+            |field| declaration.lines.iter().any(|it| declaration.states(it, field) < 3);
+        let is_unchecked = |Measured { line, features }: &Measured<'_>| {
+            line.value.is_some()
+                && [VALUE, VALUE_VS_MEDIAN].iter().all(|at| features[OVERALL][*at].is_nan())
+        };
+        let unchecked = Fields::which(|it| it == Field::Value && lines.iter().any(is_unchecked));
+        let relied = model.fields.iter();
+        Score {
+            score,
+            line: line.number.unwrap_or(1),
+            reasons,
+            threats,
+            at_stake: at_stake.map(|(Money { amount, currency }, basis)| AtStake {
+                amount: format!("{amount:.2}"),
+                currency,
+                basis,
+            }),
+            absent: relied.filter(|it| is_absent(*it)).map(Field::name).collect(),
+            unchecked: unchecked.iter().map(Field::name).collect(),
+            later_results: self.has_later_results(declaration),
         }
     }
+
+    /// Whether a control's day began a day or more after the declaration's. Members' zones differ by less.
+    fn has_later_results(&self, declaration: &Consignment) -> bool {
+        let next_ms = declaration.day_ms + precinto_protocol::aeo::DAY_MS;
+        self.history.counts.newest_day_ms().is_some_and(|it| it >= next_ms)
+    }
+
+    /// Returns the sum of the lines' amounts, each multiplied by its score, and the basis of the amounts.
+    pub(crate) fn at_stake(
+        &self,
+        of: &Consignment,
+        scores: &[f64],
+    ) -> Option<(Money, &'static str)> {
+        let has_taxes = of.lines.iter().all(|it| it.taxes.is_some());
+        let amounts = of.lines.iter().map(|it| if has_taxes { it.taxes } else { it.value });
+        let amounts = amounts.zip(scores).filter_map(|(money, score)| Some((money?, score)));
+        let sum = |currency| {
+            let converted = |(money, score): (Money, &f64)| {
+                Some(self.history.references.convert(money, currency, of.day)?.amount * score)
+            };
+            Some(Money { amount: amounts.clone().map(converted).sum::<Option<f64>>()?, currency })
+        };
+        let declared = amounts.clone().next()?.0.currency;
+        let money = self.currency.and_then(sum).or_else(|| sum(declared))?;
+        Some((money, if has_taxes { "taxes" } else { "value" }))
+    }
+
+    fn explain(
+        &self,
+        (of, Measured { line, features }): (&Consignment, &Measured<'_>),
+        (at_head, head): (usize, &Head),
+        reasons: usize,
+    ) -> Vec<Reason> {
+        if reasons == 0 {
+            return Vec::new();
+        }
+        let features = &features[at_head];
+        let contributions = head.contributions(features).into_iter().take(FEATURES.len());
+        let mut ranked: Vec<_> = contributions.enumerate().filter(|it| it.1 != 0.0).collect();
+        ranked.sort_by(|a, b| b.1.abs().total_cmp(&a.1.abs()));
+        let reason = |(at, contribution): (usize, f64)| {
+            let feature = &FEATURES[at];
+            let evidence = match (&self.counts, feature.kind) {
+                (Counts::Version1(counts), _) => Some(counts.evidence(of, line, self.member, at)),
+                (Counts::Version2(rates), Kind::Rate(group, scope)) => {
+                    rates.evidence(&rates.subject(of, line, self.member), (group, scope), at_head)
+                }
+                _ => Some(Evidence::default()),
+            };
+            let value = Some(features[at]).filter(|it| !it.is_nan() && evidence.is_some());
+            let is_stated = feature.fields().iter().all(|it| of.states(line, *it) > 0);
+            let currency = self.currency.or(line.value.map(|it| it.currency));
+            Reason::new(
+                feature,
+                contribution,
+                (value, is_stated),
+                currency,
+                evidence.unwrap_or_default(),
+            )
+        };
+        ranked.into_iter().take(reasons).map(reason).collect()
+    }
 }
 
-fn rate_sentence(reason: &Reason, subject: &str) -> String {
-    let Reason { controls, findings, members, .. } = *reason;
-    let is_own = reason.feature.starts_with("rate_own_");
-    let own = if is_own { " by your administration" } else { "" };
-    if controls == 0 {
-        return format!("No earlier control of this {subject}{own} is known.");
-    }
-    let plural = |count| if count == 1 { "" } else { "s" };
-    let counted = format!(
-        "{findings} of {controls} control{} of this {subject}{own} had a finding",
-        plural(controls)
-    );
-    let place = match findings > 0 && !is_own {
-        true => format!(", at {members} administration{}", plural(members)),
-        false => String::new(),
-    };
-    match reason.irregularities.join(", ") {
-        kinds if kinds.is_empty() => format!("{counted}{place}."),
-        kinds => format!("{counted}{place} ({kinds})."),
-    }
-}
-
-/// Formats a positive number with this many significant digits, or as a whole number if it has more.
-fn amount(number: f64, digits: u8) -> String {
-    // A number just below a power of ten is rounded up to it, and then needs one decimal less.
-    let magnitude = (number * (1.0 + 0.5 * 0.1_f64.powi(digits.into()))).log10().floor();
-    let decimals = (f64::from(digits) - 1.0 - magnitude).clamp(0.0, 9.0) as usize;
-    format!("{number:.decimals$}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn amounts_show_no_more_digits_than_they_have() {
-        let ratios = [0.0712, 0.71, 0.999, 1.04, 19440.5].map(|it| amount(it, 2));
-        assert_eq!(ratios, ["0.071", "0.71", "1.0", "1.0", "19440"]);
-    }
+/// Returns a head's score of each line.
+pub(crate) fn predict(lines: &[Measured<'_>], at: usize, head: &Head) -> Vec<f64> {
+    lines.iter().map(|line| head.predict(&line.features[at])).collect()
 }

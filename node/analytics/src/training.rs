@@ -1,17 +1,32 @@
-//! A member's training set: its rows, its manifest and its summary.
+//! A member's training set: its rows, their weights, and the models that are fitted to them.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
 use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 
 use crate::{
-    ControlResult, FEATURES, Features, Model, ModelError, Parameters,
-    card::{Data, Figure, Importance, Source, Warning},
-    features::in_time_order,
+    Consignment, ControlResult, Currency, FEATURE_VERSION, Features, Fingerprint, Head, History,
+    Model, ModelError, Parameters, References, Threat,
+    card::Calibration,
+    fields::{Field, Fields, Presence},
+    label::{Check, Selection},
+    metrics::split_mix,
+    model::{Example, logistic},
+    rates::Rates,
+    threat::OVERALL,
 };
 
-/// Findings below which a model is unreliable.
-const FEW_FINDINGS: u64 = 50;
+/// Findings below which a model is unreliable, and a threat gets no head.
+pub(crate) const FEW_FINDINGS: u64 = 50;
+
+/// Findings among random controls below which they neither calibrate nor evaluate a model.
+pub(crate) const FEW_RANDOM_FINDINGS: u64 = 20;
+
+/// Share of the results in which training hides each optional field, so that the model learns what an omission means.
+const BLANKED: f64 = 0.1;
+
+/// Controls by which the member's own hit rate is drawn towards that of all results.
+const PRIOR_CONTROLS: f64 = 10.0;
 
 /// A control result that may be used for training.
 #[derive(Clone, Debug)]
@@ -23,7 +38,14 @@ pub struct Input {
     /// Whether the agreement shares findings only. Such results would inflate every rate.
     pub findings_only: bool,
     /// The content.
-    pub result: ControlResult,
+    pub result: Arc<ControlResult>,
+}
+
+impl Input {
+    /// Returns the result as a [`History`] takes it.
+    pub fn entry(&self) -> (Fingerprint, &Arc<ControlResult>) {
+        (Fingerprint::of(&self.record), &self.result)
+    }
 }
 
 /// The reason why nothing can be learnt from the results.
@@ -32,7 +54,7 @@ pub enum DataError {
     /// No result has a label.
     #[error("no usable control results were found ({0} were read; none has a label)")]
     NoResults(u64),
-    /// All rows have this label.
+    /// All results have this label.
     #[error("{} of the usable control results has a finding; training needs both outcomes", if *.0 { "each" } else { "none" })]
     OneClass(bool),
 }
@@ -59,6 +81,8 @@ pub struct Row<'a> {
     pub holdout: bool,
     /// Whether the line had a finding.
     pub label: bool,
+    /// The weight with which each result counts once, and all members and kinds of checks have the same hit rate.
+    pub weight: f64,
     /// The features.
     pub features: &'a Features,
 }
@@ -68,12 +92,17 @@ pub struct TrainingSet {
     pub(crate) member: String,
     /// Sorted by owner and id.
     pub(crate) inputs: Vec<Input>,
-    /// Features of each input's lines.
+    pub(crate) references: Arc<References>,
+    pub(crate) currency: Option<Currency>,
+    pub(crate) presence: BTreeMap<Arc<str>, Presence>,
+    /// The threats with enough findings.
+    pub(crate) threats: Vec<Threat>,
+    /// For each input: the features of its lines for the overall head, then for each of `threats`.
     features: Vec<Vec<Features>>,
     /// Start and first day of the test period: the last quarter of the member's own results.
     pub(crate) test: Option<(u64, Date)>,
-    unlabelled: u64,
-    findings_only: u64,
+    pub(crate) unlabelled: u64,
+    pub(crate) findings_only: u64,
 }
 
 impl TrainingSet {
@@ -81,45 +110,123 @@ impl TrainingSet {
     ///
     /// # Errors
     /// If there are no labels, or labels of one class only.
-    pub fn new(member: &str, mut inputs: Vec<Input>) -> Result<TrainingSet, DataError> {
+    pub fn new(
+        member: &str,
+        mut inputs: Vec<Input>,
+        references: Arc<References>,
+    ) -> Result<TrainingSet, DataError> {
         let read = inputs.len() as u64;
         inputs.retain(|it| !it.findings_only);
         let findings_only = read - inputs.len() as u64;
         inputs.retain(|it| it.result.label().is_some());
         let unlabelled = read - findings_only - inputs.len() as u64;
         inputs.sort_by(|a, b| a.record.cmp(&b.record));
-        let mut labels = inputs.iter().flat_map(|it| &it.result.labels).flatten();
-        let first = *labels.next().ok_or(DataError::NoResults(read))?;
-        if labels.all(|label| *label == first) {
+        let results = || inputs.iter().map(|it| &*it.result);
+        let first = results().next().ok_or(DataError::NoResults(read))?.has_finding(OVERALL);
+        if results().all(|it| it.has_finding(OVERALL) == first) {
             return Err(DataError::OneClass(first));
         }
-        let results: Vec<_> = inputs.iter().map(|it| &it.result).collect();
-        let cases: Vec<_> = results.iter().map(|it| &it.consignment).collect();
-        let own = results.iter().filter(|it| *it.member == *member);
-        let mut days: Vec<_> = own.map(|it| (it.consignment.day_ms, it.day)).collect();
+        let own = results().filter(|it| *it.member == *member);
+        let mut days: Vec<_> = own.map(|it| (it.consignment.day_ms, it.consignment.day)).collect();
         days.sort_unstable();
-        Ok(TrainingSet {
+        let mut presence: BTreeMap<Arc<str>, Presence> = BTreeMap::new();
+        for it in results() {
+            presence.entry(it.member.clone()).or_default().count(it, it.has_finding(OVERALL), 1);
+        }
+        let mut set = TrainingSet {
             member: member.into(),
-            features: in_time_order(&results, &cases),
             test: days.get(days.len() * 3 / 4).copied(),
+            currency: usual_currency(results(), member),
+            threats: Vec::new(),
+            features: Vec::new(),
+            presence,
+            references,
             inputs,
             unlabelled,
             findings_only,
+        };
+        let has_enough = |it: &Threat| set.findings(it.head()) >= FEW_FINDINGS;
+        set.threats = Threat::ALL.into_iter().filter(has_enough).collect();
+        set.features = set.features_in_time_order();
+        Ok(set)
+    }
+
+    /// Returns the number of results with a finding for a head.
+    pub(crate) fn findings(&self, head: usize) -> u64 {
+        self.inputs.iter().filter(|it| it.result.has_finding(head)).count() as u64
+    }
+
+    /// Computes the features of each input from the results that were known before its day.
+    fn features_in_time_order(&self) -> Vec<Vec<Features>> {
+        let cases: Vec<_> = self.inputs.iter().map(|it| &it.result.consignment).collect();
+        let heads = [OVERALL].into_iter().chain(self.threats.iter().map(|it| it.head()));
+        let results = self.inputs.iter().map(Input::entry);
+        History::new(self.references.clone()).replay(results, &cases, |history, day| {
+            let rates = Rates::new(&history.counts, &history.references);
+            let rates = rates.ignoring(|member| self.presence[member].telling());
+            let features = |at: &usize| {
+                let result = &self.inputs[*at].result;
+                let shown = self.shown(result, BLANKED);
+                let lines =
+                    shown.lines.iter().map(|line| rates.subject(&shown, line, &result.member));
+                let lines: Vec<_> = lines.map(|it| rates.features(&it, self.currency)).collect();
+                heads.clone().flat_map(|head| lines.iter().map(move |it| it[head])).collect()
+            };
+            day.iter().map(features).collect()
         })
     }
 
-    /// Returns the labelled lines, sorted by owner and record.
-    pub fn rows(&self) -> impl Iterator<Item = Row<'_>> {
-        self.inputs.iter().zip(&self.features).flat_map(
-            |(Input { record, result, .. }, features)| {
-                let holdout = self.test.is_some_and(|(from_ms, _)| result.known_ms >= from_ms);
-                let lines = result.consignment.lines.iter().zip(&result.labels).zip(features);
-                lines.filter_map(move |((line, label), features)| {
-                    let (line, day) = (line.number, result.day);
-                    Some(Row { record, line, day, holdout, label: (*label)?, features })
-                })
-            },
-        )
+    /// Returns a result's consignment without the fields whose presence would hint at the outcome,
+    /// and with each field hidden in the share `blanked` of the results. An HS code is hidden by cutting it to its heading.
+    pub(crate) fn shown(&self, result: &ControlResult, blanked: f64) -> Consignment {
+        let (presence, found) = (&self.presence[&result.member], result.has_finding(OVERALL));
+        let (mut state, ignored) = (result.seed, presence.telling());
+        let mut draw = || split_mix(&mut state) as f64 / u64::MAX as f64;
+        let mut shown = result.consignment.without(Fields::which(|field| {
+            let kept = if field == Field::Hs { 1.0 } else { 1.0 - blanked };
+            draw() > kept * presence.evened(field, found) || ignored.has(field)
+        }));
+        if draw() < blanked {
+            shown.lines.iter_mut().for_each(|it| it.hs = it.hs.map(|hs| hs.first(4).unwrap_or(hs)));
+        }
+        shown
+    }
+
+    /// Returns the currency of the amounts among the features.
+    pub fn currency(&self) -> Option<Currency> {
+        self.currency
+    }
+
+    /// Returns the lines for the overall score, sorted by owner and record.
+    pub fn rows(&self) -> Vec<Row<'_>> {
+        self.rows_of(None, Part::All)
+    }
+
+    fn rows_of(&self, threat: Option<Threat>, part: Part) -> Vec<Row<'_>> {
+        let head = threat.map_or(OVERALL, Threat::head);
+        let slot = self.threats.iter().position(|it| Some(*it) == threat).map_or(0, |at| at + 1);
+        let mut rows = Vec::new();
+        for (Input { record, result, .. }, features) in self.part(part) {
+            let (lines, day) = (&result.consignment.lines, result.consignment.day);
+            let features = &features[slot * lines.len()..];
+            for ((line, share), features) in lines.iter().zip(result.shares(head)).zip(features) {
+                let (label, holdout) = (share > 0.0, self.is_holdout(result));
+                let weight = if label { share } else { 1.0 / lines.len() as f64 };
+                let row = Row { record, line: line.number, day, holdout, label, weight, features };
+                rows.push(((&*result.member, result.check), row));
+            }
+        }
+        even_hit_rates(&mut rows, &self.member);
+        rows.into_iter().map(|it| it.1).collect()
+    }
+
+    pub(crate) fn is_holdout(&self, result: &ControlResult) -> bool {
+        self.test.is_some_and(|(from_ms, _)| result.known_ms >= from_ms)
+    }
+
+    fn part(&self, part: Part) -> impl Iterator<Item = (&Input, &Vec<Features>)> {
+        let inputs = self.inputs.iter().zip(&self.features);
+        inputs.filter(move |(it, _)| part == Part::All || !self.is_holdout(&it.result))
     }
 
     /// Returns the start of the test period, Unix time in milliseconds; `None` without own results.
@@ -127,93 +234,106 @@ impl TrainingSet {
         self.test.map(|(from_ms, _)| from_ms)
     }
 
-    /// Whether a part has both classes, so that a model can be fitted to it.
-    pub fn can_fit(&self, part: Part) -> bool {
-        [false, true].into_iter().all(|label| self.part(part).any(|row| row.label == label))
+    /// Whether a part has both outcomes, so that a head can be fitted to it.
+    pub(crate) fn can_fit(&self, head: usize, part: Part) -> bool {
+        let has = |found| self.part(part).any(|(it, _)| it.result.has_finding(head) == found);
+        has(false) && has(true)
     }
 
-    fn part(&self, part: Part) -> impl Iterator<Item = Row<'_>> {
-        self.rows().filter(move |row| part == Part::All || !row.holdout)
-    }
-
-    /// Trains a model and returns its file.
-    ///
-    /// # Errors
-    /// If the part has one class only, or the parameters are invalid.
-    pub fn fit(&self, part: Part, parameters: Parameters) -> Result<Vec<u8>, ModelError> {
-        if !self.can_fit(part) {
-            return Err(ModelError("the results before the test period must include controls with and without a finding".into()));
+    /// Trains the overall head of a part that has both outcomes, and the heads of `threats` that can learn
+    /// something. Calls `step` after each head.
+    pub(crate) fn fit(
+        &self,
+        part: Part,
+        (parameters, threats): (Parameters, &[Threat]),
+        step: &mut dyn FnMut(),
+    ) -> Result<(Model, Option<Calibration>), ModelError> {
+        let mut fit = |threat: Option<Threat>| {
+            let rows = self.rows_of(threat, part).into_iter();
+            let example = |Row { features, label, weight, .. }| Example { features, label, weight };
+            let head = Head::fit(&rows.map(example).collect::<Vec<_>>(), parameters);
+            step();
+            head
+        };
+        let (mut overall, mut heads) = (fit(None)?, Vec::new());
+        for threat in threats.iter().filter(|it| self.can_fit(it.head(), part)) {
+            heads.push((*threat, fit(Some(*threat))?));
         }
-        let rows: Vec<_> = self.part(part).map(|row| (row.features, row.label)).collect();
-        Model::fit(&rows, parameters)
+        heads.retain(|(_, head)| head.depth() > 0);
+        let calibration = self.calibration(&overall, part).map(|(shift, calibration)| {
+            overall.0.base_score += shift;
+            heads.iter_mut().for_each(|(_, head)| head.0.base_score += shift);
+            calibration
+        });
+        Ok((Model::new(FEATURE_VERSION, self.currency, overall, heads), calibration))
+    }
+
+    /// Returns the shift of the log-odds with which the mean score of the member's random controls of
+    /// goods equals their hit rate, if these controls have enough of both outcomes.
+    fn calibration(&self, head: &Head, part: Part) -> Option<(f64, Calibration)> {
+        let random = self.part(part).filter(|(Input { result, .. }, _)| {
+            *result.member == *self.member
+                && (&result.selection, result.check) == (&Selection::Random, Check::Goods)
+        });
+        let case = |(Input { result, .. }, features): (&Input, &Vec<Features>)| {
+            let lines = features[..result.consignment.lines.len()].iter();
+            (
+                lines.map(|it| head.log_odds(it)).fold(f64::MIN, f64::max),
+                result.has_finding(OVERALL),
+            )
+        };
+        let cases: Vec<(f64, bool)> = random.map(case).collect();
+        let (controls, findings) =
+            (cases.len() as u64, cases.iter().filter(|it| it.1).count() as u64);
+        if findings.min(controls - findings) < FEW_RANDOM_FINDINGS {
+            return None;
+        }
+        let (mut low, mut high) = (-8.0, 8.0);
+        for _ in 0..30 {
+            let shift = f64::midpoint(low, high);
+            let expected: f64 = cases.iter().map(|it| logistic(it.0 + shift)).sum();
+            *(if expected < findings as f64 { &mut low } else { &mut high }) = shift;
+        }
+        Some((low, Calibration { controls, findings }))
     }
 
     /// Returns the records for the training manifest.
     pub fn records(&self) -> Vec<TrainingRecord> {
         self.inputs.iter().map(|it| it.record.clone()).collect()
     }
-
-    /// Summarizes the data for the card.
-    pub fn data(&self) -> Data {
-        let mut sources: BTreeMap<_, Source> = BTreeMap::new();
-        for Input { record, agreement, result, .. } in &self.inputs {
-            let source = sources.entry((&record.owner, agreement)).or_insert_with(|| Source {
-                member: record.owner.clone(),
-                agreement: agreement.clone(),
-                ..Source::default()
-            });
-            source.results += 1;
-            source.rows += result.labels.iter().flatten().count() as u64;
-            source.findings += result.labels.iter().filter(|it| **it == Some(true)).count() as u64;
-        }
-        let results = self.inputs.iter().map(|it| &it.result);
-        let unbiased = results.clone().filter(|it| it.is_unbiased());
-        let days = results.map(|it| it.day);
-        let text = |day: Option<Date>| day.expect("a training set is not empty").to_string();
-        Data {
-            from: text(days.clone().min()),
-            until: text(days.max()),
-            sources: sources.into_values().collect(),
-            unlabelled: self.unlabelled,
-            findings_only: self.findings_only,
-            unbiased_controls: unbiased.clone().count() as u64,
-            unbiased_findings: unbiased.filter(|it| it.label() == Some(true)).count() as u64,
-        }
-    }
 }
 
-impl Data {
-    /// Returns the warnings that follow from the training data.
-    pub fn warnings(&self) -> Vec<Warning> {
-        let mut warnings = Vec::new();
-        let findings: u64 = self.sources.iter().map(|it| it.findings).sum();
-        if findings < FEW_FINDINGS {
-            let message = format!(
-                "The training data has only {findings} findings. A model needs at least \
-                 {FEW_FINDINGS} to be reliable."
-            );
-            warnings.push(Warning::new("few-findings", message));
-        }
-        if self.sources.iter().all(|it| it.agreement.is_none()) {
-            let message = "The model was trained on your own results only. A partner's results \
-                           need an agreement in force with the purpose risk-model-training.";
-            warnings.push(Warning::new("no-partners", message));
-        }
-        warnings
-    }
+/// Returns the currency of most values in a member's results, or else in all results.
+fn usual_currency<'a>(
+    results: impl Iterator<Item = &'a ControlResult>,
+    member: &str,
+) -> Option<Currency> {
+    let values = results.flat_map(|result| {
+        let values = result.consignment.lines.iter().filter_map(|line| line.value);
+        values.map(move |it| (*result.member == *member, it.currency, 1))
+    });
+    Currency::most_used(values)
 }
 
-impl Importance {
-    /// Returns the features that a model uses, the most important first.
-    pub fn of(model: &Model) -> Vec<Importance> {
-        let shares = FEATURES.iter().zip(model.importance()).filter(|(_, share)| *share > 0.0);
-        let mut all: Vec<_> = shares
-            .map(|(feature, share)| Importance {
-                feature: feature.name.into(),
-                share: Figure(share),
-            })
-            .collect();
-        all.sort_by(|a, b| b.share.0.total_cmp(&a.share.0));
-        all
+/// Changes the weights so that every stratum has the hit rate of `member`'s examinations of goods.
+///
+/// The first tree then gets the same gradients as if each row had the log-odds of its stratum as an
+/// offset. Unlike an offset, weights need nothing but a column, so other software can use them too.
+fn even_hit_rates(rows: &mut [((&str, Check), Row<'_>)], member: &str) {
+    let mut strata: BTreeMap<(&str, Check), [f64; 2]> = BTreeMap::new();
+    for (stratum, row) in rows.iter() {
+        strata.entry(*stratum).or_default()[usize::from(row.label)] += row.weight;
+    }
+    let rate = |is_in: &dyn Fn((&str, Check)) -> bool, prior: f64, controls: f64| {
+        let parts = strata.iter().filter(|it| is_in(*it.0)).map(|it| it.1);
+        let (clean, found) = parts.fold((0.0, 0.0), |sum, it| (sum.0 + it[0], sum.1 + it[1]));
+        (found + prior * controls) / (clean + found + controls)
+    };
+    let own = rate(&|it| it.0 == member, rate(&|_| true, 0.5, 1.0), PRIOR_CONTROLS);
+    let target = rate(&|it| it == (member, Check::Goods), own, PRIOR_CONTROLS);
+    for (stratum, row) in rows {
+        let [clean, found] = strata[stratum];
+        let rate = (found + target) / (clean + found + 1.0);
+        row.weight *= if row.label { (1.0 - rate) / (1.0 - target) } else { rate / target };
     }
 }

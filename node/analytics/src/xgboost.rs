@@ -1,4 +1,7 @@
 //! The model file: XGBoost's JSON format (`gbtree`, `binary:logistic`, numeric splits).
+//!
+//! The file is the model of the overall score. The heads for threats are complete XGBoost models under
+//! the additional key `threats`, which XGBoost ignores.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +10,17 @@ use precinto_protocol::hash::{Hash, sha256};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::{FEATURES, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, ModelError};
+use crate::{
+    Currency, FEATURE_VERSION, FEATURES, Feature, Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES,
+    Model, ModelError, Threat,
+};
 
 /// Attribute with the SHA-256 of the file as it is with zeros in the digest's place. It detects
 /// damage to a file that is used without the registry.
 const CHECKSUM: &str = "precinto_sha256";
+
+/// Attribute with the currency of the amounts.
+const CURRENCY: &str = "precinto_currency";
 
 /// Smallest cover of a node: TreeSHAP divides by covers.
 const MIN_COVER: f32 = 1e-9;
@@ -27,6 +36,13 @@ const NO_CHILD: i64 = -1;
 
 #[derive(Deserialize)]
 struct File {
+    learner: Learner,
+    #[serde(default)]
+    threats: BTreeMap<Threat, ThreatFile>,
+}
+
+#[derive(Deserialize)]
+struct ThreatFile {
     learner: Learner,
 }
 
@@ -52,10 +68,12 @@ struct Booster {
     model: Option<Forest>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 struct Forest {
     #[serde(default)]
     trees: Vec<Nodes>,
+    #[serde(default)]
+    gbtree_model_param: BTreeMap<String, Value>,
 }
 
 /// One tree, as parallel arrays indexed by node.
@@ -77,19 +95,35 @@ fn ensure(holds: bool, problem: impl FnOnce() -> String) -> Result<(), ModelErro
 }
 
 /// Reads and validates a file.
-pub(crate) fn read(file: &[u8]) -> Result<GradientBooster, ModelError> {
+pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
     ensure(file.len() <= MAX_MODEL_BYTES, || format!("the file exceeds {MAX_MODEL_BYTES} bytes"))?;
-    ensure(file.iter().filter(|it| matches!(it, b'"' | b'[')).count() <= MAX_DELIMITERS, || {
+    ensure(delimiters(file) <= MAX_DELIMITERS, || {
         format!("the file has more texts and lists than a model of {MAX_TREES} trees")
     })?;
     let not_xgboost = |error| ModelError(format!("the file is not an XGBoost JSON model: {error}"));
-    let File { learner } = serde_json::from_slice(file).map_err(not_xgboost)?;
+    let File { learner, threats } = serde_json::from_slice(file).map_err(not_xgboost)?;
     if let Some(stated) = learner.attributes.get(CHECKSUM) {
         let blank = String::from_utf8_lossy(file).replacen(stated, &Hash::ZERO.to_hex(), 1);
         ensure(sha256(&[blank.as_bytes()]).to_hex() == *stated, || {
             "the file does not match its checksum: it was damaged or altered".into()
         })?;
     }
+    let is_of = |version: &u64| {
+        let features = Feature::of_version(*version).unwrap_or_default();
+        learner.feature_names.iter().eq(features.iter().map(|it| it.name))
+    };
+    let version = (1..FEATURE_VERSION).find(is_of).unwrap_or(FEATURE_VERSION);
+    let currency = learner.attributes.get(CURRENCY).and_then(|it| Currency::parse(it));
+    let head = |(threat, file): (Threat, ThreatFile)| match read_head(file.learner, version) {
+        Ok(head) => Ok((threat, head)),
+        Err(error) => Err(ModelError(format!("head {threat}: {error}"))),
+    };
+    let threats =
+        threats.into_iter().filter(|_| version > 1).map(head).collect::<Result<_, _>>()?;
+    Ok(Model::new(version, currency, read_head(learner, version)?, threats))
+}
+
+fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
     let kind = (learner.gradient_booster.name.as_str(), learner.objective.name.as_str());
     ensure(kind == ("gbtree", "binary:logistic"), || {
         format!(
@@ -97,8 +131,9 @@ pub(crate) fn read(file: &[u8]) -> Result<GradientBooster, ModelError> {
             kind.0, kind.1
         )
     })?;
-    let names = FEATURES.map(|it| it.name);
-    // Not `names.join`: LLVM 22 unrolls it for 20 names, and then an optimized build never ends.
+    let features = Feature::of_version(version).unwrap_or_default();
+    let names: Vec<_> = features.iter().map(|it| it.name).collect();
+    // Not `names.join`: LLVM 22 may unroll it, and then an optimized build never ends.
     ensure(learner.feature_names == names, || {
         format!("the model's feature names must be, in this order: {names:?}")
     })?;
@@ -110,22 +145,31 @@ pub(crate) fn read(file: &[u8]) -> Result<GradientBooster, ModelError> {
     let base = parameter("base_score").and_then(|it| it.trim_matches(['[', ']']).parse().ok());
     let base = base.map(|it: f32| f64::from(it)).filter(|it| *it > 0.0 && *it < 1.0);
     let base = base.ok_or_else(|| ModelError("base_score must be between 0 and 1".into()))?;
-    let trees = learner.gradient_booster.model.map(|it| it.trees).unwrap_or_default();
+    let Forest { mut trees, gbtree_model_param } =
+        learner.gradient_booster.model.unwrap_or_default();
+    // Early stopping leaves the later trees in the file. Models of version 1 have always scored with them.
+    if let Some(best) = learner.attributes.get("best_iteration").filter(|_| version > 1) {
+        let parallel = gbtree_model_param.get("num_parallel_tree").and_then(Value::as_str);
+        let counts = best.parse::<u16>().ok().zip(parallel.unwrap_or("1").parse::<u16>().ok());
+        let used = counts.map(|(best, parallel)| (usize::from(best) + 1) * usize::from(parallel));
+        let wrong = || ModelError(format!("best_iteration {best:?} is not a round of the model"));
+        trees.truncate(used.filter(|it| *it <= trees.len()).ok_or_else(wrong)?);
+    }
     ensure((1..=MAX_TREES).contains(&trees.len()), || {
         format!("the model has {} trees; it must have 1 to {MAX_TREES}", trees.len())
     })?;
     let mut booster = GradientBooster::default().set_base_score((base / (1.0 - base)).ln());
     for (at, nodes) in trees.iter().enumerate() {
-        booster
-            .trees
-            .push(nodes.tree().map_err(|error| ModelError(format!("tree {at}: {error}")))?);
+        booster.trees.push(
+            nodes.tree(names.len()).map_err(|error| ModelError(format!("tree {at}: {error}")))?,
+        );
     }
-    Ok(booster)
+    Ok(Head(booster))
 }
 
 impl Nodes {
     /// Converts the nodes that the root leads to. XGBoost leaves pruned nodes in the arrays.
-    fn tree(&self) -> Result<Tree, ModelError> {
+    fn tree(&self, features: usize) -> Result<Tree, ModelError> {
         let count = self.left_children.len();
         let lengths = [
             self.right_children.len(),
@@ -156,7 +200,7 @@ impl Nodes {
                 format!("node {at} has a value that is out of range")
             })?;
             let feature = if is_leaf { 0 } else { self.split_indices[at] };
-            ensure(feature < FEATURES.len(), || {
+            ensure(feature < features, || {
                 format!("node {at} refers to the unknown feature {feature}")
             })?;
             ensure(self.split_type[at] == 0, || format!("node {at} has a categorical split"))?;
@@ -179,14 +223,35 @@ impl Nodes {
 }
 
 /// Writes a trained model. The same trees give the same bytes.
-pub(crate) fn write(booster: &GradientBooster) -> Vec<u8> {
+pub(crate) fn write(model: &Model) -> Vec<u8> {
+    let (mut file, blank) = (write_head(&model.overall), Hash::ZERO.to_hex());
+    file["learner"]["attributes"][CHECKSUM] = json!(blank);
+    if let Some(currency) = model.currency {
+        file["learner"]["attributes"][CURRENCY] = json!(currency);
+    }
+    for (threat, head) in &model.threats {
+        file["threats"][threat.name()] = write_head(head);
+    }
+    let text = file.to_string();
+    text.replacen(&blank, &sha256(&[text.as_bytes()]).to_hex(), 1).into_bytes()
+}
+
+/// Whether a file is within the limits of [`read`].
+pub(crate) fn fits(file: &[u8]) -> bool {
+    file.len() <= MAX_MODEL_BYTES && delimiters(file) <= MAX_DELIMITERS
+}
+
+fn delimiters(file: &[u8]) -> usize {
+    file.iter().filter(|it| matches!(it, b'"' | b'[')).count()
+}
+
+fn write_head(Head(booster): &Head) -> Value {
     let trees: Vec<Value> = booster.trees.iter().enumerate().map(write_tree).collect();
     let (count, features) = (trees.len(), FEATURES.len().to_string());
     let base = (1.0 / (1.0 + (-booster.base_score).exp())) as f32;
-    let blank = Hash::ZERO.to_hex();
-    let file = json!({
+    json!({
         "learner": {
-            "attributes": { CHECKSUM: blank },
+            "attributes": {},
             "feature_names": FEATURES.map(|it| it.name),
             "feature_types": FEATURES.map(|_| "float"),
             "gradient_booster": {
@@ -205,9 +270,7 @@ pub(crate) fn write(booster: &GradientBooster) -> Vec<u8> {
             "objective": { "name": "binary:logistic", "reg_loss_param": { "scale_pos_weight": "1" } },
         },
         "version": [2, 1, 0],
-    });
-    let text = file.to_string();
-    text.replacen(&blank, &sha256(&[text.as_bytes()]).to_hex(), 1).into_bytes()
+    })
 }
 
 fn write_tree((id, tree): (usize, &Tree)) -> Value {

@@ -73,8 +73,8 @@ pub use accounts::{
     Account, AccountError, Accounts, ApiToken, OpenError, SessionLimits, token_digest,
 };
 pub use analytics::{
-    AnalyticsPort, ResultsPage, ResultsQuery, ScoreReason, ScoreRequest, Scored, Scores,
-    TrainingResult,
+    AnalyticsPort, ModelHealth, ModelWarning, MoneyAtStake, ResultsPage, ResultsQuery,
+    ScoreDetails, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer, TrainingResult,
 };
 pub use channels::{Channels, FurtherChannels, Siblings};
 pub use governance::{

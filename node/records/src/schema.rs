@@ -57,6 +57,7 @@ impl Schema {
         schema!(Document, "document", 1, "certificate-of-origin"),
         schema!(Model, "model", 1, "pooled"),
         schema!(Model, "model", 2, "pooled"),
+        schema!(Model, "model", 3, "pooled"),
     ];
 
     /// The version that new records of a type are written under.

@@ -9,7 +9,7 @@ use precinto_library::{PreviewSize, preview};
 use precinto_protocol::tables::Publish;
 use serde::{Deserialize, Serialize};
 
-use crate::table_cache::{ReadContents, ReadCorrelation};
+use crate::table_cache::{ReadContents, ReadCorrelation, ReadExchangeRates};
 
 /// The first argument with which the binary must call [`serve`].
 pub const ARGUMENT: &str = "internal-decoder";
@@ -34,6 +34,7 @@ pub fn serve() -> ! {
         Entry::of::<LoadCodes>(),
         Entry::of::<ReadContents>(),
         Entry::of::<ReadCorrelation>(),
+        Entry::of::<ReadExchangeRates>(),
     ])
 }
 

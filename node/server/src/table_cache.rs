@@ -12,7 +12,7 @@ use precinto_api::{NodeError, codes};
 use precinto_decoder::{Child, Decoder, Failure, Job, Limits, Output};
 use precinto_import::{
     Error,
-    tables::{Contents, Correlation},
+    tables::{Contents, Correlation, ExchangeRates},
 };
 use precinto_protocol::hash::Hash;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -29,6 +29,8 @@ static DECODER: Decoder = Decoder::new(&[ARGUMENT], 1);
 pub(crate) static CONTENTS: Cache<ReadContents, Contents> = Cache::new();
 
 pub(crate) static CORRELATIONS: Cache<ReadCorrelation, Correlation> = Cache::new();
+
+pub(crate) static EXCHANGE_RATES: Cache<ReadExchangeRates, ExchangeRates> = Cache::new();
 
 /// The arguments of [`Contents::read`].
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -59,6 +61,20 @@ impl Job for ReadCorrelation {
     fn run(self, file: &[u8], output: &mut Output) {
         let [from, to] = self.editions;
         output.message(&Correlation::read(file, &self.source, from, to).map_err(Refusal::from));
+    }
+}
+
+/// The argument of [`ExchangeRates::read`].
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ReadExchangeRates {
+    pub(crate) source: String,
+}
+
+impl Job for ReadExchangeRates {
+    const LIMITS: Limits = Limits { message_mib: 1, ..ReadContents::LIMITS };
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        output.message(&ExchangeRates::read(file, &self.source).map_err(Refusal::from));
     }
 }
 

@@ -3,13 +3,16 @@
 use std::time::Duration;
 
 use reqwest::Method;
-use serde::Serialize;
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::value::RawValue;
 
 use crate::{
     client::{Client, answer},
     error::ClientError,
-    types::{ResultsAnswer, ResultsQuery, ScoreOptions, ScoresAnswer, TransactionAnswer},
+    types::{
+        DetailedScores, ModelHealth, ResultsAnswer, ResultsQuery, ScoreOptions, ScoresAnswer,
+        TransactionAnswer,
+    },
 };
 
 impl Client {
@@ -33,12 +36,48 @@ impl Client {
         declarations: &[Box<RawValue>],
         options: &ScoreOptions,
     ) -> Result<ScoresAnswer, ClientError> {
+        self.request_scores(declarations, options).await
+    }
+
+    /// Scores like [`score`](Self::score), and also returns the scores by threat, the absent fields and the warnings.
+    ///
+    /// # Errors
+    /// As [`score`](Self::score).
+    pub async fn score_in_detail(
+        &self,
+        declarations: &[Box<RawValue>],
+        options: &ScoreOptions,
+    ) -> Result<DetailedScores, ClientError> {
+        self.request_scores(declarations, options).await
+    }
+
+    async fn request_scores<T: DeserializeOwned>(
+        &self,
+        declarations: &[Box<RawValue>],
+        options: &ScoreOptions,
+    ) -> Result<T, ClientError> {
         #[derive(Serialize)]
         struct Body<'a> {
             declarations: &'a [Box<RawValue>],
         }
         let request = self.request(Method::POST, &["v1", "analytics", "score"]);
         answer(request.query(options).json(&Body { declarations })).await
+    }
+
+    /// Compares the training data of the risk model with this record id with the results that may be used now.
+    ///
+    /// # Errors
+    /// `unknown-model`, `invalid-model`, and the retryable `rates-loading`.
+    pub async fn model_health(&self, id: &str) -> Result<ModelHealth, ClientError> {
+        self.get(&["v1", "records", "model", id, "health"], &()).await
+    }
+
+    /// Returns the exchange rates and HS correlations that the member's risk models use.
+    ///
+    /// # Errors
+    /// The retryable `rates-loading`.
+    pub async fn analytics_tables(&self) -> Result<serde_json::Value, ClientError> {
+        self.get(&["v1", "analytics", "tables"], &()).await
     }
 
     /// Activates the model with this record id. Needs the role `supervisor`.

@@ -12,6 +12,7 @@ mod governance;
 mod library;
 mod losses;
 mod records;
+mod scores;
 mod search;
 mod tables;
 pub(crate) mod text;
@@ -62,6 +63,9 @@ pub use records::{
     KeptRecord, Partner, PendingRecord, PendingRecords, PublicRecord, ReadBy, Reads, RecordFilter,
     RecordOpening, RecordScope, RecordVersion, RecordsAnswer, Sharing, ToldReading, ToldReads,
     VersionsAnswer,
+};
+pub use scores::{
+    AtStake, DetailedReason, DetailedScore, DetailedScores, ModelHealth, ModelWarning, ThreatScore,
 };
 pub use search::{
     Detailed, DetailedFound, DetailedList, DetailedNumber, DetailedOperator, DetailedPending,

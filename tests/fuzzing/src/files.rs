@@ -109,6 +109,7 @@ pub(crate) fn mapping(bytes: &[u8]) {
 pub(crate) fn model(bytes: &[u8]) {
     let _ = AnyCard::read(&String::from_utf8_lossy(bytes));
     let Ok(model) = Model::read(bytes) else { return };
+    let model = model.overall();
     assert!(model.depth() <= MAX_DEPTH);
     for value in [f32::NAN, -1.0, 0.3, 20.0] {
         let features = [value; FEATURES.len()];

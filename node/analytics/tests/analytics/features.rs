@@ -1,12 +1,15 @@
 //! Features and counts.
 
-use precinto_analytics::{Consignment, ControlResult, Counts, FEATURES, TrainingSet};
+use std::sync::Arc;
+
+use precinto_analytics::{Consignment, FEATURES, History, Input, TrainedOn, TrainingSet};
 use serde_json::{Value, json};
 
-use crate::{DOCUMENTS, OWN, POOLED, input, inputs, result};
+use crate::{DOCUMENTS, OWN, POOLED, codes, history_of, input, inputs, result, set_of};
 
-fn feature(counts: &Counts, declaration: &Value, name: &str) -> f32 {
-    let features = counts.features_by_line(&Consignment::of_declaration(declaration, OWN))[0].1;
+fn feature(history: &History, version: u64, declaration: &Value, name: &str) -> f32 {
+    let declaration = Consignment::of_declaration(declaration, OWN);
+    let features = history.features(version, None, OWN).by_line(&declaration)[0].1;
     features[FEATURES.iter().position(|it| it.name == name).unwrap()]
 }
 
@@ -23,18 +26,20 @@ fn no_feature_sees_the_future() {
                 document["result"] = if document["result"] == "A1" { "B1" } else { "A1" }.into();
             }
             if controlled.as_str() > day {
-                document["lines"] = json!([{"line": 1, "hs": "851713", "net_mass": "0.001"}]);
+                for line in document["lines"].as_array_mut().unwrap() {
+                    (line["hs"], line["net_mass"]) = ("851713".into(), "0.001".into());
+                }
             }
         }
         let rows = |set: &TrainingSet, up_to_the_day: bool| -> std::collections::BTreeMap<_, _> {
-            let rows =
-                set.rows().filter(|row| (row.day.to_string().as_str() <= day) == up_to_the_day);
+            let rows = set.rows().into_iter();
+            let rows = rows.filter(|row| (row.day.to_string().as_str() <= day) == up_to_the_day);
             rows.map(|it| {
                 ((it.record.owner.clone(), it.record.id, it.line), it.features.map(f32::to_bits))
             })
             .collect()
         };
-        let changed = TrainingSet::new(OWN, inputs(&changed)).unwrap();
+        let changed = set_of(inputs(&changed)).unwrap();
         let (before, after) = (rows(&POOLED, true), rows(&changed, true));
         let compared =
             before.iter().filter_map(|(key, features)| Some((features, after.get(key)?)));
@@ -57,24 +62,42 @@ fn a_row_sees_neither_its_own_day_nor_a_late_entry() {
         result(4, 5, 0, false),
         result(5, 6, 0, false),
     ];
-    let set = TrainingSet::new(OWN, documents.iter().map(|it| input(OWN, it)).collect()).unwrap();
-    let mut rates: Vec<_> = set.rows().map(|row| (row.day, row.features[3])).collect();
-    rates.sort_by_key(|it| it.0);
+    let all: Vec<_> = documents.iter().map(|it| input(OWN, it)).collect();
+    let cases = documents.map(|it| (it["controlled"].clone(), it)).map(|(time, mut it)| {
+        it["accepted"] = time;
+        Consignment::of_declaration(&it, OWN)
+    });
+    let cases: Vec<_> = cases.iter().collect();
+    let rates = |version| {
+        History::default().replay(all.iter().map(Input::entry), &cases, |history, day| {
+            let scorer = history.features(version, None, OWN);
+            day.iter().map(|at| scorer.by_line(cases[*at])[0].1[3]).collect()
+        })
+    };
     // (findings / overall rate + 10) / (controls + 10), where the overall rate is (findings + 1) / (controls + 2).
     let expected = [1.0, 1.0, 1.0, 1.0, (2.0 / 0.6 + 10.0) / 12.0, (3.0 * 7.0 / 4.0 + 10.0) / 14.0];
-    assert_eq!(rates.iter().map(|it| it.1).collect::<Vec<_>>(), expected.map(|it: f64| it as f32));
+    assert_eq!(rates(1), expected.map(|it: f64| it as f32));
+    // (2 + 1) / (2 × 2/3 + 1) and (3 + 1) / (4 × 3/5 + 1), rounded to a power of 1.2.
+    assert_eq!(rates(2), [1.0, 1.0, 1.0, 1.0, 1.2, 1.2]);
 }
 
 #[test]
 fn removing_results_undoes_adding_them() {
-    let results: Vec<_> = inputs(&DOCUMENTS).into_iter().map(|it| it.result).collect();
-    let (mut all, mut half) = (Counts::default(), Counts::default());
-    results.iter().for_each(|it| all.add(it));
-    results.iter().step_by(2).rev().for_each(|it| half.add(it));
-    results.iter().skip(1).step_by(2).for_each(|it| all.remove(it));
-    assert!(all == half && half.results() > 1_000);
-    results.iter().step_by(2).for_each(|it| all.remove(it));
-    assert!(all == Counts::default(), "nothing of a removed result stays in memory");
+    let all = inputs(&DOCUMENTS);
+    let half: Vec<_> = all.iter().step_by(2).rev().cloned().collect();
+    let features = |history: &History| -> Vec<_> {
+        let cases = DOCUMENTS.iter().step_by(7).map(|it| Consignment::of_declaration(&it.1, OWN));
+        let scorers = [1, 2].map(|version| history.features(version, None, OWN));
+        let lines = cases.flat_map(|it| scorers.each_ref().map(|scorer| scorer.by_line(&it)));
+        lines.flatten().map(|it| it.1.map(f32::to_bits)).collect()
+    };
+    let mut history = history_of(&all);
+    let before = features(&history);
+    all.iter().skip(1).step_by(2).for_each(|it| history.remove(it.entry().0));
+    assert!(features(&history) == features(&history_of(&half)) && features(&history) != before);
+    half.iter().for_each(|it| history.remove(it.entry().0));
+    assert!(features(&history) == features(&History::default()));
+    assert_eq!(history.members().count(), 0);
 }
 
 #[test]
@@ -86,26 +109,57 @@ fn operators_link_across_members_and_offices_do_not() {
             json!([{"role": "seller", "scheme": "uy-rut", "value": identifier}]);
         document
     };
-    let mut counts = Counts::default();
-    counts.add(&ControlResult::read(&with("21.403302/0011"), "br-rfb", 0));
-    let rate = |name| feature(&counts, &with("214033020011"), name);
-    assert!(rate("rate_exporter") > 1.0 && rate("rate_exporter_hs6") > 1.0);
-    assert_eq!([rate("rate_office"), rate("rate_own_exporter_hs6")], [1.0, 1.0]);
-    assert!(rate("rate_importer").is_nan() && rate("log_value").is_nan(), "absent is not zero");
+    let mut clean = result(1, 0, 0, false);
+    clean["office"] = "20".into();
+    clean["operators"] = json!([{"role": "seller", "scheme": "tin", "value": "IS0001"}]);
+    let history = history_of(&[input("br-rfb", &with("21.403302/0011")), input("br-rfb", &clean)]);
+    let rate = |version, name| feature(&history, version, &with("214033020011"), name);
+    for version in [1, 2] {
+        assert!(rate(version, "rate_exporter") > 1.0 && rate(version, "rate_exporter_hs6") > 1.0);
+        assert_eq!(["rate_office", "rate_own_exporter_hs6"].map(|it| rate(version, it)), [1.0; 2]);
+        assert!(rate(version, "log_value").is_nan(), "absent is not zero");
+    }
+    assert!(rate(1, "rate_importer").is_nan());
+    assert_eq!(rate(2, "rate_importer"), 1.0, "like an unknown importer");
 }
 
 #[test]
-fn values_are_compared_within_one_currency() {
-    let worth = |amount: &str, currency: &str| {
-        let mut document = result(0, 0, 0, false);
+fn without_exchange_rates_values_are_compared_within_one_currency() {
+    let worth = |number, amount: &str, currency: &str| {
+        let mut document = result(number, 0, 0, false);
         document["lines"][0]["value"] = json!({"amount": amount, "currency": currency});
         document
     };
-    let mut counts = Counts::default();
-    for (amount, currency) in [("100", "USD"), ("200", "USD"), ("90000", "USD"), ("5", "EUR")] {
-        counts.add(&ControlResult::read(&worth(amount, currency), OWN, 0));
+    let values = (0..).zip([("100", "USD"), ("200", "USD"), ("90000", "USD"), ("5", "EUR")]);
+    let all: Vec<_> = values.map(|(at, it)| input(OWN, &worth(at, it.0, it.1))).collect();
+    let history = history_of(&all);
+    for version in [1, 2] {
+        let ratio = |currency| {
+            feature(&history, version, &worth(9, "100", currency), "value_per_kg_vs_median").exp()
+        };
+        assert!((ratio("USD") - 0.5).abs() < 0.01 && ratio("BRL").is_nan());
     }
-    let ratio =
-        |currency| feature(&counts, &worth("100", currency), "value_per_kg_vs_median").exp();
-    assert!((ratio("USD") - 0.5).abs() < 0.01 && ratio("BRL").is_nan());
+}
+
+#[test]
+fn health_warns_of_lost_records_and_of_new_members() {
+    let (all, trained_on) = (inputs(&DOCUMENTS), TrainedOn::new(&POOLED.records()));
+    let health = |history: &History| trained_on.health(history, &trained_on.uncovered(history));
+    let without = |lost: usize| {
+        let mut history = history_of(&all);
+        let records = POOLED.records().into_iter().take(lost);
+        records.for_each(|it| history.remove(precinto_analytics::Fingerprint::of(&it)));
+        history
+    };
+    let few = health(&without(100));
+    assert_eq!((few.uncovered, few.warnings), (100, vec![]));
+    let many = health(&without(300));
+    assert!(many.warnings[0].message.contains("(300 of br-rfb)"), "{many:?}");
+    assert_eq!(codes(many.warnings), ["uncovered-data"]);
+
+    let (mut joined, new) = (without(0), input("ar-arca", &result(0, 0, 0, false)));
+    joined.insert(new.entry().0, Arc::clone(&new.result));
+    let joined = health(&joined);
+    assert_eq!(joined.new_members, ["ar-arca"]);
+    assert_eq!(codes(joined.warnings), ["new-members"]);
 }

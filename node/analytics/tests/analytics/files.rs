@@ -1,14 +1,25 @@
 //! Damaged and hostile model files.
 
-use precinto_analytics::{FEATURES, Model, Parameters, Part};
+use std::sync::LazyLock;
+
+use precinto_analytics::{FEATURES, Model, Parameters, TrainingSet};
 use serde_json::{Value, json};
 
-use crate::POOLED;
+use crate::{DOCUMENTS, POOLED, TRAINED, inputs, set_of};
 
 const TREE: &str = "/learner/gradient_booster/model/trees/0";
 
+fn fit(set: &TrainingSet, trees: usize) -> Vec<u8> {
+    set.train(Parameters { trees, depth: 2, ..Parameters::default() }, None, &mut || ())
+        .unwrap()
+        .file
+}
+
+/// A model of one member, which has too few findings for any threat.
 fn small() -> Vec<u8> {
-    POOLED.fit(Part::All, Parameters { trees: 2, depth: 2, ..Parameters::default() }).unwrap()
+    static FILE: LazyLock<Vec<u8>> =
+        LazyLock::new(|| fit(&set_of(inputs(&DOCUMENTS[..1_000])).unwrap(), 2));
+    FILE.clone()
 }
 
 /// The file as other software would write it: without the checksum.
@@ -28,7 +39,7 @@ fn each_kind_of_invalid_file_is_refused_with_its_cause() {
         (in_tree("right_children/0"), json!(-1), "invalid child index -1"),
         (in_tree("left_children/0"), json!(0), "cycle"),
         (in_tree("right_children/0"), json!(1), "shared node"),
-        (in_tree("split_indices/0"), json!(FEATURES.len()), "refers to the unknown feature 20"),
+        (in_tree("split_indices/0"), json!(FEATURES.len()), "refers to the unknown feature 26"),
         (in_tree("split_type/0"), json!(1), "categorical"),
         (in_tree("sum_hessian/1"), json!(0.0), "impossible cover"),
         (in_tree("sum_hessian/1"), json!(1e9), "impossible cover"),
@@ -46,6 +57,60 @@ fn each_kind_of_invalid_file_is_refused_with_its_cause() {
         let error = Model::read(file.to_string().as_bytes()).err().unwrap().to_string();
         assert!(error.contains(cause), "{place}: {error}");
     }
+}
+
+#[test]
+fn a_head_of_a_threat_is_validated_too() {
+    let mut file: Value = serde_json::from_slice(&TRAINED.file).unwrap();
+    file["learner"]["attributes"] = json!({});
+    *file.pointer_mut(&format!("/threats/revenue{TREE}/left_children/0")).unwrap() = json!(0);
+    let error = Model::read(file.to_string().as_bytes()).err().unwrap().to_string();
+    assert!(error.starts_with("head revenue: tree 0:"), "{error}");
+}
+
+#[test]
+fn trees_after_the_best_iteration_are_dropped_except_in_version_1() {
+    let read = |best: &str, version: u64| {
+        let mut file = foreign();
+        file["learner"]["attributes"] = json!({"best_iteration": best});
+        if version == 1 {
+            file["learner"]["feature_names"].as_array_mut().unwrap().truncate(20);
+            let trees = file.pointer_mut("/learner/gradient_booster/model/trees").unwrap();
+            for tree in trees.as_array_mut().unwrap() {
+                tree["split_indices"].as_array_mut().unwrap().fill(json!(0));
+            }
+        }
+        let model = Model::read(file.to_string().as_bytes()).map_err(|it| it.to_string())?;
+        Ok::<_, String>((model.feature_version(), model.overall().trees()))
+    };
+    assert_eq!([read("0", 2), read("1", 2), read("0", 1)], [Ok((2, 1)), Ok((2, 2)), Ok((1, 2))]);
+    assert_eq!(read("2", 2), Err("best_iteration \"2\" is not a round of the model".into()));
+}
+
+#[test]
+fn a_holdout_model_must_be_the_model_without_the_test_period() {
+    let trained_on = |is_used: &dyn Fn(usize, &mut Value) -> bool, trees| {
+        let mut documents = DOCUMENTS.clone();
+        let mut at = 0;
+        documents.retain_mut(|(_, document)| {
+            at += 1;
+            is_used(at, document)
+        });
+        Model::read(&fit(&set_of(inputs(&documents)).unwrap(), trees)).unwrap()
+    };
+    let is_early = |it: &Value| it["entered"].as_str().unwrap() < "2025-10";
+    let model = trained_on(&|_, _| true, 30);
+    let check =
+        |holdout: &Model| POOLED.check_holdout(&model, holdout).map_err(|it| it.to_string());
+    assert!(check(&trained_on(&|_, it| is_early(it), 30)).unwrap() > 0.7);
+    assert!(check(&model).unwrap_err().contains("the same scores"));
+    assert!(check(&trained_on(&|_, _| true, 29)).unwrap_err().contains("as many rows"));
+    let unrelated = |at: usize, it: &mut Value| {
+        it["result"] = if at.is_multiple_of(19) { "B1" } else { "A1" }.into();
+        is_early(it)
+    };
+    let error = check(&trained_on(&unrelated, 30)).unwrap_err();
+    assert!(error.contains("disagrees"), "{error}");
 }
 
 #[test]
@@ -68,8 +133,9 @@ fn a_tree_that_is_too_deep_is_refused() {
 #[test]
 fn no_altered_byte_changes_a_score_unnoticed() {
     let file = small();
+    let rows = POOLED.rows();
     let scores = |model: &Model| -> Vec<f64> {
-        POOLED.rows().step_by(50).map(|row| model.predict(row.features)).collect()
+        rows.iter().step_by(50).map(|row| model.overall().predict(row.features)).collect()
     };
     let original = scores(&Model::read(&file).unwrap());
     for at in 0..file.len() {
@@ -85,14 +151,14 @@ fn no_altered_byte_changes_a_score_unnoticed() {
 
 #[test]
 fn no_altered_byte_of_a_file_without_checksum_causes_a_panic() {
-    let (file, row) = (foreign().to_string().into_bytes(), POOLED.rows().last().unwrap());
+    let (file, row) = (foreign().to_string().into_bytes(), POOLED.rows().pop().unwrap());
     let mut loaded = 0;
     for (at, byte) in (0..file.len()).flat_map(|at| b"-09e".map(|byte| (at, byte))) {
         let mut altered = file.clone();
         altered[at] = byte;
         if let Ok(model) = Model::read(&altered) {
-            assert!((0.0..=1.0).contains(&model.predict(row.features)));
-            assert!(model.contributions(row.features).iter().all(|it| it.is_finite()));
+            assert!((0.0..=1.0).contains(&model.overall().predict(row.features)));
+            assert!(model.overall().contributions(row.features).iter().all(|it| it.is_finite()));
             loaded += 1;
         }
     }

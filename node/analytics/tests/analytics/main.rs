@@ -3,12 +3,16 @@
 
 mod features;
 mod files;
+mod real_data;
 mod scoring;
+mod shapes;
 mod training;
 
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
-use precinto_analytics::{ControlResult, Input, Parameters, Part, TrainingSet};
+use precinto_analytics::{
+    ControlResult, DataError, History, Input, Parameters, Trained, TrainingSet, card::Warning,
+};
 use precinto_protocol::{aeo::Date, hash::sha256, proof::trace::TrainingRecord, records::RecordId};
 use precinto_sample::{Options, Sample};
 use serde_json::{Value, json};
@@ -32,7 +36,7 @@ fn input(member: &str, document: &Value) -> Input {
         record: TrainingRecord { owner: member.into(), id, version: 1, commitment },
         agreement: (member != OWN).then(|| "pool".into()),
         findings_only: false,
-        result: ControlResult::read(document, member, 0),
+        result: Arc::new(ControlResult::read(document, member, 0)),
     }
 }
 
@@ -51,18 +55,47 @@ fn inputs(documents: &[(&str, Value)]) -> Vec<Input> {
     documents.iter().map(|(member, document)| input(member, document)).collect()
 }
 
-static POOLED: LazyLock<TrainingSet> =
-    LazyLock::new(|| TrainingSet::new(OWN, inputs(&DOCUMENTS)).unwrap());
+fn set_of(inputs: Vec<Input>) -> Result<TrainingSet, DataError> {
+    TrainingSet::new(OWN, inputs, Arc::default())
+}
 
-static MODEL_FILE: LazyLock<Vec<u8>> =
-    LazyLock::new(|| POOLED.fit(Part::All, Parameters::default()).unwrap());
+fn train(set: &TrainingSet) -> Trained {
+    set.train(Parameters::default(), None, &mut || ()).unwrap()
+}
+
+fn history_of(inputs: &[Input]) -> History {
+    let mut history = History::default();
+    inputs.iter().map(Input::entry).for_each(|(record, it)| history.insert(record, it.clone()));
+    history
+}
+
+fn codes(warnings: Vec<Warning>) -> Vec<String> {
+    warnings.into_iter().map(|it| it.code).collect()
+}
+
+/// Returns the codes of all warnings on the card.
+fn warnings(set: &TrainingSet, trained: &Trained) -> Vec<String> {
+    let evaluation = trained.evaluation.iter().flat_map(|it| it.warnings());
+    let others = [set.data().warnings(), set.warnings(), trained.warnings.clone()];
+    codes(others.into_iter().flatten().chain(evaluation).collect())
+}
+
+/// Returns a number from 0 to 1 that depends only on its arguments.
+fn chance(purpose: &str, number: u32) -> f64 {
+    let hash = sha256(&[purpose.as_bytes(), &number.to_le_bytes()]);
+    f64::from(u32::from_le_bytes(*hash.0.first_chunk().unwrap())) / f64::from(u32::MAX)
+}
+
+static POOLED: LazyLock<TrainingSet> = LazyLock::new(|| set_of(inputs(&DOCUMENTS)).unwrap());
+
+static TRAINED: LazyLock<Trained> = LazyLock::new(|| train(&POOLED));
 
 /// A result on a day of 2025 with one line, whose goods are `kind`.
 fn result(number: u32, day: u32, kind: u32, found: bool) -> Value {
     let time = format!("{}T12:00:00Z", Date(Date::parse("2025-01-01").unwrap().0 + day));
     json!({
         "reference": format!("R-{number}"), "controlled": time, "entered": time,
-        "result": if found { "A5" } else { "A1" },
+        "result": if found { "A5" } else { "A1" }, "controls": ["40"],
         "lines": [{"line": 1, "hs": "080390", "origin": "EC", "net_mass": format!("{}", 100 + kind)}],
     })
 }

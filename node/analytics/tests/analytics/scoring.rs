@@ -1,10 +1,10 @@
 //! Scores and their reasons.
 
-use precinto_analytics::{Consignment, ControlResult, Counts, FEATURES, Model, Score, score};
+use precinto_analytics::{Consignment, FEATURES, History, Model, Score};
 use precinto_records::read_declaration;
 use serde_json::{Value, json};
 
-use crate::{DOCUMENTS, MODEL_FILE, OWN, POOLED, inputs};
+use crate::{DOCUMENTS, OWN, POOLED, TRAINED, history_of, input, inputs};
 
 fn declaration(lines: &[&str]) -> Value {
     let line = |(number, hs)| json!({"line": number, "hs": hs, "origin": "IS"});
@@ -16,26 +16,29 @@ fn declaration(lines: &[&str]) -> Value {
     })
 }
 
-fn scored(counts: &Counts, lines: &[&str]) -> Score {
-    let model = Model::read(&MODEL_FILE).unwrap();
-    score(&model, counts, &Consignment::of_declaration(&declaration(lines), OWN), 20)
+fn scored(history: &History, lines: &[&str]) -> Score {
+    let model = Model::read(&TRAINED.file).unwrap();
+    let declaration = Consignment::of_declaration(&declaration(lines), OWN);
+    history.scorer(&model, OWN).score(&model, &declaration, 26)
 }
 
 #[test]
 fn findings_raise_the_score_of_their_line_and_are_named_in_its_reasons() {
-    let mut counts = Counts::default();
-    inputs(&DOCUMENTS).iter().for_each(|it| counts.add(&it.result));
-    let before = scored(&counts, &["030211", "970191"]);
-    for (member, code) in [("br-rfb", "B1"), ("br-rfb", "B1"), ("cl-sna", "B1"), ("cl-sna", "A1")] {
+    let mut history = history_of(&inputs(&DOCUMENTS));
+    let before = scored(&history, &["030211", "970191"]);
+    let controls = [("br-rfb", "B1"), ("br-rfb", "B1"), ("cl-sna", "B1"), ("cl-sna", "A1")];
+    for (number, (member, code)) in controls.into_iter().enumerate() {
         let mut result = declaration(&["030211", "970191", "970191"]);
         (result["result"], result["controls"]) = (code.into(), json!(["40"]));
         result["irregularities"] =
             json!([{"type": "drugs", "line": 6}, {"type": "drugs", "line": 7}]);
-        counts.add(&ControlResult::read(&result, member, 0));
+        (result["reference"], result["controlled"]) = (number.into(), result["accepted"].clone());
+        let result = input(member, &result);
+        history.insert(result.entry().0, result.result.clone());
     }
-    let after = scored(&counts, &["030211", "970191"]);
+    let after = scored(&history, &["030211", "970191"]);
     assert!(after.score > 2.0 * before.score, "{before:?} {after:?}");
-    assert_eq!((after.line, after.score), (6, scored(&counts, &["970191"]).score));
+    assert_eq!((after.line, after.score), (6, scored(&history, &["970191"]).score));
     let reason = after.reasons.iter().find(|it| it.feature == "rate_exporter_hs6").unwrap();
     assert_eq!(
         reason.text,
@@ -47,14 +50,17 @@ fn findings_raise_the_score_of_their_line_and_are_named_in_its_reasons() {
 
 #[test]
 fn a_higher_rate_never_lowers_a_score() {
-    let model = Model::read(&MODEL_FILE).unwrap();
-    let rates = FEATURES.iter().enumerate().filter(|(_, it)| it.name.starts_with("rate_"));
+    let model = Model::read(&TRAINED.file).unwrap();
+    let rates = FEATURES
+        .iter()
+        .enumerate()
+        .filter(|(_, it)| it.name.starts_with("rate_") || it.name.starts_with("recent_"));
     for (at, feature) in rates {
-        for row in POOLED.rows().step_by(11) {
+        for row in POOLED.rows().into_iter().step_by(11) {
             let mut features = *row.features;
             let scores = [0.2, 0.6, 0.9, 1.0, 1.2, 2.0, 4.0, 9.0].map(|rate| {
                 features[at] = rate;
-                model.predict(&features)
+                model.overall().predict(&features)
             });
             assert!(scores.is_sorted(), "{}: {scores:?}", feature.name);
         }
@@ -63,10 +69,12 @@ fn a_higher_rate_never_lowers_a_score() {
 
 #[test]
 fn contributions_add_up_to_the_score() {
-    let model = Model::read(&MODEL_FILE).unwrap();
-    for row in POOLED.rows().step_by(97) {
-        let log_odds: f64 = model.contributions(row.features).iter().sum();
-        assert!((1.0 / (1.0 + (-log_odds).exp()) - model.predict(row.features)).abs() < 1e-5);
+    let model = Model::read(&TRAINED.file).unwrap();
+    for row in POOLED.rows().into_iter().step_by(97) {
+        let log_odds: f64 = model.overall().contributions(row.features).iter().sum();
+        assert!(
+            (1.0 / (1.0 + (-log_odds).exp()) - model.overall().predict(row.features)).abs() < 1e-5
+        );
     }
 }
 

@@ -216,6 +216,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(library::annotating::adjudicate))
         .routes(routes!(analytics::models::activate))
         .routes(routes!(analytics::models::retire))
+        .routes(routes!(analytics::health::show))
+        .routes(routes!(analytics::health::tables))
         .routes(routes!(
             analytics::training::start,
             analytics::training::show,

@@ -115,6 +115,8 @@ fn the_clients_types_are_those_of_the_document() {
         check::<Agreement>(&document, "get", "/v1/agreements/{id}"),
         check::<ResultsAnswer>(&document, "get", "/v1/analytics/results"),
         check::<ScoresAnswer>(&document, "post", "/v1/analytics/score"),
+        check::<DetailedScores>(&document, "post", "/v1/analytics/score"),
+        check::<ModelHealth>(&document, "get", "/v1/records/model/{id}/health"),
         check::<TrainingJob>(&document, "post", "/v1/analytics/training"),
         check::<ModelHistory>(&document, "get", "/v1/records/{type}/{id}/versions"),
         check::<AuditAnswer>(&document, "get", "/v1/audit/reads"),

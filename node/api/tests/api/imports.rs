@@ -112,7 +112,7 @@ async fn a_reader_converts_a_sheet_to_declarations() {
     form["defaults"] = json!({ "direction": "import", "hs_edition": "2022" });
     let answer = preview(&api, "declarations", form.clone()).await.json();
     assert_eq!((&answer["missing"], &answer["rows"]), (&json!(["transport_mode"]), &json!([])));
-    preview(&api, "control-result", form.clone()).await.problem(422, "invalid-field");
+    preview(&api, "control-result", form.clone()).await.problem(400, "invalid-field");
 
     (form["defaults"]["transport_mode"], form["mapping"]) = (json!("1"), json!({ "zone": "UTC" }));
     let send = |token| {

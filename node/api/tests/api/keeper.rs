@@ -394,6 +394,14 @@ impl AnalyticsPort for FakeKeeper {
         Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
     }
 
+    fn health(&self, _: RecordId) -> PortFuture<'_, precinto_api::ModelHealth> {
+        Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
+    }
+
+    fn tables(&self) -> PortFuture<'_, serde_json::Value> {
+        Box::pin(async { Ok(serde_json::json!({})) })
+    }
+
     fn check_model(&self, _: RecordId) -> PortFuture<'_, ()> {
         Box::pin(async { Ok(()) })
     }

@@ -1,12 +1,22 @@
 //! A model card in words and tables, for the terminal and for the HTML report.
 
-use precinto_analytics::card::{Card, Data, Estimate, Evaluation, Method, Warning};
+use precinto_analytics::card::{
+    Calibration, Card, Data, Estimate, Evaluation, Method, RandomControls, Recovered, ThreatCard,
+    Warning,
+};
 
 use super::registry::Registered;
 use crate::output::{self, Table};
 
 /// The inspection budget of the summary, in percent.
 pub(super) const BUDGET: u8 = 5;
+
+/// The inspection budget of each threat, in percent.
+const THREAT_BUDGET: u8 = 1;
+
+/// The introduction to the table of threats.
+pub(super) const THREATS: &str =
+    "Scores by threat, tested on the same cases, each with a budget of its own:";
 
 /// Prints a model that was just registered, and the next step.
 pub(super) fn print_registered(model: &Registered<Card>, json: bool) {
@@ -24,10 +34,20 @@ pub(super) fn print(card: &Card, status: &str) {
     output::table(&sources(&card.data));
     output::line(format_args!("{}", left_out(&card.data)));
     if let Some(evaluation) = &card.evaluation {
+        at_the_border(evaluation).inspect(|it| output::line(format_args!("\n{it}")));
         output::line(format_args!("\n{}", test_cases(evaluation)));
         output::table(&methods(evaluation, BUDGET));
         gain(evaluation).inspect(|gain| output::line(format_args!("{gain}")));
     }
+    if !card.threats.is_empty() {
+        output::line(format_args!("\n{THREATS}"));
+        output::table(&threats(&card.threats));
+    }
+    if let Some(money) = card.evaluation.as_ref().and_then(|it| it.money.as_ref()) {
+        output::line(format_args!("\n{}", recovered(money)));
+        output::table(&recovered_shares(money));
+    }
+    output::line(format_args!("\n{}", meaning(card)));
     print_warnings(&card.warnings);
 }
 
@@ -74,6 +94,21 @@ pub(super) fn left_out(data: &Data) -> String {
     )
 }
 
+/// Says what a score means.
+pub(super) fn meaning(card: &Card) -> String {
+    let currency =
+        card.currency.map_or_else(String::new, |it| format!(" Amounts are compared in {it}."));
+    match card.calibration {
+        Some(Calibration { controls, findings }) => format!(
+            "The scores are calibrated on {controls} own random controls of goods, of which {} had a finding.{currency}",
+            percent(findings, controls)
+        ),
+        None => format!(
+            "Scores rank declarations. They are not probabilities, because they are not calibrated on random controls.{currency}"
+        ),
+    }
+}
+
 /// Compares the rate of findings in the training data with that of unbiased controls.
 pub(super) fn selection_bias(data: &Data) -> String {
     let sum = |of: fn(&precinto_analytics::card::Source) -> u64| data.sources.iter().map(of).sum();
@@ -85,15 +120,77 @@ pub(super) fn selection_bias(data: &Data) -> String {
         ),
     };
     format!(
-        "Scores rank declarations; they are not probabilities, because most controls were selected \
-         by risk. Of all lines, {} had a finding. {unbiased}",
-        percent(sum(|it| it.findings), sum(|it| it.rows))
+        "The findings are {} of all results. {unbiased}",
+        percent(sum(|it| it.findings), sum(|it| it.results))
     )
+}
+
+/// Describes the model on random controls; `None` if the card has no such figures.
+pub(super) fn at_the_border(evaluation: &Evaluation) -> Option<String> {
+    let RandomControls { cases, findings, mean_score, metrics } = evaluation.random.as_ref()?;
+    let tested = format!(
+        "{cases} own random controls from {} on, {findings} of them irregular",
+        evaluation.from
+    );
+    Some(match metrics.as_ref().and_then(|it| Some((it.auc, it.at(BUDGET)?))) {
+        None => format!("At the border: unknown. There are too few random controls: {tested}."),
+        Some((auc, at)) => format!(
+            "At the border, measured on {tested} (95 % intervals): AUC {auc}, precision at {BUDGET} % {}, recall {}. \
+             The mean score is {:.3}, and the hit rate {:.3}.",
+            at.precision,
+            at.recall,
+            mean_score.0,
+            *findings as f64 / *cases as f64
+        ),
+    })
+}
+
+pub(super) fn threats(threats: &[ThreatCard]) -> Table {
+    let recall = format!("RECALL AT {THREAT_BUDGET} %");
+    let mut table =
+        Table::new(["THREAT", "FINDINGS", "IN THE TEST", "AUC", &recall, "WITH THE OVERALL SCORE"]);
+    for ThreatCard { threat, findings, evaluation, .. } in threats {
+        let figures = evaluation.as_ref().and_then(|it| {
+            let (own, single) =
+                (it.metrics.at(THREAT_BUDGET)?.recall, it.single.at(THREAT_BUDGET)?.recall);
+            Some([
+                it.findings.to_string(),
+                it.metrics.auc.to_string(),
+                own.to_string(),
+                single.to_string(),
+            ])
+        });
+        let [tested, auc, own, single] = figures.unwrap_or_else(|| ["-"; 4].map(String::from));
+        table.row([threat.to_string(), findings.to_string(), tested, auc, own, single]);
+    }
+    table
+}
+
+pub(super) fn recovered(money: &Recovered) -> String {
+    format!(
+        "Share of the recovered duties and taxes ({} test cases, in {}) among the top cases:",
+        money.findings, money.currency
+    )
+}
+
+pub(super) fn recovered_shares(money: &Recovered) -> Table {
+    let mut table =
+        Table::new(["TOP", "BY MONEY AT STAKE", "BY THE SCORE FOR REVENUE", "BY VALUE ALONE"]);
+    for it in &money.budgets {
+        let [at_stake, score, value] =
+            [it.at_stake, it.score, it.value].map(|it| format!("{:.2}", it.0));
+        table.row([format!("{} %", it.percent), at_stake, score, value]);
+    }
+    table
 }
 
 pub(super) fn test_cases(evaluation: &Evaluation) -> String {
     let Evaluation { cases, from, findings, .. } = evaluation;
-    let what = if evaluation.basis == "truth" { "sample declarations" } else { "own controls" };
+    let what = if evaluation.basis == "truth" {
+        "sample declarations"
+    } else {
+        "own controls, however selected,"
+    };
     format!(
         "Tested on {cases} {what} from {from} on, {findings} of them irregular (95 % intervals):"
     )

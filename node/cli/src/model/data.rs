@@ -1,8 +1,14 @@
 //! Reading the control results that may be used for training.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-use precinto_analytics::{ControlResult, Counts, DataError, Input, TrainingSet, card::Source};
+use precinto_analytics::{
+    ControlResult, DataError, History, Input, PublishedTables, References, TrainingSet,
+    card::Source,
+};
 use precinto_client::{
     Client,
     types::{Coverage, ResultsQuery, TrainingResult},
@@ -11,7 +17,8 @@ use precinto_protocol::{agreements::Purpose, hash::Hash, proof::trace::TrainingR
 use serde::Serialize;
 use serde_json::Value;
 
-use crate::{coverage::Needed, exit::Failure, progress::Progress};
+use super::health::when_loaded;
+use crate::{coverage::Needed, exit::Failure, output, progress::Progress};
 
 /// The results that training needs.
 pub(super) const NEEDED: Needed<'static> =
@@ -61,7 +68,7 @@ pub(super) async fn read(
         let document: Value = serde_json::from_str(text)?;
         inputs.push(Input {
             record: record(&result)?,
-            result: ControlResult::read(&document, &result.member, result.recorded_ms),
+            result: Arc::new(ControlResult::read(&document, &result.member, result.recorded_ms)),
             agreement: result.agreement,
             findings_only: result.findings_only,
         });
@@ -71,12 +78,36 @@ pub(super) async fn read(
     Ok(inputs)
 }
 
-/// Returns the rates that a node would score with now.
-pub(crate) async fn counts(client: &Client, json: bool) -> anyhow::Result<Counts> {
-    let mut counts = Counts::default();
-    let inputs = read(client, ResultsQuery::default(), None, json).await?;
-    inputs.iter().filter(|it| !it.findings_only).for_each(|it| counts.add(&it.result));
-    Ok(counts)
+/// Returns the node's exchange rates and HS correlations. An older node has none.
+async fn references(client: &Client) -> anyhow::Result<Arc<References>> {
+    let tables: PublishedTables = match when_loaded(|| client.analytics_tables()).await {
+        Ok(tables) => serde_json::from_value(tables)?,
+        Err(error) if error.code() == Some("unknown-path") => PublishedTables::default(),
+        Err(error) => return Err(error.into()),
+    };
+    for cause in &tables.unusable {
+        output::notice(format_args!(
+            "warning: The node cannot use a published table: {cause}. [unusable-table]"
+        ));
+    }
+    Ok(Arc::new(References::new(&tables)))
+}
+
+/// Returns the results and the tables that a node would score with now.
+pub(crate) async fn usable(
+    client: &Client,
+    json: bool,
+) -> anyhow::Result<(Vec<Input>, Arc<References>)> {
+    let mut inputs = read(client, ResultsQuery::default(), None, json).await?;
+    inputs.retain(|it| !it.findings_only);
+    Ok((inputs, references(client).await?))
+}
+
+/// Counts results.
+pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History {
+    let mut history = History::new(references);
+    inputs.iter().map(Input::entry).for_each(|(record, it)| history.insert(record, it.clone()));
+    history
 }
 
 /// Computes the rows of the training set of the node's member.
@@ -85,7 +116,7 @@ pub(super) async fn training_set(
     inputs: Vec<Input>,
 ) -> anyhow::Result<TrainingSet> {
     let member = client.status().await?.member;
-    TrainingSet::new(&member, inputs).map_err(|error| {
+    TrainingSet::new(&member, inputs, references(client).await?).map_err(|error| {
         let hint = "file more control results (`precinto record file control-result`), or agree with \
                     partners on the purpose risk-model-training (`precinto agreement propose`)";
         let code = match error {

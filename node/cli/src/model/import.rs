@@ -5,14 +5,11 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use clap::Args;
 use precinto_analytics::{
-    Model, Parameters,
+    Model, Parameters, TrainingSet, UNEVALUATED,
     card::{Evaluation, Warning},
 };
 use precinto_client::{Client, types::ResultsQuery};
-use precinto_protocol::{
-    hash::{Hash, sha256},
-    proof::trace::Manifest,
-};
+use precinto_protocol::hash::{Hash, sha256};
 
 use super::{
     card,
@@ -20,7 +17,6 @@ use super::{
     read_model,
     registry::{self, Unregistered},
     table,
-    train::UNEVALUATED,
 };
 use crate::exit::Failure;
 
@@ -48,7 +44,7 @@ pub struct Import {
 
 impl Import {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let (file, _) = read_model(&self.file)?;
+        let (file, model) = read_model(&self.file)?;
         let altered = format!("{} does not have the specified SHA-256", self.file.display());
         ensure!(
             self.sha256.is_none_or(|it| it == sha256(&[&file])),
@@ -60,6 +56,16 @@ impl Import {
         );
         let holdout = self.holdout_model.as_deref().map(read_model).transpose()?;
         let (lineage, manifest) = table::read(&self.table)?;
+        let (model, version) = (model.or_in(lineage.currency), lineage.feature_version);
+        let unfit = format!(
+            "{} does not have the features of the table, which are of version {version}",
+            self.file.display()
+        );
+        let hint = "train the model on all columns after `label`";
+        ensure!(model.feature_version() == version, Failure::failed("invalid-model", unfit, hint));
+        let hint = "check the labels and the settings of the training";
+        let constant = "the model has no split, so it would give every declaration the same score";
+        ensure!(model.overall().depth() > 0, Failure::failed("no-splits", constant, hint));
         registry::check_can_register(client).await?;
         let member = client.status().await?.member;
         let mut own = lineage.data.sources.iter().filter(|it| it.agreement.is_none());
@@ -74,7 +80,7 @@ impl Import {
         );
         data::check_agreements(client, data::agreements(&lineage.data.sources)).await?;
 
-        let mut warnings = Vec::new();
+        let mut warnings = lineage.warnings;
         warnings.extend(lineage.incomplete.map(|it| Warning::new("incomplete", it + ".")));
         let changes = Changes::of(client, &manifest.records, json).await?;
         if changes != Changes::default() {
@@ -85,8 +91,15 @@ impl Import {
             warnings.push(Warning::new("stale-table", message));
         }
         let evaluation = match holdout {
-            Some((_, model)) => {
-                evaluate(client, &model, (&manifest, lineage.test_from_ms), json).await?
+            Some((_, holdout)) => {
+                let holdout = holdout.or_in(lineage.currency);
+                let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
+                inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
+                let set = data::training_set(client, inputs).await?;
+                let unverified = check_holdout(&set, &model, &holdout)?;
+                let evaluation = evaluate(&set, &holdout, lineage.test_from_ms)?;
+                warnings.extend(evaluation.is_ok().then_some(unverified));
+                evaluation
             }
             None => Err("The model was imported without --holdout-model, so it was not evaluated."),
         };
@@ -98,7 +111,10 @@ impl Import {
             learning_rate: None,
             table: Some(lineage.sha256),
             data: lineage.data,
+            currency: lineage.currency,
+            calibration: None,
             evaluation: evaluation.ok(),
+            threats: Vec::new(),
             warnings,
         };
         card::print_registered(&model.register(client, &self.name, json).await?, json);
@@ -106,20 +122,32 @@ impl Import {
     }
 }
 
+/// Refuses a holdout model that cannot be one, and returns the warning for any other.
+fn check_holdout(set: &TrainingSet, model: &Model, holdout: &Model) -> anyhow::Result<Warning> {
+    let correlation = set.check_holdout(model, holdout).map_err(|error| {
+        let hint = "train the holdout model with the model's settings on the rows with holdout 0, or leave out --holdout-model";
+        Failure::failed("invalid-model", error.to_string(), hint)
+    })?;
+    let message = format!(
+        "The figures are those of a second model. They rest on the importer's statement that this second model has \
+         the same settings and never saw the test period. The correlation of the two models' scores is {correlation:.2}."
+    );
+    Ok(Warning::new("unverified-holdout", message))
+}
+
 /// Evaluates a holdout model on the table's records, or says why that is not possible.
-async fn evaluate(
-    client: &Client,
+fn evaluate(
+    set: &TrainingSet,
     model: &Model,
-    (manifest, test_from_ms): (&Manifest, Option<u64>),
-    json: bool,
+    test_from_ms: Option<u64>,
 ) -> anyhow::Result<Result<Evaluation, &'static str>> {
-    let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
-    inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
-    let set = data::training_set(client, inputs).await?;
     if set.test_from_ms() != test_from_ms {
         return Ok(Err("The model was not evaluated: changed results have moved the test period."));
     }
-    let parameters =
-        Parameters { trees: model.trees(), depth: model.depth().max(1), ..Parameters::default() };
-    Ok(set.evaluate(model, parameters, None)?.ok_or(UNEVALUATED))
+    let parameters = Parameters {
+        trees: model.overall().trees(),
+        depth: model.overall().depth().max(1),
+        ..Parameters::default()
+    };
+    Ok(set.evaluate(model, parameters, None)?.map(|it| it.0).ok_or(UNEVALUATED))
 }

@@ -3,11 +3,12 @@
 mod card;
 mod classifier;
 pub(super) mod data;
+pub(super) mod health;
 mod import;
 mod monitor;
 mod plots;
 mod register;
-mod registry;
+pub(super) mod registry;
 mod report;
 mod show;
 pub(super) mod table;
@@ -35,7 +36,7 @@ pub enum ModelCommand {
     Show(show::Show),
     /// Write the feature table, to train a model with other software
     Table {
-        /// New directory for features.csv, table.json and manifest.cbor
+        /// New directory for features.csv, weights.csv, table.json and manifest.cbor
         directory: PathBuf,
         /// Continue even if some partners' results have not arrived yet
         #[arg(long)]

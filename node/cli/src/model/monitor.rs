@@ -10,14 +10,14 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
     let query =
         ResultsQuery { member: Some(client.status().await?.member), ..ResultsQuery::default() };
     let inputs = data::read(client, query, None, json).await?;
-    let mut rates = monitor(inputs.iter().map(|it| &it.result));
+    let mut rates = monitor(inputs.iter().map(|it| &*it.result));
     rates.retain(|it| model.is_none() || it.model.is_none() || it.model.as_deref() == model);
     if json {
         output::json(&serde_json::json!({ "months": rates }));
         return Ok(());
     }
     let mut table =
-        Table::new(["MONTH", "SELECTED BY", "CONTROLS", "FINDINGS", "HIT RATE", "NOT EXAMINED"]);
+        Table::new(["MONTH", "SELECTED BY", "CONTROLS", "FINDINGS", "HIT RATE", "NOT CHECKED"]);
     for it in &rates {
         table.row([
             it.month.clone(),

@@ -50,21 +50,33 @@ pub(super) fn gain_curves(evaluation: &Evaluation) -> Markup {
 /// Plots each feature's share of the gain.
 pub(super) fn importance(features: &[Importance]) -> Markup {
     let rows = features.iter().map(|it| (it.feature.as_str(), vec![it.share.0]));
-    bars("Feature importance", &[("Share of the gain", BLUE)], &rows.collect::<Vec<_>>())
+    bars("Feature importance", &[("Share of the gain", BLUE)], &rows.collect::<Vec<_>>(), |it| {
+        format!("{:.1} %", 100.0 * it)
+    })
 }
 
-/// Plots how often the cases of each origin are irregular, and how often they are selected.
-pub(super) fn origins(origins: &[&Segment]) -> Markup {
+/// Plots how often the cases of each origin are irregular, and how often they are selected, as multiples of the averages.
+pub(super) fn origins(
+    origins: &[&Segment],
+    Evaluation { cases, findings, .. }: &Evaluation,
+) -> Markup {
     let rows = origins.iter().map(|it| {
-        let shares = [it.findings, it.selected].map(|count| count as f64 / it.cases.max(1) as f64);
-        (it.origin.as_deref().unwrap_or_default(), shares.into())
+        let part = it.cases.max(1) as f64 / (*cases).max(1) as f64;
+        let counts = [(it.findings, *findings), (it.selected, cases.div_ceil(20))];
+        let ratios = counts.map(|(count, all)| count as f64 / all.max(1) as f64 / part);
+        (it.origin.as_deref().unwrap_or_default(), ratios.into())
     });
     let series = [("Irregular", ORANGE), ("In the top 5 % of scores", BLUE)];
-    bars("Results by origin", &series, &rows.collect::<Vec<_>>())
+    bars("Results by origin", &series, &rows.collect::<Vec<_>>(), |it| format!("{it:.1} times"))
 }
 
-/// Plots shares as horizontal bars: one bar of each series for each row.
-fn bars(title: &str, series: &[(&str, &str)], rows: &[(&str, Vec<f64>)]) -> Markup {
+/// Plots numbers as horizontal bars: one bar of each series for each row.
+fn bars(
+    title: &str,
+    series: &[(&str, &str)],
+    rows: &[(&str, Vec<f64>)],
+    label: fn(f64) -> String,
+) -> Markup {
     const BAR: f64 = 14.0;
     let left = 16.0 + 7.5 * rows.iter().map(|it| it.0.len()).max().unwrap_or(0) as f64;
     let largest = rows.iter().flat_map(|it| &it.1).fold(0.01, |a, b| b.max(a));
@@ -81,7 +93,7 @@ fn bars(title: &str, series: &[(&str, &str)], rows: &[(&str, Vec<f64>)]) -> Mark
                     @let y = top(row) + BAR * at as f64;
                     @let width = ((WIDTH - left - 60.0) * share / largest).round().max(0.0);
                     rect x=(left) y=(y) width=(width) height=(BAR - 1.0) fill=(colour) {}
-                    text x=(left + width + 5.0) y=(y + 11.0) font-size="11" { (format!("{:.1} %", 100.0 * share)) }
+                    text x=(left + width + 5.0) y=(y + 11.0) font-size="11" { (label(*share)) }
                 }
             }
         }

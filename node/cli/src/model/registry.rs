@@ -4,13 +4,16 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, ensure};
 use precinto_analytics::{
-    FEATURE_VERSION, Model,
-    card::{Card, Data, Evaluation, Figure, File, Importance, Method, Shape, Warning},
+    Currency, Model,
+    card::{
+        Calibration, Card, Data, Evaluation, Figure, File, Importance, Method, Shape, ThreatCard,
+        Warning,
+    },
     classifier::AnyCard,
 };
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, Fault, KeptRecord, RecordFilter, TransactionAnswer},
+    types::{BatchMode, Fault, KeptRecord, ModelHealth, RecordFilter, TransactionAnswer},
 };
 use precinto_protocol::{
     cbor,
@@ -20,6 +23,7 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
+use super::health;
 use crate::{
     WAIT,
     exit::Failure,
@@ -36,12 +40,12 @@ const NAME_ATTEMPTS: u64 = 100;
 
 /// A registered model.
 #[derive(Debug, Serialize)]
-pub(super) struct Registered<C = AnyCard> {
+pub(crate) struct Registered<C = AnyCard> {
     /// Id of the model's record.
     pub(super) id: String,
     /// `candidate`, `active`, `retired` or `withdrawn`.
     pub(super) status: String,
-    pub(super) card: C,
+    pub(crate) card: C,
     #[serde(skip)]
     pub(super) member: String,
 }
@@ -55,7 +59,10 @@ pub(super) struct Unregistered {
     /// SHA-256 of the feature table of an imported model.
     pub(super) table: Option<String>,
     pub(super) data: Data,
+    pub(super) currency: Option<Currency>,
+    pub(super) calibration: Option<Calibration>,
     pub(super) evaluation: Option<Evaluation>,
+    pub(super) threats: Vec<ThreatCard>,
     pub(super) warnings: Vec<Warning>,
 }
 
@@ -97,10 +104,10 @@ impl Unregistered {
             reference,
             trained: format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")),
             engine: self.engine.clone(),
-            feature_version: FEATURE_VERSION,
+            feature_version: model.feature_version(),
             parameters: Shape {
-                trees: model.trees(),
-                depth: model.depth(),
+                trees: model.overall().trees(),
+                depth: model.overall().depth(),
                 learning_rate: self.learning_rate.map(|it| Figure(it.into())),
             },
             file: listed(&self.file, "application/json"),
@@ -108,8 +115,11 @@ impl Unregistered {
             manifest_root: self.manifest.root().context("the manifest is not sorted")?.to_hex(),
             table: self.table.clone(),
             data: self.data.clone(),
-            importance: Importance::of(&model),
+            importance: Importance::of(model.overall()),
             evaluation: self.evaluation.clone(),
+            currency: self.currency,
+            calibration: self.calibration,
+            threats: self.threats.clone(),
             warnings: of_evaluation
                 .chain(self.data.warnings())
                 .chain(self.warnings.clone())
@@ -168,7 +178,9 @@ pub(super) async fn register<C: Serialize>(
             None => {}
         }
         let faults = describe_faults(&filing.faults);
-        let id = filing.id.with_context(|| format!("the node refused the model card: {faults}"))?;
+        let id = filing.id.with_context(|| {
+            format!("the node refused the model card: {faults}. The node must know the schema model/3, and a table schema-model must publish it")
+        })?;
         filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
         let (status, member) = (ModelStatus::Candidate.to_string(), client.status().await?.member);
         return Ok(Registered { id, status, card, member });
@@ -215,7 +227,7 @@ pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
 }
 
 /// Returns the model of this name, or else the active one.
-pub(super) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<Registered> {
+pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<Registered> {
     let mut models = all(client).await?;
     let is_it = |it: &Registered| match name {
         Some(name) => it.card.reference() == name,
@@ -245,7 +257,7 @@ pub(super) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<
 
 impl Registered {
     /// Downloads one of the model's files and checks its digest.
-    pub(super) async fn fetch(
+    pub(crate) async fn fetch(
         &self,
         client: &Client,
         file: &File,
@@ -278,13 +290,24 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
              activate another model before you withdraw it"
         ));
     }
+    #[derive(Serialize)]
+    struct Listed {
+        #[serde(flatten)]
+        model: Registered,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        health: Option<ModelHealth>,
+    }
+    let mut listed = Vec::new();
+    for model in models {
+        listed.push(Listed { health: health::of(client, &model).await?, model });
+    }
     if json {
-        output::json(&serde_json::json!({ "models": models }));
+        output::json(&serde_json::json!({ "models": listed }));
         return Ok(());
     }
     let mut table =
         Table::new(["MODEL", "KIND", "STATUS", "TRAINED", "DATA", "MEMBERS", "AUC", "WARNINGS"]);
-    for Registered { status, card, .. } in models {
+    for Listed { model: Registered { status, card, .. }, health } in listed {
         let (kind, data, members, auc) = match &card {
             AnyCard::Risk(card) => {
                 let sources = &card.data.sources;
@@ -299,7 +322,9 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
                 ("classifier", format!("{} images", classifier.images()), members, classifier.auc())
             }
         };
-        let warnings: Vec<&str> = card.warnings().iter().map(|it| it.code.as_str()).collect();
+        let current = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
+        let warnings: Vec<&str> =
+            current.chain(card.warnings().iter().map(|it| it.code.as_str())).collect();
         table.row([
             card.reference().to_owned(),
             kind.to_owned(),
@@ -322,11 +347,13 @@ pub(super) async fn activate(
     json: bool,
 ) -> anyhow::Result<()> {
     let model = find(client, Some(name)).await?;
+    let health = health::of(client, &model).await?;
     let done = match reason {
         Some(reason) => client.activate_model_with_reason(&model.id, reason, Some(WAIT)).await?,
         None => client.activate_model(&model.id, Some(WAIT)).await?,
     };
     conclude(&done, &format!("Model {name} is active."), json)?;
+    health.iter().for_each(|it| health::warn(&it.warnings));
     for warning in model.card.warnings().iter().filter(|_| !json) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
     }

@@ -39,14 +39,26 @@ fn page(card: &Card, status: &str, life: Option<&Life>) -> Markup {
                 @for warning in &card.warnings {
                     p.warning { strong { "Warning: " } (warning.message) }
                 }
+                @for warning in life.iter().flat_map(|it| &it.health).flat_map(|it| &it.warnings) {
+                    p.warning { strong { "Warning: " } (warning.message) }
+                }
                 @if let Some(evaluation) = &card.evaluation { (evaluated(evaluation)) }
+                @if !card.threats.is_empty() {
+                    h2 { "Threats" }
+                    p { (card::THREATS) }
+                    (table(&card::threats(&card.threats)))
+                }
+                @if let Some(money) = card.evaluation.as_ref().and_then(|it| it.money.as_ref()) {
+                    p { (card::recovered(money)) }
+                    (table(&card::recovered_shares(money)))
+                }
                 h2 { "Feature importance" }
                 p { "Each feature's share of the total gain of all splits." }
                 (plots::importance(&card.importance))
                 h2 { "Training data" }
                 (table(&card::sources(&card.data)))
                 p { (card::left_out(&card.data)) }
-                p { (card::selection_bias(&card.data)) }
+                p { (card::meaning(card)) " " (card::selection_bias(&card.data)) }
                 @if let Some(life) = life {
                     h2 { "Status history" }
                     (table(&life.table()))
@@ -72,7 +84,8 @@ fn evaluated(evaluation: &Evaluation) -> Markup {
     let (origins, others): (Vec<_>, Vec<_>) = segments.partition(|it| it.origin.is_some());
     html! {
         h2 { "Performance" }
-        @if let Some(gain) = card::gain(evaluation) { p.lead { (gain) } }
+        @if let Some(border) = card::at_the_border(evaluation) { p.lead { (border) } }
+        @if let Some(gain) = card::gain(evaluation) { p { (gain) } }
         (plots::gain_curves(evaluation))
         p {
             "A model with the same settings was trained on the results before the test period. "
@@ -88,8 +101,8 @@ fn evaluated(evaluation: &Evaluation) -> Markup {
         @if !others.is_empty() { (table(&segment_table("PART OF THE TEST CASES", &others))) }
         @if !origins.is_empty() {
             h2 { "Results by origin" }
-            p { "An origin that is selected far more often than it is irregular deserves a closer look." }
-            (plots::origins(&origins))
+            p { "Both bars are multiples of the average of all test cases. An origin whose second bar is much longer than its first deserves a closer look." }
+            (plots::origins(&origins, evaluation))
             (table(&segment_table("ORIGIN", &origins)))
         }
     }

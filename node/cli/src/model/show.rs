@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use clap::Args;
 use precinto_analytics::classifier::AnyCard;
-use precinto_client::{Client, ClientError};
+use precinto_client::{Client, ClientError, types::ModelHealth};
 use serde::Serialize;
 
 use super::{
     card,
     classifier::{self, UsableScans},
     data::Changes,
+    health,
     registry::{self, Registered},
     report, write_file,
 };
@@ -40,6 +41,9 @@ pub(super) struct Life {
     /// read reference data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) changes: Option<Changes>,
+    /// `None` for a withdrawn model and for a classifier.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) health: Option<ModelHealth>,
 }
 
 #[derive(Serialize)]
@@ -86,6 +90,7 @@ impl Show {
             output::line(format_args!("\nRecord {}", model.id));
             output::table(&life.table());
             life.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
+            life.health.iter().for_each(|it| health::warn(&it.warnings));
         }
         match (&self.report, &model.card) {
             (Some(path), AnyCard::Risk(card)) => {
@@ -119,7 +124,7 @@ impl Life {
             }
         }
         if model.status == "withdrawn" {
-            return Ok(Life { history, changes: None });
+            return Ok(Life { history, changes: None, health: None });
         }
         let records = model.manifest(client, json).await?.records;
         let changes = match model.card {
@@ -135,7 +140,7 @@ impl Life {
                 Err(error) => return Err(error),
             },
         };
-        Ok(Life { history, changes })
+        Ok(Life { history, changes, health: health::of(client, model).await? })
     }
 
     pub(super) fn table(&self) -> Table {

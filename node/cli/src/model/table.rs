@@ -7,9 +7,12 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use precinto_analytics::{FEATURE_VERSION, FEATURES, Features, TrainingSet, card::Data};
+use precinto_analytics::{
+    Currency, FEATURE_VERSION, FEATURES, Feature, Features, Row,
+    card::{Data, Warning},
+};
 use precinto_client::{Client, types::ResultsQuery};
-use precinto_protocol::{cbor, proof::trace::Manifest};
+use precinto_protocol::{cbor, hash::sha256, proof::trace::Manifest};
 use precinto_server::keyfile;
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +29,7 @@ use crate::{
 };
 
 const TABLE: &str = "features.csv";
+const WEIGHTS: &str = "weights.csv";
 const LINEAGE: &str = "table.json";
 const MANIFEST: &str = "manifest.cbor";
 
@@ -35,11 +39,20 @@ const MAX_BYTES: usize = 2 * 1024 * 1024 * 1024;
 /// The content of `table.json`.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Lineage {
-    feature_version: u64,
+    pub(super) feature_version: u64,
     features: Vec<String>,
     rows: u64,
     /// SHA-256 of `features.csv`.
     pub(super) sha256: String,
+    /// SHA-256 of `weights.csv`; a table of feature version 1 has no weights.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    weights_sha256: Option<String>,
+    /// The currency of the amounts among the features.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) currency: Option<Currency>,
+    /// Warnings about missing exchange rates and correlations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) warnings: Vec<Warning>,
     manifest_root: String,
     /// Start of the test period; rows known from then on have `holdout` 1.
     pub(super) test_from_ms: Option<u64>,
@@ -76,13 +89,16 @@ pub(super) async fn write(
 
     let created = DirBuilder::new().recursive(true).mode(0o700).create(directory);
     created.with_context(|| format!("cannot create {name}"))?;
-    let table = directory.join(TABLE);
+    let (table, rows) = (directory.join(TABLE), set.rows());
     if xlsx {
         // First, so that a table that exceeds a sheet leaves the directory empty.
-        write_rows(&set, &table.with_extension("xlsx"))?;
+        write_rows(&rows, &table.with_extension("xlsx"))?;
     }
-    let rows =
-        write_rows(&set, &table).with_context(|| format!("cannot write {}", table.display()))?;
+    write_rows(&rows, &table).with_context(|| format!("cannot write {}", table.display()))?;
+    let weights = rows.iter().map(|it| format!("{}\n", it.weight as f32));
+    let weights = ["weight\n".to_owned()].into_iter().chain(weights).collect::<String>();
+    write_file(&directory.join(WEIGHTS), weights.as_bytes())?;
+    let rows = rows.len() as u64;
     let manifest = Manifest { seed: keyfile::random(), records: set.records() };
     write_file(&directory.join(MANIFEST), &cbor::encode(&manifest))?;
     let lineage = Lineage {
@@ -90,6 +106,9 @@ pub(super) async fn write(
         features: FEATURES.map(|it| it.name.to_owned()).into(),
         rows,
         sha256: digest(&mut File::open(&table)?)?.0.to_hex(),
+        weights_sha256: Some(sha256(&[weights.as_bytes()]).to_hex()),
+        currency: set.currency(),
+        warnings: set.warnings(),
         manifest_root: manifest.root().context("the node returned a record twice")?.to_hex(),
         test_from_ms: set.test_from_ms(),
         data: set.data(),
@@ -110,13 +129,13 @@ pub(super) async fn write(
     Ok(())
 }
 
-fn write_rows(set: &TrainingSet, path: &Path) -> anyhow::Result<u64> {
+fn write_rows(rows: &[Row<'_>], path: &Path) -> anyhow::Result<()> {
     let (destination, out) = Destination::open(Some(path), is_xlsx(path))?;
     let keys = ["member", "record", "line", "day", "holdout", "label"];
     let headings = keys.into_iter().chain(FEATURES.map(|it| it.name));
     let columns = headings.map(|it| (it, !matches!(it, "member" | "record" | "day")));
-    let (mut table, mut rows) = (TableWriter::new(out, is_xlsx(path), columns)?, 0);
-    for row in set.rows() {
+    let mut table = TableWriter::new(out, is_xlsx(path), columns)?;
+    for row in rows {
         let keys = [
             row.record.owner.clone(),
             row.record.id.to_string(),
@@ -126,11 +145,9 @@ fn write_rows(set: &TrainingSet, path: &Path) -> anyhow::Result<u64> {
             u8::from(row.label).to_string(),
         ];
         table.row(keys.into_iter().chain(cells(row.features)))?;
-        rows += 1;
     }
     table.finish()?;
-    destination.publish()?;
-    Ok(rows)
+    destination.publish()
 }
 
 /// Reads a table's lineage and manifest, and checks that its three files belong together.
@@ -145,8 +162,11 @@ pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
     };
     let lineage = serde_json::from_slice(&input::whole(&directory.join(LINEAGE), MAX_BYTES)?);
     let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE, &error))?;
-    let other_features = "the table uses a different feature version";
-    ensure!(lineage.feature_version == FEATURE_VERSION, invalid(LINEAGE, &other_features));
+    let other_features = "the table uses an unknown feature version";
+    ensure!(
+        Feature::of_version(lineage.feature_version).is_some(),
+        invalid(LINEAGE, &other_features)
+    );
     let altered = format!("the file does not match its digest in {LINEAGE}");
     let manifest = cbor::decode(&input::whole(&directory.join(MANIFEST), MAX_BYTES)?);
     let manifest: Manifest = manifest.map_err(|error| invalid(MANIFEST, &error))?;

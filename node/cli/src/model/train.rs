@@ -1,18 +1,17 @@
 //! `precinto model train`.
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
 };
 
 use anyhow::Context;
 use clap::{Args, builder::RangedU64ValueParser};
 use precinto_analytics::{
-    Consignment, MAX_DEPTH, MAX_TREES, Model, Parameters, Part, TrainingSet, Truth,
-    card::{Evaluation, Warning},
+    Consignment, MAX_DEPTH, MAX_TREES, Parameters, Trained, TrainingError, card::Warning,
 };
 use precinto_client::{Client, types::ResultsQuery};
-use precinto_protocol::proof::trace::Manifest;
+use precinto_protocol::{aeo::Date, proof::trace::Manifest};
 use precinto_records::read_declaration;
 use precinto_server::keyfile;
 use serde::Deserialize;
@@ -23,7 +22,9 @@ use super::{
     registry::{self, Unregistered},
     report, write_file,
 };
-use crate::{coverage::describe_missing, output, progress::Progress, record::documents};
+use crate::{
+    coverage::describe_missing, exit::Failure, input, output, progress::Progress, record::documents,
+};
 
 const ENGINE: &str = "forust-ml 0.8";
 
@@ -42,6 +43,9 @@ pub struct Train {
     /// Learning rate, from 0.0001 to 1
     #[arg(long, default_value_t = Parameters::default().learning_rate, value_parser = learning_rate)]
     learning_rate: f32,
+    /// Use only the results that were known on this day (UTC), YYYY-MM-DD, to backtest the model on later declarations
+    #[arg(long, value_name = "DATE", value_parser = input::day)]
+    until: Option<Date>,
     /// Evaluate on all declarations in this `precinto sample` directory, whose true outcomes are known, instead of on
     /// control results
     #[arg(long, value_name = "DIR")]
@@ -96,27 +100,28 @@ impl Train {
         let member = client.status().await?.member;
         let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
         let coverage = NEEDED.wait(client, self.incomplete).await?;
-        let inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
+        let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
+        inputs.retain(|it| self.until.is_none_or(|day| Date::of_ms(it.result.known_ms()) <= day));
         // The agreements at the start too: one that ended during the read left its results incomplete.
         let before = coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
         let read = inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));
         let used: BTreeSet<_> = before.chain(read).collect();
 
-        let mut progress = Progress::new("Training", Some(3), !json);
+        let mut progress = Progress::new("Training", None, !json);
         progress.add(0);
         let set = data::training_set(client, inputs).await?;
+        progress.expect(1 + set.steps());
         progress.add(1);
         let parameters =
             Parameters { trees: self.trees, depth: self.depth, learning_rate: self.learning_rate };
-        let file = set.fit(Part::All, parameters)?;
-        progress.add(1);
-        let evaluation = evaluate(&set, parameters, truth.as_deref())?;
+        let trained = set.train(parameters, truth.as_deref(), &mut || progress.add(1));
+        let Trained { file, calibration, evaluation, threats, warnings } =
+            trained.map_err(refusal)?;
         drop(progress);
         data::check_agreements(client, used.iter().map(|(member, id)| (member.as_str(), id)))
             .await?;
 
         let incomplete = describe_missing(&coverage).map(|it| Warning::new("incomplete", it + "."));
-        let unevaluated = evaluation.is_none().then(|| Warning::new("no-evaluation", UNEVALUATED));
         Ok(Unregistered {
             file,
             manifest: Manifest { seed: keyfile::random(), records: set.records() },
@@ -124,47 +129,45 @@ impl Train {
             learning_rate: Some(self.learning_rate),
             table: None,
             data: set.data(),
+            currency: set.currency(),
+            calibration,
             evaluation,
-            warnings: incomplete.into_iter().chain(unevaluated).collect(),
+            threats,
+            warnings: set.warnings().into_iter().chain(incomplete).chain(warnings).collect(),
         })
     }
 }
 
-/// The warning for data that cannot be split into a training and a test period.
-pub(super) const UNEVALUATED: &str = "The model was not evaluated. Evaluation needs results with \
-    and without a finding in the last quarter of your own results, and before it.";
-
-fn evaluate(
-    set: &TrainingSet,
-    parameters: Parameters,
-    truth: Option<&Truth>,
-) -> anyhow::Result<Option<Evaluation>> {
-    if set.test_from_ms().is_none() || !set.can_fit(Part::BeforeTest) {
-        return Ok(None);
+fn refusal(error: TrainingError) -> anyhow::Error {
+    let hint = "file results of several days that differ in goods, origins or operators; a result \
+                can be predicted only from those of earlier days";
+    match error {
+        TrainingError::NoSplits => Failure::failed("no-splits", error.to_string(), hint).into(),
+        TrainingError::Model(error) => error.into(),
     }
-    let model = Model::read(&set.fit(Part::BeforeTest, parameters)?)?;
-    Ok(set.evaluate(&model, parameters, truth)?)
 }
 
-/// Reads a sample's declarations, each with whether `truth.jsonl` lists it as irregular.
-fn read_truth(sample: &Path, member: &str) -> anyhow::Result<Vec<(Consignment, bool)>> {
+/// Reads a sample's declarations, each with the irregularity that `truth.jsonl` lists for it.
+fn read_truth(sample: &Path, member: &str) -> anyhow::Result<Vec<(Consignment, Option<String>)>> {
     #[derive(Deserialize)]
     struct Irregular {
         reference: String,
+        #[serde(default)]
+        irregularity: String,
     }
     let [truth, declarations] = ["truth.jsonl", "declarations.jsonl"].map(|it| sample.join(it));
     let at =
         |file: &Path, place: precinto_import::Place| format!("{}, line {place}", file.display());
-    let mut irregular = BTreeSet::new();
+    let mut irregular = BTreeMap::new();
     for it in documents::read(&truth)? {
         let read: Irregular =
             serde_json::from_str(&it.text).with_context(|| at(&truth, it.place))?;
-        irregular.insert(read.reference);
+        irregular.insert(read.reference, read.irregularity);
     }
     let case = |it: documents::Document| {
         let declaration = read_declaration(it.text.as_bytes())
             .map_err(|faults| anyhow::anyhow!("{}: {}", at(&declarations, it.place), faults[0]))?;
-        let label = declaration["reference"].as_str().is_some_and(|it| irregular.contains(it));
+        let label = declaration["reference"].as_str().and_then(|it| irregular.get(it)).cloned();
         Ok((Consignment::of_declaration(&declaration, member), label))
     };
     documents::read(&declarations)?.into_iter().map(case).collect()

@@ -87,6 +87,12 @@ impl<T: Tracker> Live<T> {
         }
     }
 
+    /// Changes the value for a reason other than a record. `change` may block.
+    pub(super) async fn change(&self, change: impl FnOnce(&mut T) + Send + 'static) {
+        let mut follower = self.follower.clone().write_owned().await;
+        owner::blocking(move || change(&mut follower.tracker)).await;
+    }
+
     /// Returns the value once it reflects everything that the node knew when this was called.
     pub(super) async fn current(&self) -> Result<Snapshot<T>, NodeError> {
         let follower = self.follower.clone().read_owned().await;

@@ -75,6 +75,8 @@ pub(super) struct Metrics {
     pub given_bytes: IntCounter,
     /// Own records that the vault lacks, and records and files that were found damaged.
     pub vault_defects: IntGaugeVec,
+    /// Training records of the active risk model: all, and those that are no longer covered.
+    pub model_records: IntGaugeVec,
     /// Accepted and unfinished transactions.
     pub pending: IntGauge,
     /// Blocks and transactions.
@@ -150,6 +152,11 @@ impl Metrics {
             given_bytes: to.counter(
                 "precinto_given_bytes_total",
                 "Bytes of private records delivered to other members' nodes, including files.",
+            )?,
+            model_records: to.gauges(
+                "precinto_model_training_records",
+                "Training records of the active risk model: all, and those that are no longer covered.",
+                &["state"],
             )?,
             vault_defects: to.gauges(
                 "precinto_vault_defects",

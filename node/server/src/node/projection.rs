@@ -1,7 +1,10 @@
 //! In-memory projections of the records of one type that the member may use now. They are never
 //! written to disk.
 
-use std::{collections::BTreeMap, ops::Deref};
+use std::{
+    collections::BTreeMap,
+    ops::{Deref, DerefMut},
+};
 
 use precinto_api::NodeError;
 use precinto_protocol::{
@@ -83,6 +86,12 @@ impl<P: Projection> Deref for Projected<P> {
 
     fn deref(&self) -> &P {
         &self.projection
+    }
+}
+
+impl<P: Projection> DerefMut for Projected<P> {
+    fn deref_mut(&mut self) -> &mut P {
+        &mut self.projection
     }
 }
 

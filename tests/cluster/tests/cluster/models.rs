@@ -97,6 +97,8 @@ async fn a_model_is_trained_approved_used_and_traced() {
     json(&network, &["--account", "supervisor", "model", "activate", "risk/1"]);
     invalid_declarations_do_not_stop_the_others(&network).await;
     the_rates_follow_the_ledger(&network, used).await;
+    a_backtest_knows_only_earlier_results(&network, declarations.to_str().unwrap());
+    published_exchange_rates_apply_without_retraining(&network);
     training::a_job_runs_alone_at_low_priority_until_it_is_cancelled(&network).await;
     training::a_job_acts_as_its_analyst(&network).await;
     an_import_keeps_the_lineage_of_its_table(&network).await;
@@ -212,8 +214,59 @@ async fn the_rates_follow_the_ledger(network: &Network, results: u64) {
     let query = ResultsQuery { member: Some("br-rfb".into()), ..ResultsQuery::default() };
     assert!(score(&client).await.results <= 601);
     assert!(client.training_results(&query).await.unwrap().results.is_empty());
+    let one = path(network, "one.json");
+    fs::write(&one, declaration().to_string()).unwrap();
+    let warns = |args: &[&str]| {
+        let output = run(network, args);
+        String::from_utf8([output.stdout, output.stderr].concat())
+            .unwrap()
+            .contains("uncovered-data")
+    };
+    let uses = [&["score", &one][..], &["model", "list"], &["model", "show"]];
+    assert_eq!(uses.map(warns), [true; 3]);
+    let is_counted = async || {
+        let metrics = network.node(1).metrics().await;
+        let uncovered = metrics.get(r#"precinto_model_training_records{state="uncovered"}"#);
+        uncovered.filter(|it| *it > 500.0)
+    };
+    eventually("the metric of uncovered records", PATIENCE, is_counted).await;
     chief.change_agreement("pool", "resume", Some(WAIT)).await.unwrap();
     assert_eq!(score_with(&client, results).await, before);
+    assert_eq!(uses.map(warns), [false; 3]);
+}
+
+fn a_backtest_knows_only_earlier_results(network: &Network, declarations: &str) {
+    let (all, first) = (fs::read_to_string(declarations).unwrap(), path(network, "first.json"));
+    fs::write(&first, all.lines().next().unwrap()).unwrap();
+    let controls = |score: &Value| -> u64 {
+        score["reasons"].as_array().unwrap().iter().filter_map(|it| it["controls"].as_u64()).sum()
+    };
+    let ordinary = json(network, &["score", &first, "--reasons", "20"]);
+    let backtest = json(network, &["score", &first, "--reasons", "20", "--backtest"]);
+    assert!(ordinary["later_results"] == true && controls(&ordinary) > 0, "{ordinary}");
+    assert_eq!(controls(&backtest), 0, "no control precedes the first declaration: {backtest}");
+    assert_eq!(backtest["later_results"], true, "the model has seen later controls");
+    let early = ["--until", "2025-06-30", "--trees", "5", "--out", &path(network, "early.json")];
+    let card = &json(network, &[&TRAIN[..], &early].concat())["card"];
+    assert!(("2025-06-20"..="2025-06-30").contains(&card["data"]["until"].as_str().unwrap()));
+}
+
+fn published_exchange_rates_apply_without_retraining(network: &Network) {
+    let score = |amount: &str, currency: &str| {
+        let (mut declaration, file) = (declaration(), path(network, "priced.json"));
+        let value = json!({"amount": amount, "currency": currency});
+        declaration["lines"] =
+            json!([{"line": 1, "hs": "640399", "net_mass": "100", "value": value}]);
+        fs::write(&file, declaration.to_string()).unwrap();
+        json(network, &["score", &file, "--reasons", "20"])
+    };
+    assert_eq!(score("50", "KWD")["unchecked"], json!(["value"]));
+    let rates = path(network, "rates.csv");
+    fs::write(&rates, "currency,per USD\nKWD,0.25\n").unwrap();
+    let publish =
+        "table publish --name exchange-rates --kind exchange-rates --label 1 --from 2026-01-01";
+    json(network, &[publish.split(' ').collect(), vec![&*rates]].concat());
+    assert_eq!(score("50", "KWD"), score("200", "USD"));
 }
 
 async fn an_import_keeps_the_lineage_of_its_table(network: &Network) {

@@ -7,7 +7,9 @@ use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    analytics::{ScoreReason, ScoreRequest, Scored, Scores},
+    analytics::{
+        ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer,
+    },
     auth::Caller,
     codes,
     error::{ApiError, Problem},
@@ -57,6 +59,9 @@ pub(crate) struct ScoresAnswer {
     results: u64,
     /// Number of declarations that were refused.
     refused: usize,
+    /// Warnings about the model: `uncovered-data`, `new-members`, `coverage-unknown`, `unusable-table`.
+    #[schema(required = false)]
+    warnings: Vec<ModelWarning>,
     /// One entry for each declaration, in the order of the request.
     scores: Vec<ScoreAnswer>,
 }
@@ -78,6 +83,23 @@ struct ScoreAnswer {
     random: bool,
     /// The features that moved the score most, the strongest first.
     reasons: Vec<ScoreReason>,
+    /// The score of each threat for which the model has a head.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    threats: Vec<ThreatAnswer>,
+    /// The money at stake; absent without a head for revenue, or without comparable amounts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    at_stake: Option<MoneyAtStake>,
+    /// Fields on which the model relies, and which some line lacks: `importer`, `exporter`, `declarant`, `departure`,
+    /// `office`, `hs` (fewer than six digits), `origin`, `net_mass`, `value`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    absent: Vec<&'static str>,
+    /// Fields that are stated, but cannot be compared: `value`, without an exchange rate or earlier prices in its currency.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unchecked: Vec<&'static str>,
+    /// `true` if the rates include controls of a later day than the declaration, so that the score is no fair test of the
+    /// model; otherwise absent.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    later_results: bool,
     /// Validation errors of a refused declaration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
@@ -86,12 +108,17 @@ struct ScoreAnswer {
 impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
     fn from(scored: Result<Scored, Vec<Fault>>) -> ScoreAnswer {
         match scored {
-            Ok(Scored { reference, score, line, random, reasons }) => ScoreAnswer {
+            Ok(Scored { reference, score, line, random, reasons, details }) => ScoreAnswer {
                 reference: Some(reference),
                 score: Some(score),
                 line: Some(line),
                 random,
                 reasons,
+                threats: details.threats,
+                at_stake: details.at_stake,
+                absent: details.absent,
+                unchecked: details.unchecked,
+                later_results: details.later_results,
                 faults: Vec::new(),
             },
             Err(faults) => ScoreAnswer {
@@ -138,7 +165,7 @@ pub(crate) async fn score(
     check_count(declarations.len())?;
     let declarations = declarations.into_iter().map(|it| Box::<str>::from(it).into()).collect();
     let request = ScoreRequest { model: params.model, declarations, reasons, random_share };
-    let Scores { model, results, scores } = state.analytics.score(request).await?;
+    let Scores { model, results, warnings, scores } = state.analytics.score(request).await?;
     if let (true, Some(Err(faults))) = (is_single, scores.first()) {
         let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
@@ -146,7 +173,7 @@ pub(crate) async fn score(
     let refused = scores.iter().filter(|it| it.is_err()).count();
     reading.record(json!({ "model": model, "reasons": reasons }), None, scores.len() - refused)?;
     let scores = scores.into_iter().map(ScoreAnswer::from).collect();
-    Ok(Json(ScoresAnswer { model, results, refused, scores }))
+    Ok(Json(ScoresAnswer { model, results, refused, warnings, scores }))
 }
 
 /// Returns the declarations of a [`ScoreForm`]; `None` if the body is a single declaration.

@@ -1,30 +1,46 @@
 //! Analytics at a node: the purpose-bound read of control results, and scoring with live rates.
 //!
-//! Training runs in the client's process. The node only loads validated models ([`models`]) and
-//! keeps the rates of all usable results in memory ([`rates`]). Neither rates nor declarations are
-//! ever written to disk.
+//! Training runs in another process. The node only loads validated models ([`models`]) and keeps the
+//! rates of all usable results in memory ([`rates`]), counted by the published [`tables`]. Neither
+//! rates nor declarations are ever written to disk.
 
+mod answers;
+mod lineage;
 mod models;
 mod rates;
 mod results;
+mod tables;
 
 use std::{sync::Arc, time::Duration};
 
-use precinto_analytics::{Consignment, Counts, Reason, Score};
+use precinto_analytics::Consignment;
 use precinto_api::{
-    AnalyticsPort, NodeError, PortFuture, ResultsPage, ResultsQuery, ScoreReason, ScoreRequest,
-    Scored, Scores, codes,
+    AnalyticsPort, ModelHealth, ModelWarning, NodeError, PortFuture, ResultsPage, ResultsQuery,
+    ScoreRequest, Scores, codes,
 };
 use precinto_exchange::IdKeys;
 use precinto_protocol::{outcome::code::UNKNOWN_CONTRACT, records::RecordId};
-use precinto_records::{Problem, RecordType, read_declaration};
+use precinto_records::{RecordType, read_declaration};
+use serde_json::Value;
 use tokio::{
     sync::Semaphore,
     time::{interval, timeout},
 };
 
-use self::models::{Loaded, Models};
-use super::{exchange::Exchange, ledger_state::Notarized, owner, projection::Live};
+use self::{
+    lineage::Lineages,
+    models::{Loaded, Models},
+    rates::Rates,
+    tables::Tables,
+};
+use super::{
+    exchange::Exchange,
+    follower::Snapshot,
+    ledger_state::Notarized,
+    owner,
+    port::internal,
+    projection::{Live, Projected},
+};
 
 /// Interval at which the rates follow the ledger while nobody asks for a score.
 const FOLLOW_EVERY: Duration = Duration::from_millis(500);
@@ -35,7 +51,7 @@ const WAIT: Duration = Duration::from_secs(15);
 /// Requests that are scored concurrently. Others wait, so that scoring cannot starve consensus.
 const CONCURRENT_REQUESTS: usize = 4;
 
-/// Limit of a request with reasons: declarations times nodes of the model, some seconds of work.
+/// Limit of a request with reasons: declarations times nodes of the overall head, some seconds of work.
 const MAX_EXPLAINED_NODES: usize = 10_000_000;
 
 const WITHOUT_REGISTRY: &str =
@@ -45,15 +61,20 @@ const WITHOUT_REGISTRY: &str =
 pub(super) struct Analytics {
     exchange: Arc<Exchange>,
     models: Arc<Models>,
-    rates: Live<Counts>,
+    lineages: Arc<Lineages>,
+    tables: Tables,
+    rates: Live<Rates>,
     turns: Arc<Semaphore>,
 }
 
 impl Analytics {
     /// Starts following the ledger. The rates are built only when a model is active or is used.
     pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Analytics> {
+        let models = Arc::new(Models::new(exchange.clone()));
         let analytics = Arc::new(Analytics {
-            models: Arc::new(Models::new(exchange.clone())),
+            lineages: Arc::new(Lineages::new(models.clone())),
+            models,
+            tables: Tables::new(exchange.clone()),
             rates: Live::new(exchange.clone()),
             turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
             exchange,
@@ -68,14 +89,48 @@ impl Analytics {
         loop {
             timer.tick().await;
             let exchange = self.exchange.clone();
-            let is_needed = self.rates.is_in_use().await
-                || owner::blocking(move || active_model(&exchange)).await.is_ok();
-            if is_needed
-                && self.exchange.check_caught_up().await.is_ok()
-                && let Err(error) = self.rates.current().await
-            {
-                tracing::error!(%error, "failed to update the rates for scoring");
+            let active = owner::blocking(move || active_model(&exchange)).await.ok();
+            let is_needed = active.is_some() || self.rates.is_in_use().await;
+            if !is_needed || self.exchange.check_caught_up().await.is_err() {
+                continue;
             }
+            let lineage = match active {
+                Some(id) => self.lineages.of(id).await.ok(),
+                None => None,
+            };
+            match self.current_rates().await {
+                Ok((rates, _)) => {
+                    let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
+                    let (all, uncovered) = health.map_or((0, 0), |it| (it.records, it.uncovered));
+                    for (state, count) in [("all", all), ("uncovered", uncovered)] {
+                        let gauge = &self.exchange.metrics.model_records;
+                        gauge.with_label_values(&[state]).set(count as i64);
+                    }
+                }
+                Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
+            }
+        }
+    }
+
+    /// Returns the rates of the results that the node has now, counted by the tables that are published now.
+    async fn current_rates(
+        &self,
+    ) -> Result<(Snapshot<Projected<Rates>>, Arc<tables::Loaded>), NodeError> {
+        loop {
+            let tables = self.tables.current().await?;
+            let rates = self.rates.current().await?;
+            if Arc::ptr_eq(rates.history.references(), &tables.references) {
+                return Ok((rates, tables));
+            }
+            drop(rates);
+            let references = self.tables.current().await?.references.clone();
+            let recount = move |rates: &mut Projected<Rates>| {
+                // Another request may have counted meanwhile.
+                if !Arc::ptr_eq(rates.history.references(), &references) {
+                    rates.history.set_references(references);
+                }
+            };
+            self.rates.change(recount).await;
         }
     }
 
@@ -105,30 +160,52 @@ impl Analytics {
         self.exchange.check_caught_up().await?;
         let keys = self.exchange.id_keys().await?;
         let loaded = self.model(&keys, request.model.as_deref()).await?;
-        let most = MAX_EXPLAINED_NODES / loaded.model.nodes();
+        let most = MAX_EXPLAINED_NODES / loaded.model.overall().nodes();
         if request.reasons > 0 && request.declarations.len() > most {
             let message = format!("this model can explain at most {most} declarations at a time");
             let hint = Some("Send fewer declarations, or do not request reasons.".into());
             return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
         }
-        let busy = |code, message: &str| NodeError::new(code, message).retryable();
+        let lineage = patiently(self.lineages.of(loaded.id)).await;
         let turn = timeout(WAIT, self.turns.clone().acquire_owned()).await;
-        let turn =
-            turn.map_err(|_| busy(codes::OVERLOADED, "too many scoring requests are waiting"))?;
-        let rates = timeout(WAIT, self.rates.current()).await;
-        let rates =
-            rates.map_err(|_| busy(codes::RATES_LOADING, "the rates are not ready yet"))??;
+        let turn = turn.map_err(|_| {
+            NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
+        })?;
+        let (rates, tables) = patiently(self.current_rates()).await?;
         let member = self.exchange.member.clone();
         // Dropped with the request, which stops the work.
         let waiting = Arc::new(());
         let client = Arc::downgrade(&waiting);
         let scores = owner::blocking(move || {
             let _turn = turn;
-            let counts = &**rates;
-            let scorer = Scorer { loaded: &loaded, counts, member: &member, keys: &keys };
+            let scorer = rates.history.scorer(&loaded.model, &member);
+            let score = |text: &String| {
+                let declaration = read_declaration(text.as_bytes())?;
+                let consignment = Consignment::of_declaration(&declaration, &member);
+                let reference = declaration["reference"].as_str().unwrap_or_default();
+                let random = keys.draw(reference).is_some_and(|it| it < request.random_share);
+                Ok(answers::scored(
+                    reference,
+                    random,
+                    scorer.score(&loaded.model, &consignment, request.reasons),
+                ))
+            };
             let wanted = request.declarations.iter().take_while(|_| client.strong_count() > 0);
-            let scores = wanted.map(|it| scorer.score(it, &request)).collect();
-            Scores { model: loaded.name.clone(), results: counts.results(), scores }
+            let scores = wanted.map(score).collect();
+            let mut warnings = match lineage {
+                Ok(lineage) => answers::health(lineage.health(&rates)).warnings,
+                Err(error) => vec![warning(
+                    "coverage-unknown",
+                    "check whether the training data is still covered",
+                    &error.message,
+                )],
+            };
+            if let Some(cause) =
+                tables.tables.unusable.first().filter(|_| loaded.model.feature_version() > 1)
+            {
+                warnings.push(warning("unusable-table", "use a published table", cause));
+            }
+            Scores { model: loaded.name.clone(), results: scorer.results(), warnings, scores }
         });
         Ok(scores.await)
     }
@@ -140,40 +217,14 @@ fn active_model(exchange: &Exchange) -> Result<RecordId, NodeError> {
     })
 }
 
-/// Everything that one request is scored with.
-struct Scorer<'a> {
-    loaded: &'a Loaded,
-    counts: &'a Counts,
-    member: &'a str,
-    keys: &'a IdKeys,
+/// Waits for something that the node loads after a start.
+async fn patiently<T>(loading: impl Future<Output = Result<T, NodeError>>) -> Result<T, NodeError> {
+    let late = |_| NodeError::new(codes::RATES_LOADING, "the rates are not ready yet").retryable();
+    timeout(WAIT, loading).await.map_err(late)?
 }
 
-impl Scorer<'_> {
-    fn score(&self, text: &str, request: &ScoreRequest) -> Result<Scored, Vec<Problem>> {
-        let declaration = read_declaration(text.as_bytes())?;
-        let consignment = Consignment::of_declaration(&declaration, self.member);
-        let Score { score, line, reasons } = precinto_analytics::score(
-            &self.loaded.model,
-            self.counts,
-            &consignment,
-            request.reasons,
-        );
-        let reference = declaration["reference"].as_str().unwrap_or_default();
-        let reasons = reasons.into_iter().map(reason).collect();
-        Ok(Scored {
-            reference: reference.into(),
-            score,
-            line,
-            random: self.keys.draw(reference).is_some_and(|it| it < request.random_share),
-            reasons,
-        })
-    }
-}
-
-fn reason(reason: Reason) -> ScoreReason {
-    let Reason { feature, contribution, value, controls, findings, members, irregularities, text } =
-        reason;
-    ScoreReason { feature, contribution, value, controls, findings, members, irregularities, text }
+fn warning(code: &str, operation: &str, cause: &str) -> ModelWarning {
+    ModelWarning { code: code.into(), message: format!("The node cannot {operation}: {cause}.") }
 }
 
 impl AnalyticsPort for Analytics {
@@ -187,6 +238,24 @@ impl AnalyticsPort for Analytics {
 
     fn score(&self, request: ScoreRequest) -> PortFuture<'_, Scores> {
         Box::pin(self.score_all(request))
+    }
+
+    fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let (lineage, (rates, _)) =
+                patiently(async { Ok((self.lineages.of(id).await?, self.current_rates().await?)) })
+                    .await?;
+            Ok(answers::health(owner::blocking(move || lineage.health(&rates)).await))
+        })
+    }
+
+    fn tables(&self) -> PortFuture<'_, Value> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let loaded = patiently(self.tables.current()).await?;
+            serde_json::to_value(&loaded.tables).map_err(|error| internal(&error.into()))
+        })
     }
 
     fn check_model(&self, id: RecordId) -> PortFuture<'_, ()> {

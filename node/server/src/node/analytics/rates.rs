@@ -1,6 +1,8 @@
-//! Live rates: the counts of all control results that may be used for training now.
+//! Live rates: the history of all control results that may be used for training now.
 
-use precinto_analytics::{ControlResult, Counts};
+use std::sync::Arc;
+
+use precinto_analytics::{ControlResult, Fingerprint, History};
 use precinto_api::NodeError;
 use precinto_protocol::records::Version;
 use precinto_records::{Facts, RecordType};
@@ -12,10 +14,19 @@ use crate::node::{
     projection::Projection,
 };
 
-impl Projection for Counts {
+#[derive(Default)]
+pub(super) struct Rates {
+    pub(super) history: History,
+    /// Results that were added since the node started.
+    pub(super) added: u64,
+    /// Results that were removed since then.
+    pub(super) removed: u64,
+}
+
+impl Projection for Rates {
     const TYPE: RecordType = RecordType::ControlResult;
 
-    type Item = ControlResult;
+    type Item = Fingerprint;
 
     fn basis<'a>(
         exchange: &Exchange,
@@ -25,13 +36,16 @@ impl Projection for Counts {
         Ok(training_basis(exchange, agreed, version)?.filter(|it| !it.findings_only()))
     }
 
-    fn include(&mut self, version: &Version<Facts>, document: &Value) -> ControlResult {
+    fn include(&mut self, version: &Version<Facts>, document: &Value) -> Fingerprint {
         let result = ControlResult::read(document, &version.member, version.recorded_ms);
-        self.add(&result);
-        result
+        let record = Fingerprint::new(&version.member, version.id);
+        self.history.insert(record, Arc::new(result));
+        self.added += 1;
+        record
     }
 
-    fn exclude(&mut self, result: ControlResult) {
-        self.remove(&result);
+    fn exclude(&mut self, record: Fingerprint) {
+        self.history.remove(record);
+        self.removed += 1;
     }
 }

@@ -9,7 +9,7 @@ mod filing;
 mod finding;
 mod publishing;
 mod table_reading;
-mod tables;
+pub(super) mod tables;
 
 use std::{
     collections::BTreeSet,

@@ -355,7 +355,7 @@ fn versions(
 }
 
 /// A whole file of the vault.
-pub(super) fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
+pub(in crate::node) fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
     let mut text = Vec::new();
     for index in 0.. {
         let Some(chunk) = vault.chunk(file, index)? else { break };

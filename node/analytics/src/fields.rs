@@ -1,0 +1,130 @@
+//! The optional fields of a consignment, and whether a member fills them in regardless of the outcome.
+
+use crate::ControlResult;
+
+/// Difference between the shares of findings and of clean results that state a field, from which the
+/// field is ignored.
+const WIDE_DIFFERENCE: f64 = 0.25;
+
+/// Standard errors by which the two shares must differ as well.
+const SIGNIFICANT: f64 = 4.0;
+
+/// A field that a declaration or a control result may lack.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Field {
+    Importer,
+    Exporter,
+    Declarant,
+    Departure,
+    Office,
+    Hs,
+    Origin,
+    NetMass,
+    Value,
+}
+
+impl Field {
+    pub(crate) const ALL: [Field; 9] = [
+        Field::Importer,
+        Field::Exporter,
+        Field::Declarant,
+        Field::Departure,
+        Field::Office,
+        Field::Hs,
+        Field::Origin,
+        Field::NetMass,
+        Field::Value,
+    ];
+
+    /// Returns the name in responses and cards.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Field::Importer => "importer",
+            Field::Exporter => "exporter",
+            Field::Declarant => "declarant",
+            Field::Departure => "departure",
+            Field::Office => "office",
+            Field::Hs => "hs",
+            Field::Origin => "origin",
+            Field::NetMass => "net_mass",
+            Field::Value => "value",
+        }
+    }
+}
+
+/// A set of fields.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Fields(u16);
+
+impl Fields {
+    /// Returns the fields that have a property.
+    pub(crate) fn which(mut has: impl FnMut(Field) -> bool) -> Fields {
+        Fields(Field::ALL.into_iter().filter(|it| has(*it)).map(|it| 1 << it as u16).sum())
+    }
+
+    pub(crate) fn has(self, field: Field) -> bool {
+        self.0 & (1 << field as u16) != 0
+    }
+
+    pub(crate) fn has_any(self, fields: &[Field]) -> bool {
+        fields.iter().any(|it| self.has(*it))
+    }
+
+    pub(crate) fn iter(self) -> impl Iterator<Item = Field> {
+        Field::ALL.into_iter().filter(move |it| self.has(*it))
+    }
+}
+
+/// How often one member's clean results, and its findings, state each field.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Presence {
+    results: [i64; 2],
+    /// In thirds, as [`Consignment::states`](crate::Consignment::states) counts them.
+    stated: [[i64; 2]; Field::ALL.len()],
+}
+
+impl Presence {
+    pub(crate) fn count(&mut self, result: &ControlResult, found: bool, sign: i64) {
+        let (consignment, outcome) = (&result.consignment, usize::from(found));
+        self.results[outcome] += sign;
+        for (stated, field) in self.stated.iter_mut().zip(Field::ALL) {
+            let thirds = consignment.lines.iter().map(|line| consignment.states(line, field)).max();
+            stated[outcome] += sign * i64::from(thirds.unwrap_or(0));
+        }
+    }
+
+    pub(crate) fn results(&self) -> u64 {
+        (self.results[0] + self.results[1]).unsigned_abs()
+    }
+
+    /// Returns the shares of the clean results and of the findings that state a field, and the
+    /// significance of their difference in standard errors. `None` unless both outcomes occur.
+    fn shares(&self, field: Field) -> Option<([f64; 2], f64)> {
+        let [clean, found] = self.results.map(|it| it as f64);
+        let stated = self.stated[field as usize].map(|it| it as f64 / 3.0);
+        let shares = [stated[0] / clean, stated[1] / found];
+        let common = (stated[0] + stated[1]) / (clean + found);
+        let error = (common * (1.0 - common) * (1.0 / clean + 1.0 / found)).sqrt();
+        (error > 0.0 && error.is_finite()).then(|| (shares, (shares[0] - shares[1]).abs() / error))
+    }
+
+    /// Returns the fields whose presence gives the outcome away.
+    pub(crate) fn telling(&self) -> Fields {
+        Fields::which(|field| {
+            self.shares(field).is_some_and(|([clean, found], errors)| {
+                (clean - found).abs() >= WIDE_DIFFERENCE && errors >= SIGNIFICANT
+            })
+        })
+    }
+
+    /// Returns the share of an outcome's results that may keep a field, so that findings and clean
+    /// results state the field equally often.
+    pub(crate) fn evened(&self, field: Field, found: bool) -> f64 {
+        match self.shares(field) {
+            Some((shares, errors)) if errors >= SIGNIFICANT / 2.0 => {
+                (shares[usize::from(!found)] / shares[usize::from(found)]).min(1.0)
+            }
+            _ => 1.0,
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! Changes to the ground that a model stands on: training data that is gone, and members that have joined.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::proof::trace::TrainingRecord;
+use serde::Serialize;
+
+use crate::{Fingerprint, History, card::Warning, trained::named};
+
+/// Share of the training records that may be gone before a model has a warning.
+const MANY_UNCOVERED: f64 = 0.05;
+
+/// The records of a training manifest, by owner.
+pub struct TrainedOn(BTreeMap<String, Vec<Fingerprint>>);
+
+/// A model's training data, compared with the results that may be used now.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+pub struct Health {
+    /// Records that the model was trained on.
+    pub records: u64,
+    /// Those that are withdrawn, erased, or no longer covered by an agreement.
+    pub uncovered: u64,
+    /// Members whose results are in the rates, but were not in the training data.
+    pub new_members: Vec<String>,
+    /// Warnings for those who approve or use the model.
+    pub warnings: Vec<Warning>,
+}
+
+impl TrainedOn {
+    /// Groups the records of a manifest.
+    pub fn new(records: &[TrainingRecord]) -> TrainedOn {
+        let of_owner = |records: &[TrainingRecord]| {
+            (records[0].owner.clone(), records.iter().map(Fingerprint::of).collect())
+        };
+        TrainedOn(records.chunk_by(|a, b| a.owner == b.owner).map(of_owner).collect())
+    }
+
+    /// Returns the number of records.
+    pub fn records(&self) -> usize {
+        self.0.values().map(Vec::len).sum()
+    }
+
+    /// Returns the number of each owner's records that `history` lacks.
+    pub fn uncovered(&self, history: &History) -> Vec<u64> {
+        let missing = |all: &Vec<_>| all.iter().filter(|it| !history.contains(**it)).count() as u64;
+        self.0.values().map(missing).collect()
+    }
+
+    /// Describes the model's health, with the numbers that [`uncovered`](Self::uncovered) returned.
+    pub fn health(&self, history: &History, uncovered: &[u64]) -> Health {
+        let (records, gone) = (self.records() as u64, uncovered.iter().sum::<u64>());
+        let owners = || self.0.iter().zip(uncovered).filter(|(_, gone)| **gone > 0);
+        let mut warnings = Vec::new();
+        if gone as f64 >= MANY_UNCOVERED * records as f64 && gone > 0
+            || owners().any(|((_, all), gone)| *gone == all.len() as u64)
+        {
+            let message = format!(
+                "{gone} of the model's {records} training records are withdrawn, erased or no longer \
+                 covered by an agreement ({}). The rates no longer include them. Train a new model.",
+                named(owners().map(|((owner, _), gone)| format!("{gone} of {owner}")))
+            );
+            warnings.push(Warning::new("uncovered-data", message));
+        }
+        let members = history.members().map(|it| it.0).filter(|it| !self.0.contains_key(*it));
+        let mut new_members: Vec<String> = members.map(str::to_owned).collect();
+        new_members.sort();
+        if !new_members.is_empty() {
+            let message = format!(
+                "The rates include results of members that were not in the model's training data: {}. \
+                 The card's figures do not reflect these results. Train a new model.",
+                named(new_members.iter().cloned())
+            );
+            warnings.push(Warning::new("new-members", message));
+        }
+        Health { records, uncovered: gone, new_members, warnings }
+    }
+}

@@ -1,0 +1,68 @@
+//! Checks of the holdout model of an import, whose figures the card shows in place of the model's own.
+
+use crate::{History, Input, Model, ModelError, Row, TrainingSet, threat::OVERALL};
+
+/// Correlation of the two models' log-odds below which they are not two fits of one method.
+const MIN_CORRELATION: f64 = 0.4;
+
+impl TrainingSet {
+    /// Checks that `holdout` can be `model` without the test period, and returns the correlation of their log-odds.
+    ///
+    /// # Errors
+    /// If the two are the same, if `holdout` was trained on all rows, or if their scores disagree.
+    pub fn check_holdout(&self, model: &Model, holdout: &Model) -> Result<f64, ModelError> {
+        let refuse = |cause: String| Err(ModelError(format!("the holdout model {cause}")));
+        if model.version != holdout.version {
+            return refuse("has other features than the model".into());
+        }
+        let cases: Vec<_> = self.inputs.iter().map(|it| &it.result.consignment).collect();
+        let results = self.inputs.iter().map(Input::entry);
+        let pairs =
+            History::new(self.references.clone()).replay(results, &cases, |history, day| {
+                let scorer = history.scorer(model, &self.member);
+                let pair = |at: &usize| {
+                    let features = scorer.measure(cases[*at])[0].features[OVERALL];
+                    [model, holdout].map(|it| it.overall.log_odds(&features))
+                };
+                day.iter().map(pair).collect()
+            });
+        if pairs.iter().all(|[a, b]| a == b) {
+            return refuse(
+                "gives the same scores as the model, so it has seen the test period".into(),
+            );
+        }
+        let correlation = correlation(&pairs);
+        if correlation < MIN_CORRELATION {
+            return refuse(format!(
+                "disagrees with the model: the correlation of their scores is {correlation:.2}, and must be at least {MIN_CORRELATION}"
+            ));
+        }
+        // The file does not say whether the rows were weighted, so the larger share counts.
+        let rows = self.rows();
+        let before = |weight: fn(&Row<'_>) -> f64| {
+            let before: f64 = rows.iter().filter(|it| !it.holdout).map(weight).sum();
+            before / rows.iter().map(weight).sum::<f64>()
+        };
+        let expected = before(|_| 1.0).max(before(|it| it.weight));
+        let trained = holdout.overall.trained_weight() / model.overall.trained_weight();
+        if expected < 0.9 && trained > 1.0 - (1.0 - expected) / 4.0 {
+            return refuse(format!(
+                "was trained on {:.0} % as many rows as the model, but only {:.0} % of the rows precede the test period",
+                100.0 * trained,
+                100.0 * expected
+            ));
+        }
+        Ok(correlation)
+    }
+}
+
+/// Returns Pearson's correlation; 0 if one side is constant.
+fn correlation(pairs: &[[f64; 2]]) -> f64 {
+    let means =
+        [0, 1].map(|side| pairs.iter().map(|it| it[side]).sum::<f64>() / pairs.len() as f64);
+    let product = |a: usize, b: usize| -> f64 {
+        pairs.iter().map(|it| (it[a] - means[a]) * (it[b] - means[b])).sum()
+    };
+    let scale = (product(0, 0) * product(1, 1)).sqrt();
+    if scale > 1e-12 { product(0, 1) / scale } else { 0.0 }
+}

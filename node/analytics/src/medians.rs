@@ -1,0 +1,47 @@
+//! Medians of logarithmic amounts, by group.
+
+use std::collections::{BTreeMap, HashMap};
+
+use crate::consignment::Key;
+
+/// Resolution: steps per unit of the natural logarithm, about 3 % each.
+const STEPS: f32 = 32.0;
+
+/// For each group, the number of amounts and their histogram.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Medians(HashMap<Key, (i64, BTreeMap<i16, i64>)>);
+
+impl Medians {
+    /// Adds an amount, or with the `sign` -1 removes it.
+    pub(crate) fn count(&mut self, group: Key, log: f32, sign: i64) {
+        let (amounts, histogram) = self.0.entry(group).or_default();
+        *amounts += sign;
+        change(histogram, (log * STEPS).round() as i16, sign);
+        if *amounts == 0 {
+            self.0.remove(&group);
+        }
+    }
+
+    /// Returns the number of a group's amounts.
+    pub(crate) fn amounts(&self, group: Key) -> i64 {
+        self.0.get(&group).map_or(0, |it| it.0)
+    }
+
+    pub(crate) fn of(&self, group: Key) -> Option<f32> {
+        let ((amounts, histogram), mut below) = (self.0.get(&group)?, 0);
+        let middle = histogram.iter().find(|(_, count)| {
+            below += **count;
+            2 * below >= *amounts
+        });
+        middle.map(|(step, _)| f32::from(*step) / STEPS)
+    }
+}
+
+/// Changes a count, and leaves no entry of zero behind.
+pub(crate) fn change<K: Ord + Clone>(counts: &mut BTreeMap<K, i64>, key: K, by: i64) {
+    let count = counts.entry(key.clone()).or_default();
+    *count += by;
+    if *count == 0 {
+        counts.remove(&key);
+    }
+}

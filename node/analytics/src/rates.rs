@@ -1,0 +1,192 @@
+//! The features of a line, computed from the counts at one moment.
+//!
+//! A rate compares a group's findings with the findings that its controls would have if each had the
+//! hit rate of its stratum: its member and its kind of check. A partner that selects better, or a
+//! kind of check that finds less, therefore does not change the rate of the goods that it controls.
+
+use std::{array, collections::BTreeSet};
+
+use crate::{
+    Consignment, Currency, FEATURES, Features, References,
+    consignment::{Key, Line},
+    counts::{Cell, Counts, Sum, peers, weight},
+    features::{Evidence, GROUPS, Group, Keys, Kind, Scope, keys},
+    fields::Fields,
+    label::CHECKS,
+    references::Money,
+    threat::HEADS,
+};
+
+/// Findings that are added to those found and to those expected, which draws small groups towards 1.
+const SMOOTHING: f64 = 1.0;
+
+/// Ratio between neighbouring values of a rate. An average group has exactly 1, so its rate cannot serve as a clock.
+const STEP: f64 = 1.2;
+
+/// Most codes that a score lists as found under the declared one.
+const MAX_FOUND_CODES: usize = 3;
+
+/// Counts, with the hit rates that follow from them.
+pub(crate) struct Rates<'a> {
+    counts: &'a Counts,
+    references: &'a References,
+    /// By stratum and kind of group: the hit rate of each head, of all results and of recent ones.
+    hit_rates: Vec<[[[f64; HEADS]; 2]; GROUPS]>,
+    /// By member: the fields that are ignored because their presence depends on the outcome.
+    ignored: Vec<Fields>,
+    /// Weight of the newest control's day. Results age as newer ones arrive, so a pause changes no score.
+    newest: f64,
+}
+
+/// A line at the border of a member.
+pub(crate) struct Subject<'a> {
+    consignment: &'a Consignment,
+    line: &'a Line,
+    /// Index of the member, if it has results.
+    member: Option<usize>,
+    keys: Keys,
+}
+
+impl<'a> Rates<'a> {
+    pub(crate) fn new(counts: &'a Counts, references: &'a References) -> Rates<'a> {
+        let mut hit_rates = vec![[[[0.0; HEADS]; 2]; GROUPS]; counts.members.len() * CHECKS];
+        for (group, total) in counts.totals.iter().enumerate() {
+            for Cell { stratum, controls, findings } in &total.0 {
+                let Some(findings) = findings else { continue };
+                let ratio = |found: f64, all: f64| if all > 0.0 { found / all } else { 0.0 };
+                hit_rates[*stratum][group] = [
+                    findings.by_head.map(|it| ratio(it.shares, controls.shares)),
+                    findings.by_head.map(|it| ratio(it.recent_shares, controls.recent_shares)),
+                ];
+            }
+        }
+        let ignored = counts.members.iter().map(|it| it.presence.telling()).collect();
+        let newest = weight(counts.newest_day_ms().unwrap_or(0));
+        Rates { counts, references, hit_rates, ignored, newest }
+    }
+
+    /// Ignores the fields that `ignored` returns for each member, instead of those that the counts show.
+    pub(crate) fn ignoring(self, ignored: impl Fn(&str) -> Fields) -> Rates<'a> {
+        Rates { ignored: self.counts.members.iter().map(|it| ignored(&it.id)).collect(), ..self }
+    }
+
+    pub(crate) fn subject<'s>(
+        &self,
+        of: &'s Consignment,
+        line: &'s Line,
+        member: &str,
+    ) -> Subject<'s> {
+        let code = line.hs.map(|hs| self.references.code(hs, of.edition));
+        let keys = keys(of, line, code, of.direction);
+        Subject { consignment: of, line, member: self.counts.member(member), keys }
+    }
+
+    /// Computes the features of a line for each head, with amounts in `currency`.
+    pub(crate) fn features(
+        &self,
+        of: &Subject<'_>,
+        currency: Option<Currency>,
+    ) -> [Features; HEADS] {
+        let (line, hs6) = (of.line, of.keys[Group::Hs6 as usize]);
+        let value = line.value.zip(currency);
+        let value = value.and_then(|(it, to)| self.references.convert(it, to, of.consignment.day));
+        let amount = |kind| match kind {
+            Kind::Mass => line.log_mass,
+            Kind::Value => value.map(Money::log),
+            Kind::ValuePerKg => line.log_per_kg(value?),
+            Kind::MassVsMedian => Some(line.log_mass? - self.counts.medians.of(peers(hs6?, None))?),
+            Kind::ValueVsMedian => self.value_vs_median(of, hs6?, value),
+            Kind::Rate(..) => None,
+        };
+        let columns = FEATURES.map(|feature| match feature.kind {
+            Kind::Rate(group, scope) => self.rate(of, group, scope),
+            kind => [amount(kind).unwrap_or(f32::NAN); HEADS],
+        });
+        array::from_fn(|head| array::from_fn(|at| columns[at][head]))
+    }
+
+    /// Compares the value per kilogram with the median, in the currency that has the most earlier prices.
+    fn value_vs_median(&self, of: &Subject<'_>, hs6: Key, converted: Option<Money>) -> Option<f32> {
+        let (value, medians) = (of.line.value?, &self.counts.medians);
+        let values = [Some(value), converted, self.references.in_base(value, of.consignment.day)];
+        let groups = values.into_iter().flatten().map(|it| (peers(hs6, Some(it.currency)), it));
+        let (group, value) = groups.max_by_key(|(group, _)| medians.amounts(*group))?;
+        Some(of.line.log_per_kg(value)? - medians.of(group)?)
+    }
+
+    /// Returns a group's findings over the expected ones, for each head. A line that lacks the group's
+    /// fields gets the rate of a wider group, or else 1 like an unknown group.
+    fn rate(&self, of: &Subject<'_>, group: Group, scope: Scope) -> [f32; HEADS] {
+        if of.keys[group as usize].is_none() {
+            return group.wider().map_or([1.0; HEADS], |wider| self.rate(of, wider, scope));
+        }
+        let is_recent = scope == Scope::Recent;
+        let shares = |sum: &Sum| if is_recent { sum.recent_shares } else { sum.shares };
+        let (mut found, mut expected) = ([0.0; HEADS], [0.0; HEADS]);
+        for cell in self.cells(of, group, scope) {
+            let hit_rates = &self.hit_rates[cell.stratum][group as usize][usize::from(is_recent)];
+            for head in 0..HEADS {
+                expected[head] += shares(&cell.controls) * hit_rates[head];
+                found[head] += cell.findings.as_ref().map_or(0.0, |it| shares(&it.by_head[head]));
+            }
+        }
+        let smoothing = if is_recent { SMOOTHING * self.newest } else { SMOOTHING };
+        array::from_fn(|head| rounded((found[head] + smoothing) / (expected[head] + smoothing)))
+    }
+
+    fn cells(&self, of: &Subject<'_>, group: Group, scope: Scope) -> impl Iterator<Item = &Cell> {
+        let tally = of.keys[group as usize].and_then(|key| self.counts.groups.get(&key));
+        let own = of.member;
+        tally.into_iter().flat_map(|it| &it.0).filter(move |cell| {
+            let member = cell.stratum / CHECKS;
+            (scope != Scope::Own || own == Some(member))
+                && !self.ignored[member].has_any(group.fields())
+        })
+    }
+
+    /// Returns the controls behind a rate of a head; `None` if the line lacks the fields for it.
+    pub(crate) fn evidence(
+        &self,
+        of: &Subject<'_>,
+        (group, scope): (Group, Scope),
+        head: usize,
+    ) -> Option<Evidence> {
+        of.keys[group as usize]?;
+        let results = |sum: &Sum| match scope {
+            Scope::Recent => sum.recent_results / self.newest,
+            Scope::All | Scope::Own => sum.results as f64,
+        };
+        let (mut controls, mut findings, mut members) = (0.0, 0.0, BTreeSet::new());
+        let mut evidence = Evidence::default();
+        for cell in self.cells(of, group, scope) {
+            controls += results(&cell.controls);
+            let Some(found) = cell.findings.as_ref().filter(|it| it.by_head[head].results > 0)
+            else {
+                continue;
+            };
+            findings += results(&found.by_head[head]);
+            members.insert(cell.stratum / CHECKS);
+            for (kind, _, count) in found.by_type.iter().filter(|it| it.1.has(head)) {
+                *evidence.irregularities.entry(kind.clone()).or_default() += count;
+            }
+        }
+        (evidence.controls, evidence.findings) = (controls.round() as u64, findings.round() as u64);
+        evidence.members = members.len() as u64;
+        if evidence.findings == 0 {
+            evidence = Evidence { controls: evidence.controls, ..Evidence::default() };
+        }
+        Some(evidence)
+    }
+
+    /// Returns the codes that controls found under a line's HS subheading, the most frequent first.
+    pub(crate) fn found_codes(&self, of: &Subject<'_>) -> Vec<String> {
+        let codes = of.keys[Group::Hs6 as usize].and_then(|it| self.counts.found_codes.get(&it));
+        let mut codes: Vec<_> = codes.into_iter().flatten().collect();
+        codes.sort_by_key(|(_, count)| -**count);
+        codes.into_iter().take(MAX_FOUND_CODES).map(|(code, _)| (*code).into()).collect()
+    }
+}
+
+fn rounded(rate: f64) -> f32 {
+    if rate == 1.0 { 1.0 } else { STEP.powi((rate.ln() / STEP.ln()).round() as i32) as f32 }
+}

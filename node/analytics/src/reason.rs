@@ -1,0 +1,129 @@
+//! The reasons of a score, in numbers and in sentences.
+
+use std::cmp::Reverse;
+
+use serde::Serialize;
+
+use crate::{
+    Currency, Feature,
+    features::{Evidence, Kind, Scope},
+};
+
+/// Types of irregularities that one reason names at most.
+const MAX_IRREGULARITIES: usize = 3;
+
+/// One feature's part in a score.
+#[derive(Clone, PartialEq, Debug, Serialize)]
+pub struct Reason {
+    /// Name of the feature.
+    pub feature: &'static str,
+    /// TreeSHAP contribution to the log-odds; a positive one raises the score.
+    pub contribution: f64,
+    /// Value of the feature; `None` if the declaration lacks the fields for it.
+    pub value: Option<f64>,
+    /// Currency of a value that is the logarithm of an amount of money.
+    pub currency: Option<Currency>,
+    /// Controls behind a rate.
+    pub controls: u64,
+    /// Controls among these with a finding.
+    pub findings: u64,
+    /// Administrations that made these findings.
+    pub members: u64,
+    /// The most frequent types of irregularities among these findings.
+    pub irregularities: Vec<String>,
+    /// The reason as a sentence.
+    pub text: String,
+}
+
+impl Reason {
+    /// Creates a reason. `is_stated` tells whether the line has the feature's fields, even if it has no `value`.
+    pub(crate) fn new(
+        feature: &Feature,
+        contribution: f64,
+        (value, is_stated): (Option<f32>, bool),
+        currency: Option<Currency>,
+        Evidence { controls, findings, members, irregularities }: Evidence,
+    ) -> Reason {
+        let mut kinds: Vec<_> = irregularities.into_iter().collect();
+        kinds.sort_by_key(|(_, count)| Reverse(*count));
+        let kinds = kinds.into_iter().take(MAX_IRREGULARITIES).map(|(kind, _)| kind.to_string());
+        let is_money = matches!(feature.kind, Kind::Value | Kind::ValuePerKg);
+        let mut reason = Reason {
+            feature: feature.name,
+            contribution,
+            value: value.map(f64::from),
+            currency: currency.filter(|_| is_money && is_stated),
+            controls,
+            findings,
+            members,
+            irregularities: kinds.collect(),
+            text: String::new(),
+        };
+        reason.text = reason.sentence(feature);
+        reason
+    }
+
+    fn sentence(&self, Feature { subject, kind, .. }: &Feature) -> String {
+        let is_relative = matches!(kind, Kind::MassVsMedian | Kind::ValueVsMedian);
+        match (self.value, kind, self.currency) {
+            (None, _, Some(currency)) => {
+                format!("The {subject} was not checked: there is no exchange rate to {currency}.")
+            }
+            (None, ..) if is_relative => {
+                format!("The {subject} cannot be compared with earlier controls.")
+            }
+            (None, ..) => format!("The declaration does not fully state the {subject}."),
+            (Some(_), Kind::Rate(_, scope), _) => self.rate_sentence(subject, *scope),
+            (Some(log), ..) if is_relative => {
+                let ratio = amount(log.exp(), 2);
+                format!("The {subject} is {ratio} times the median of this HS subheading.")
+            }
+            (Some(log), _, currency) => {
+                let unit = currency.map_or_else(|| "kg".into(), String::from);
+                format!("The {subject} is about {} {unit}.", amount(log.exp(), 3))
+            }
+        }
+    }
+
+    fn rate_sentence(&self, subject: &str, scope: Scope) -> String {
+        let Reason { controls, findings, members, .. } = *self;
+        let own = if scope == Scope::Own { " by your administration" } else { "" };
+        let (earlier, about) =
+            if scope == Scope::Recent { ("recent", "Recently, about ") } else { ("earlier", "") };
+        if controls == 0 {
+            return format!("No {earlier} control of this {subject}{own} is known.");
+        }
+        let plural = |count| if count == 1 { "" } else { "s" };
+        let mut text = format!(
+            "{about}{findings} of {controls} control{} of this {subject}{own} had a finding",
+            plural(controls)
+        );
+        if findings > 0 && scope == Scope::All {
+            text += &format!(", at {members} administration{}", plural(members));
+        }
+        if !self.irregularities.is_empty() && scope != Scope::Recent {
+            text += &format!(" ({})", self.irregularities.join(", "));
+        }
+        let is_usual = findings > 0 && self.value.is_some_and(|rate| rate <= 1.0);
+        text + if is_usual { ". That is no more than usual for such controls." } else { "." }
+    }
+}
+
+/// Formats a positive number with this many significant digits, or as a whole number if it has more.
+fn amount(number: f64, digits: u8) -> String {
+    // A number just below a power of ten is rounded up to it, and then needs one decimal less.
+    let magnitude = (number * (1.0 + 0.5 * 0.1_f64.powi(digits.into()))).log10().floor();
+    let decimals = (f64::from(digits) - 1.0 - magnitude).clamp(0.0, 9.0) as usize;
+    format!("{number:.decimals$}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn amounts_show_no_more_digits_than_they_have() {
+        let ratios = [0.0712, 0.71, 0.999, 1.04, 19440.5].map(|it| amount(it, 2));
+        assert_eq!(ratios, ["0.071", "0.71", "1.0", "1.0", "19440"]);
+    }
+}

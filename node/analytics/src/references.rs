@@ -1,0 +1,237 @@
+//! Money and HS codes, and the published tables that make them comparable.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
+
+use precinto_protocol::aeo::Date;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// Most codes of later editions to which one result is carried.
+const MAX_SUCCESSORS: usize = 100;
+
+/// An ISO 4217 code.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct Currency([u8; 3]);
+
+impl Currency {
+    /// Reads three capital letters.
+    pub fn parse(code: &str) -> Option<Currency> {
+        let letters: [u8; 3] = code.as_bytes().try_into().ok()?;
+        letters.iter().all(u8::is_ascii_uppercase).then_some(Currency(letters))
+    }
+
+    /// Returns the currency of most own values, or else of most values. Each item tells whether its
+    /// values are own ones, their currency, and their number.
+    pub(crate) fn most_used(
+        values: impl Iterator<Item = (bool, Currency, i64)>,
+    ) -> Option<Currency> {
+        let mut counts: BTreeMap<Currency, (i64, i64)> = BTreeMap::new();
+        for (is_own, currency, count) in values {
+            let (own, all) = counts.entry(currency).or_default();
+            (*own, *all) = (*own + i64::from(is_own) * count, *all + count);
+        }
+        counts.into_iter().max_by_key(|it| it.1).map(|it| it.0)
+    }
+}
+
+impl fmt::Display for Currency {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&String::from_utf8_lossy(&self.0))
+    }
+}
+
+impl From<Currency> for String {
+    fn from(currency: Currency) -> String {
+        currency.to_string()
+    }
+}
+
+impl TryFrom<String> for Currency {
+    type Error = String;
+
+    fn try_from(code: String) -> Result<Currency, String> {
+        Currency::parse(&code).ok_or_else(|| format!("{code:?} is not a currency"))
+    }
+}
+
+/// An amount that is not negative.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct Money {
+    pub(crate) amount: f64,
+    pub(crate) currency: Currency,
+}
+
+impl Money {
+    pub(crate) fn read(money: &Value) -> Option<Money> {
+        let amount: f64 = money["amount"].as_str()?.parse().ok()?;
+        let currency = Currency::parse(money["currency"].as_str()?)?;
+        (amount >= 0.0 && amount.is_finite()).then_some(Money { amount, currency })
+    }
+
+    pub(crate) fn log(self) -> f32 {
+        self.amount.ln() as f32
+    }
+}
+
+/// An HS chapter, heading or subheading.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct Hs {
+    number: u32,
+    digits: u8,
+}
+
+impl Hs {
+    pub(crate) fn parse(code: &str) -> Option<Hs> {
+        let is_code = matches!(code.len(), 2 | 4 | 6) && code.bytes().all(|it| it.is_ascii_digit());
+        Some(Hs { number: code.parse().ok().filter(|_| is_code)?, digits: code.len() as u8 })
+    }
+
+    pub(crate) fn digits(self) -> u8 {
+        self.digits
+    }
+
+    /// Returns the first `digits` digits; `None` if the code has fewer.
+    pub(crate) fn first(self, digits: u8) -> Option<Hs> {
+        let dropped = self.digits.checked_sub(digits)?;
+        Some(Hs { number: self.number / 10_u32.pow(dropped.into()), digits })
+    }
+}
+
+impl From<Hs> for String {
+    fn from(Hs { number, digits }: Hs) -> String {
+        format!("{number:0width$}", width = digits.into())
+    }
+}
+
+/// An HS code with the last edition that has it, if a later edition changed the code.
+pub(crate) type Code = (Hs, Option<u16>);
+
+/// The exchange rates and the HS correlations that a member uses, as its node serves them.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+pub struct PublishedTables {
+    /// The versions of the table `exchange-rates`.
+    pub exchange_rates: Vec<ExchangeRates>,
+    /// The correlation tables.
+    pub correlations: Vec<Correlation>,
+    /// For each version that cannot be used, its name and the cause.
+    pub unusable: Vec<String>,
+}
+
+/// The exchange rates from one day on.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+pub struct ExchangeRates {
+    /// The first day, `YYYY-MM-DD`.
+    pub from: String,
+    /// The currency in which the rates are stated.
+    pub base: Option<String>,
+    /// The value of one unit of each currency in `base`. Empty if the version cannot be used, so that no older rate applies.
+    pub in_base: BTreeMap<String, f64>,
+}
+
+/// The changes between two HS editions.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Correlation {
+    /// The years of the older and of the newer edition.
+    pub editions: [u16; 2],
+    /// The successors of codes of the older edition.
+    pub changes: BTreeMap<String, BTreeSet<String>>,
+}
+
+/// [`PublishedTables`], prepared for lookups.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct References {
+    /// The currency in which the newest exchange rates are stated.
+    base: Option<Currency>,
+    /// By first day: the value of each currency in some common unit.
+    exchange_rates: BTreeMap<Date, BTreeMap<Currency, f64>>,
+    /// By the older edition: the newer edition, and the successors of each subheading that changed.
+    correlations: BTreeMap<u16, (u16, BTreeMap<Hs, Vec<Hs>>)>,
+}
+
+impl References {
+    /// Prepares tables. Of two correlations from one edition, that with the nearer edition counts.
+    pub fn new(tables: &PublishedTables) -> References {
+        let versions =
+            tables.exchange_rates.iter().filter_map(|it| Some((Date::parse(&it.from)?, it)));
+        let versions: BTreeMap<Date, &ExchangeRates> = versions.collect();
+        let values = |version: &ExchangeRates| {
+            let values = version.in_base.iter().filter(|(_, it)| it.is_normal() && **it > 0.0);
+            values.filter_map(|(code, value)| Some((Currency::parse(code)?, *value))).collect()
+        };
+        let mut references = References {
+            base: versions.values().rev().find_map(|it| Currency::parse(it.base.as_ref()?)),
+            exchange_rates: versions.iter().map(|(from, it)| (*from, values(it))).collect(),
+            correlations: BTreeMap::new(),
+        };
+        tables.correlations.iter().for_each(|it| references.add_correlation(it));
+        references
+    }
+
+    fn add_correlation(&mut self, Correlation { editions: [older, newer], changes }: &Correlation) {
+        if older >= newer || self.correlations.get(older).is_some_and(|it| it.0 <= *newer) {
+            return;
+        }
+        let subheading = |code: &String| Hs::parse(code.get(..6)?);
+        let mut changed: BTreeMap<Hs, Vec<Hs>> = BTreeMap::new();
+        for (old, new) in changes.iter().filter_map(|(old, new)| Some((subheading(old)?, new))) {
+            changed.entry(old).or_default().extend(new.iter().filter_map(subheading));
+        }
+        changed.retain(|old, new| new.iter().any(|it| it != old));
+        self.correlations.insert(*older, (*newer, changed));
+    }
+
+    /// Converts an amount with the rates of a day; `None` without a rate.
+    pub(crate) fn convert(&self, money: Money, currency: Currency, day: Date) -> Option<Money> {
+        if money.currency == currency {
+            return Some(money);
+        }
+        let (_, values) = self.exchange_rates.range(..=day).next_back()?;
+        let amount = money.amount * values.get(&money.currency)? / values.get(&currency)?;
+        Some(Money { amount, currency })
+    }
+
+    /// Converts an amount into the currency of the table.
+    pub(crate) fn in_base(&self, money: Money, day: Date) -> Option<Money> {
+        self.convert(money, self.base?, day)
+    }
+
+    /// Whether correlation tables lead from one edition to a later one.
+    pub(crate) fn correlates(&self, older: u16, newer: u16) -> bool {
+        self.path(Some(older)).any(|(_, (to, _))| *to == newer)
+    }
+
+    /// Returns the correlations from an edition on, in order.
+    fn path(
+        &self,
+        edition: Option<u16>,
+    ) -> impl Iterator<Item = (&u16, &(u16, BTreeMap<Hs, Vec<Hs>>))> {
+        let from = |edition: u16| self.correlations.get_key_value(&edition);
+        std::iter::successors(edition.and_then(from), move |(_, (newer, _))| from(*newer))
+    }
+
+    /// Returns the code under which the goods of a subheading are looked up.
+    pub(crate) fn code(&self, hs: Hs, edition: Option<u16>) -> Code {
+        (hs, self.path(edition).find(|(_, (_, it))| it.contains_key(&hs)).map(|it| *it.0))
+    }
+
+    /// Returns the codes under which a result counts: its own, and their successors in later editions.
+    pub(crate) fn lineage(&self, hs: Hs, edition: Option<u16>) -> Vec<Code> {
+        let (mut codes, mut next) = (vec![self.code(hs, edition)], 0);
+        while let Some(&(hs, last)) = codes.get(next) {
+            next += 1;
+            let Some((newer, changes)) = last.and_then(|it| self.correlations.get(&it)) else {
+                continue;
+            };
+            for successor in changes[&hs].iter().map(|it| self.code(*it, Some(*newer))) {
+                if codes.len() <= MAX_SUCCESSORS && !codes.contains(&successor) {
+                    codes.push(successor);
+                }
+            }
+        }
+        codes
+    }
+}

@@ -1,0 +1,98 @@
+//! The threats for which a model has heads: groups of findings with a score of their own.
+
+use std::{collections::BTreeMap, fmt, sync::LazyLock};
+
+use precinto_protocol::records::Category;
+use precinto_records::CodeList;
+use serde::{Deserialize, Serialize};
+
+/// Number of heads: one for all findings, then one for each threat.
+pub(crate) const HEADS: usize = 1 + Threat::ALL.len();
+
+/// Index of the head for all findings.
+pub(crate) const OVERALL: usize = 0;
+
+/// A group of findings. The groups overlap.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Threat {
+    /// Wrong valuation, classification, origin, quantity, or rate of duty or tax.
+    Revenue,
+    /// All prohibited and restricted goods, including narcotics and weapons.
+    Restricted,
+    /// Drugs and their precursors.
+    Narcotics,
+    /// Weapons and strategic goods.
+    Weapons,
+    /// Findings of any type with the severity `serious`.
+    Serious,
+}
+
+impl Threat {
+    /// All threats, in the order of responses and cards.
+    pub const ALL: [Threat; 5] =
+        [Threat::Revenue, Threat::Restricted, Threat::Narcotics, Threat::Weapons, Threat::Serious];
+
+    /// Returns the stable name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Threat::Revenue => "revenue",
+            Threat::Restricted => "restricted",
+            Threat::Narcotics => "narcotics",
+            Threat::Weapons => "weapons",
+            Threat::Serious => "serious",
+        }
+    }
+
+    /// Returns the index of the threat's head.
+    pub(crate) fn head(self) -> usize {
+        1 + self as usize
+    }
+}
+
+impl fmt::Display for Threat {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.name())
+    }
+}
+
+/// The heads for which an irregularity is a finding.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct Heads(u8);
+
+impl Heads {
+    /// Returns the heads of a type of irregularity.
+    pub(crate) fn of(irregularity: &str, is_serious: bool) -> Heads {
+        static CATEGORIES: LazyLock<BTreeMap<String, Category>> = LazyLock::new(|| {
+            let codes = CodeList::named("irregularity-types").codes.into_iter();
+            codes.filter_map(|it| Some((it.code, it.category?.parse().ok()?))).collect()
+        });
+        let threats = CATEGORIES.get(irregularity).map_or(&[][..], |it| threats(*it));
+        let threats = threats.iter().copied().chain(is_serious.then_some(Threat::Serious));
+        Heads(threats.fold(1 << OVERALL, |heads, it| heads | 1 << it.head()))
+    }
+
+    pub(crate) fn has(self, head: usize) -> bool {
+        self.0 & (1 << head) != 0
+    }
+}
+
+fn threats(category: Category) -> &'static [Threat] {
+    use Category as C;
+    match category {
+        C::Valuation | C::Classification | C::Origin | C::Quantity | C::Revenue => {
+            &[Threat::Revenue]
+        }
+        C::Narcotics => &[Threat::Restricted, Threat::Narcotics],
+        C::Weapons | C::Strategic => &[Threat::Restricted, Threat::Weapons],
+        C::Licence
+        | C::Excise
+        | C::Ipr
+        | C::Cites
+        | C::Waste
+        | C::Culture
+        | C::Cash
+        | C::Safety => &[Threat::Restricted],
+        C::Transport | C::Other => &[],
+    }
+}

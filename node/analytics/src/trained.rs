@@ -1,0 +1,264 @@
+//! A whole training run: the model, its evaluation, and what its card says about the data.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_protocol::aeo::Date;
+
+use crate::{
+    Currency, FEATURES, Feature, Head, Input, ModelError, Parameters, Part, Threat, TrainingSet,
+    Truth,
+    card::{
+        Calibration, Data, Evaluation, Figure, IgnoredField, Importance, Source, ThreatCard,
+        Warning,
+    },
+    features::Kind,
+    label::LATE_DAYS,
+    threat::OVERALL,
+    training::FEW_FINDINGS,
+    xgboost,
+};
+
+/// Share of the values without an exchange rate from which the card warns.
+const MANY_UNCONVERTED: f64 = 0.01;
+
+/// Most names in one warning.
+const MAX_NAMED: usize = 20;
+
+/// The warning for data that cannot be split into a training and a test period.
+pub const UNEVALUATED: &str = "The model was not evaluated. Evaluation needs results with and without \
+    a finding in the last quarter of your own results, and before it.";
+
+/// The outcome of training.
+pub struct Trained {
+    /// The model file.
+    pub file: Vec<u8>,
+    /// The random controls on which the scores are calibrated, if there are enough.
+    pub calibration: Option<Calibration>,
+    /// The evaluation, unless none was possible.
+    pub evaluation: Option<Evaluation>,
+    /// The heads for threats.
+    pub threats: Vec<ThreatCard>,
+    /// Warnings about the run, besides those of [`Evaluation::warnings`] and [`TrainingSet::warnings`].
+    pub warnings: Vec<Warning>,
+}
+
+/// The reason why training gave no model.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub enum TrainingError {
+    /// The trees have no split.
+    #[error(
+        "no feature separates the findings from the clean results, so the model would give every declaration the same score"
+    )]
+    NoSplits,
+    /// The parameters are invalid.
+    #[error(transparent)]
+    Model(#[from] ModelError),
+}
+
+impl TrainingSet {
+    /// Returns the most steps that [`train`](Self::train) reports.
+    pub fn steps(&self) -> usize {
+        2 * (1 + self.threats.len()) + 1
+    }
+
+    /// Trains a model on all results, and evaluates one that was trained on those before the test period.
+    /// Calls `step` after each head.
+    ///
+    /// # Errors
+    /// If the model would learn nothing, or the parameters are invalid.
+    pub fn train(
+        &self,
+        parameters: Parameters,
+        truth: Option<&Truth>,
+        step: &mut dyn FnMut(),
+    ) -> Result<Trained, TrainingError> {
+        let (mut model, calibration) = self.fit(Part::All, (parameters, &self.threats), step)?;
+        let varying = self.varying_features();
+        // Splits on the fields that training has hidden separate nothing but chance.
+        if model.overall.depth() == 0 || varying.is_empty() {
+            return Err(TrainingError::NoSplits);
+        }
+        let (mut file, mut warnings) = (xgboost::write(&model), Vec::new());
+        if !xgboost::fits(&file) {
+            model.threats.clear();
+            file = xgboost::write(&model);
+            let message = "The model has no scores by threat, because its file would be too large \
+                           with them. Train fewer or smaller trees.";
+            warnings.push(Warning::new("no-threats", message));
+        }
+        if !varying.iter().any(|it| matches!(it.kind, Kind::Rate(..))) {
+            let message = "The model knows only masses and values, and cannot tell risky goods, \
+                           origins or operators. It learns these from findings that were known on \
+                           an earlier day. Check the fields controlled and entered of your results.";
+            warnings.push(Warning::new("no-rates", message));
+        }
+        let threats: Vec<Threat> = model.threats.iter().map(|it| it.0).collect();
+        let mut evaluated = None;
+        if self.test.is_some() && self.can_fit(OVERALL, Part::BeforeTest) {
+            let (earlier, _) = self.fit(Part::BeforeTest, (parameters, &threats), step)?;
+            evaluated = self.evaluate(&earlier, parameters, truth)?;
+            step();
+        }
+        let (evaluation, mut by_threat) = evaluated.unzip();
+        warnings.extend(evaluation.is_none().then(|| Warning::new("no-evaluation", UNEVALUATED)));
+        let card = |(threat, head): &(Threat, Head)| ThreatCard {
+            threat: *threat,
+            findings: self.findings(threat.head()),
+            importance: Importance::of(head),
+            evaluation: by_threat.as_mut().and_then(|it| it.remove(threat)),
+        };
+        let threats = model.threats.iter().map(card).collect();
+        Ok(Trained { file, calibration, evaluation, threats, warnings })
+    }
+
+    /// Returns the features that have more than one value.
+    fn varying_features(&self) -> Vec<&'static Feature> {
+        let rows = self.rows();
+        let varies = |at: &usize| {
+            let mut values = rows.iter().map(|it| it.features[*at]).filter(|it| !it.is_nan());
+            values.next().is_some_and(|first| values.any(|it| it != first))
+        };
+        (0..FEATURES.len()).filter(varies).map(|at| &FEATURES[at]).collect()
+    }
+
+    /// Summarizes the data for the card.
+    pub fn data(&self) -> Data {
+        let mut sources: BTreeMap<_, Source> = BTreeMap::new();
+        for Input { record, agreement, result, .. } in &self.inputs {
+            let source = sources.entry((&record.owner, agreement)).or_insert_with(|| Source {
+                member: record.owner.clone(),
+                agreement: agreement.clone(),
+                ..Source::default()
+            });
+            source.results += 1;
+            source.rows += result.consignment.lines.len() as u64;
+            source.findings += u64::from(result.has_finding(OVERALL));
+        }
+        let results = self.inputs.iter().map(|it| &it.result);
+        let unbiased = results.clone().filter(|it| it.is_unbiased());
+        let days = results.clone().map(|it| it.consignment.day);
+        let text = |day: Option<Date>| day.expect("a training set is not empty").to_string();
+        let ignored = self.presence.iter().flat_map(|(member, presence)| {
+            let fields = presence.telling().iter();
+            fields.map(|it| IgnoredField { member: member.to_string(), field: it.name().into() })
+        });
+        Data {
+            from: text(days.clone().min()),
+            until: text(days.max()),
+            sources: sources.into_values().collect(),
+            unlabelled: self.unlabelled,
+            findings_only: self.findings_only,
+            unbiased_controls: unbiased.clone().count() as u64,
+            unbiased_findings: unbiased.filter(|it| it.has_finding(OVERALL)).count() as u64,
+            assumed_known: results.filter(|it| it.is_entry_assumed).count() as u64,
+            ignored_fields: ignored.collect(),
+        }
+    }
+
+    /// Returns the warnings about tables that the data needs. [`Data::warnings`] has the others about the data.
+    pub fn warnings(&self) -> Vec<Warning> {
+        self.mixed_editions().into_iter().chain(self.unconverted()).collect()
+    }
+
+    fn mixed_editions(&self) -> Option<Warning> {
+        let consignments = self.inputs.iter().map(|it| &it.result.consignment);
+        let coded = consignments.filter(|it| it.lines.iter().any(|line| line.hs.is_some()));
+        let mut editions: BTreeSet<u16> = coded.filter_map(|it| it.edition).collect();
+        let newest = editions.pop_last()?;
+        let older = editions.into_iter().rfind(|it| !self.references.correlates(*it, newest))?;
+        let message = format!(
+            "The results mix HS {older} and HS {newest}, and no correlation table links these \
+             editions. Goods whose code changed have lost their history. Publish the table \
+             hs-{older}-{newest}, and train again."
+        );
+        Some(Warning::new("mixed-editions", message))
+    }
+
+    fn unconverted(&self) -> Option<Warning> {
+        let (currency, mut values, mut missing) = (self.currency?, 0, BTreeMap::new());
+        for consignment in self.inputs.iter().map(|it| &it.result.consignment) {
+            for value in consignment.lines.iter().filter_map(|line| line.value) {
+                values += 1;
+                if self.references.convert(value, currency, consignment.day).is_none() {
+                    *missing.entry(value.currency).or_insert(0) += 1;
+                }
+            }
+        }
+        let count: u32 = missing.values().sum();
+        let message = format!(
+            "{count} of {values} values have no exchange rate to {currency} on their day ({}). They \
+             are compared only with values in their own currency. Publish the table exchange-rates \
+             for the whole period, and train again.",
+            named(missing.keys().map(Currency::to_string))
+        );
+        let is_many = f64::from(count) >= MANY_UNCONVERTED * f64::from(values);
+        is_many.then(|| Warning::new("no-exchange-rates", message))
+    }
+}
+
+/// Joins the first names of a list.
+pub(crate) fn named(names: impl Iterator<Item = String>) -> String {
+    let mut names: Vec<String> = names.take(MAX_NAMED + 1).collect();
+    if let Some(rest) = names.get_mut(MAX_NAMED) {
+        *rest = "and others".into();
+    }
+    names.join(", ")
+}
+
+impl Data {
+    /// Returns the warnings that follow from the training data.
+    pub fn warnings(&self) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        let findings: u64 = self.sources.iter().map(|it| it.findings).sum();
+        if findings < FEW_FINDINGS {
+            let plural = if findings == 1 { "" } else { "s" };
+            let message = format!(
+                "The training data has only {findings} finding{plural}. A model needs at least \
+                 {FEW_FINDINGS} to be reliable."
+            );
+            warnings.push(Warning::new("few-findings", message));
+        }
+        if self.sources.iter().all(|it| it.agreement.is_none()) {
+            let message = "The model was trained on your own results only. A partner's results \
+                           need an agreement in force with the purpose risk-model-training.";
+            warnings.push(Warning::new("no-partners", message));
+        }
+        if self.assumed_known > 0 {
+            let message = format!(
+                "{} results were entered more than {LATE_DAYS} days after their control, as in an \
+                 imported history. Training and the test assume that each was known from the day \
+                 after its control.",
+                self.assumed_known
+            );
+            warnings.push(Warning::new("assumed-entry", message));
+        }
+        let members = self.ignored_fields.chunk_by(|a, b| a.member == b.member).map(|fields| {
+            format!("{} ({})", fields[0].member, named(fields.iter().map(|it| it.field.clone())))
+        });
+        if !self.ignored_fields.is_empty() {
+            let message = format!(
+                "Whether these fields are filled in depends on the outcome, so the model ignores \
+                 them in the results of that member: {}. Fill them in for clean results and for \
+                 findings alike.",
+                named(members)
+            );
+            warnings.push(Warning::new("outcome-dependent-fields", message));
+        }
+        warnings
+    }
+}
+
+impl Importance {
+    /// Returns the features that a head uses, the most important first.
+    pub fn of(head: &Head) -> Vec<Importance> {
+        let shares = FEATURES.iter().zip(head.importance()).filter(|(_, share)| *share > 0.0);
+        let mut all: Vec<_> = shares
+            .map(|(feature, share)| Importance {
+                feature: feature.name.into(),
+                share: Figure(share),
+            })
+            .collect();
+        all.sort_by(|a, b| b.share.0.total_cmp(&a.share.0));
+        all
+    }
+}

@@ -1,0 +1,156 @@
+//! The features of version 1, with which earlier models keep their scores. These definitions must not change.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
+
+use crate::{
+    Consignment, ControlResult, FEATURES, Features,
+    consignment::{Key, Line, key},
+    features::{Evidence, Kind, Scope, keys},
+    label::{Check, Outcome},
+    medians::{Medians, change},
+    threat::OVERALL,
+};
+
+/// Number of features that are rates of findings; these come first.
+const RATES: usize = 15;
+
+/// Weight of the overall rate in a group's rate, in controls.
+const SMOOTHING: f64 = 10.0;
+
+/// Statistics of a set of control results.
+#[derive(Default)]
+pub(crate) struct Counts {
+    overall: Tally,
+    groups: HashMap<Key, Tally>,
+    medians: Medians,
+}
+
+/// The controls of one group. A result counts once, however many of its lines are in the group.
+#[derive(Default)]
+struct Tally {
+    controls: i64,
+    findings: i64,
+    /// Findings by member.
+    finders: BTreeMap<Arc<str>, i64>,
+    /// Findings by type of irregularity.
+    irregularities: BTreeMap<Arc<str>, i64>,
+}
+
+/// Returns a line's group for each rate.
+fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>; RATES] {
+    let keys = keys(consignment, line, line.hs.map(|it| (it, None)), None);
+    std::array::from_fn(|at| match FEATURES[at].kind {
+        Kind::Rate(group, Scope::Own) => Some(key((keys[group as usize]?, member))),
+        Kind::Rate(group, _) => keys[group as usize],
+        _ => None,
+    })
+}
+
+/// Returns the logarithms of the mass and of the value per kilogram, each with the group in which it is comparable.
+fn amounts(line: &Line) -> [Option<(Key, f32)>; 2] {
+    let hs6 = line.hs.and_then(|it| it.first(6));
+    let value = |value| Some((key((hs6?, line.value?.currency)), line.log_per_kg(value)?));
+    [hs6.map(key).zip(line.log_mass), line.value.and_then(value)]
+}
+
+/// Returns the label of each line. Only an examination of the goods shows that a line is clean.
+fn labels(result: &ControlResult) -> Vec<Option<bool>> {
+    let is_clean = match result.outcome {
+        Outcome::Found => matches!(result.check, Check::Goods | Check::Scan),
+        Outcome::Satisfactory => true,
+        Outcome::Passed | Outcome::Unknown => false,
+    };
+    let label = |share: f64| (share > 0.0 || is_clean).then_some(share > 0.0);
+    result.shares(OVERALL).into_iter().map(label).collect()
+}
+
+impl Counts {
+    /// Returns the number of labelled results.
+    pub(crate) fn results(&self) -> u64 {
+        self.overall.controls.unsigned_abs()
+    }
+
+    /// Adds a result, or with the `sign` -1 removes it.
+    pub(crate) fn count(&mut self, result: &ControlResult, sign: i64) {
+        let labels = labels(result);
+        let Some(found) = labels.iter().copied().max().flatten() else { return };
+        self.overall.controls += sign;
+        self.overall.findings += sign * i64::from(found);
+        // For each group, the lines with a finding.
+        let mut touched: BTreeMap<Key, Vec<usize>> = BTreeMap::new();
+        for (at, (line, label)) in result.consignment.lines.iter().zip(labels).enumerate() {
+            let Some(found) = label else { continue };
+            for key in groups(&result.consignment, line, &result.member).into_iter().flatten() {
+                touched.entry(key).or_default().extend(found.then_some(at));
+            }
+            for (key, amount) in amounts(line).into_iter().flatten() {
+                self.medians.count(key, amount, sign);
+            }
+        }
+        for (key, found) in touched {
+            let tally = self.groups.entry(key).or_default();
+            tally.count(result, &found, sign);
+            if tally.controls == 0 {
+                self.groups.remove(&key);
+            }
+        }
+    }
+
+    /// Computes the features of a line at the border of `member`. The columns of later versions are missing.
+    pub(crate) fn features(&self, of: &Consignment, line: &Line, member: &str) -> Features {
+        let mut features = [f32::NAN; FEATURES.len()];
+        let rates = groups(of, line, member).map(|key| Some(self.relative_rate(key?)));
+        let against = amounts(line).map(|it| Some(it?.1 - self.medians.of(it?.0)?));
+        let value = line.value.map(|it| (it.log(), line.log_per_kg(it)));
+        let amounts = [line.log_mass, value.map(|it| it.0), value.and_then(|it| it.1)];
+        let values = rates.into_iter().chain(amounts).chain(against);
+        for (feature, value) in features.iter_mut().zip(values) {
+            *feature = value.unwrap_or(f32::NAN);
+        }
+        features
+    }
+
+    /// Returns the controls behind the feature with the index `at`.
+    pub(crate) fn evidence(
+        &self,
+        of: &Consignment,
+        line: &Line,
+        member: &str,
+        at: usize,
+    ) -> Evidence {
+        let tally = groups(of, line, member).get(at).and_then(|key| self.groups.get(&(*key)?));
+        tally.map_or_else(Evidence::default, |tally| Evidence {
+            controls: tally.controls.unsigned_abs(),
+            findings: tally.findings.unsigned_abs(),
+            members: tally.finders.len() as u64,
+            irregularities: tally.irregularities.clone(),
+        })
+    }
+
+    /// Returns a group's smoothed rate of findings as a multiple of the overall rate.
+    fn relative_rate(&self, key: Key) -> f32 {
+        let Some(group) = self.groups.get(&key) else { return 1.0 };
+        let overall = (self.overall.findings as f64 + 1.0) / (self.overall.controls as f64 + 2.0);
+        ((group.findings as f64 / overall + SMOOTHING) / (group.controls as f64 + SMOOTHING)) as f32
+    }
+}
+
+impl Tally {
+    /// Counts a result whose lines at the sorted indices `found` are findings of this group.
+    fn count(&mut self, result: &ControlResult, found: &[usize], sign: i64) {
+        self.controls += sign;
+        if found.is_empty() {
+            return;
+        }
+        self.findings += sign;
+        change(&mut self.finders, result.member.clone(), sign);
+        for it in &result.irregularities {
+            if it.line.is_none_or(|line| found.binary_search(&line).is_ok()) {
+                change(&mut self.irregularities, it.kind.clone(), sign);
+            }
+        }
+    }
+}

@@ -1,0 +1,57 @@
+//! Scores and warnings in the types of the API.
+
+use precinto_analytics::{AtStake, Health, Reason, Score, ThreatScore, card::Warning};
+use precinto_api::{
+    ModelHealth, ModelWarning, MoneyAtStake, ScoreDetails, ScoreReason, Scored, ThreatAnswer,
+};
+
+pub(super) fn scored(reference: &str, random: bool, score: Score) -> Scored {
+    let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results } = score;
+    let threat = |ThreatScore { threat, score, line, reasons, found_codes }| ThreatAnswer {
+        threat: threat.name(),
+        score,
+        line,
+        reasons: explained(reasons),
+        found_codes,
+    };
+    let money = |AtStake { amount, currency, basis }| MoneyAtStake {
+        amount,
+        currency: currency.into(),
+        basis,
+    };
+    let (threats, at_stake) = (threats.into_iter().map(threat).collect(), at_stake.map(money));
+    let details = ScoreDetails { threats, at_stake, absent, unchecked, later_results };
+    Scored {
+        reference: reference.into(),
+        score,
+        line,
+        random,
+        reasons: explained(reasons),
+        details,
+    }
+}
+
+fn explained(reasons: Vec<Reason>) -> Vec<ScoreReason> {
+    let reason = |it: Reason| ScoreReason {
+        feature: it.feature,
+        contribution: it.contribution,
+        value: it.value,
+        currency: it.currency.map(String::from),
+        controls: it.controls,
+        findings: it.findings,
+        members: it.members,
+        irregularities: it.irregularities,
+        text: it.text,
+    };
+    reasons.into_iter().map(reason).collect()
+}
+
+pub(super) fn health(Health { records, uncovered, new_members, warnings }: Health) -> ModelHealth {
+    let warning = |Warning { code, message }| ModelWarning { code, message };
+    ModelHealth {
+        records,
+        uncovered,
+        new_members,
+        warnings: warnings.into_iter().map(warning).collect(),
+    }
+}

@@ -1,0 +1,121 @@
+//! The training records of the member's models, compared with the results that may be used now.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, PoisonError},
+    time::{Duration, Instant},
+};
+
+use precinto_analytics::{Health, TrainedOn};
+use precinto_api::{NodeError, codes};
+use precinto_protocol::{cbor, proof::trace::Manifest, records::RecordId};
+use tokio::sync::Mutex as Turn;
+
+use super::{models::Models, rates::Rates};
+use crate::node::owner;
+
+/// Largest manifest that is read, in bytes: some four million records.
+const MAX_MANIFEST_BYTES: u64 = 256 << 20;
+
+/// Most models in memory.
+const MAX_MODELS: usize = 200;
+
+/// Most records of all models in memory, at eight bytes each.
+const MAX_RECORDS: usize = 10_000_000;
+
+/// Pause before a manifest is read again after a failure, so that a lost file does not slow down scoring.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// The records of one model.
+pub(super) struct Lineage {
+    trained_on: TrainedOn,
+    /// The last comparison: [`Rates::added`] and [`Rates::removed`] at that time, and the uncovered records by owner.
+    compared: Mutex<Option<([u64; 2], Vec<u64>)>>,
+}
+
+impl Lineage {
+    pub(super) fn health(&self, rates: &Rates) -> Health {
+        let mut compared = self.compared.lock().unwrap_or_else(PoisonError::into_inner);
+        // A new result changes nothing unless some record was missing.
+        let current = compared.take().filter(|([added, removed], uncovered)| {
+            *removed == rates.removed
+                && (*added == rates.added || uncovered.iter().all(|it| *it == 0))
+        });
+        let uncovered =
+            current.map_or_else(|| self.trained_on.uncovered(&rates.history), |it| it.1);
+        let (_, uncovered) = compared.insert(([rates.added, rates.removed], uncovered));
+        self.trained_on.health(&rates.history, uncovered)
+    }
+}
+
+type Read = Result<Arc<Lineage>, NodeError>;
+
+/// The lineages that were read, the most recently used first, each with the time of its read.
+pub(super) struct Lineages {
+    models: Arc<Models>,
+    cache: Mutex<VecDeque<(RecordId, Read, Instant)>>,
+    /// Held while a manifest is read, so that concurrent requests do not multiply the memory.
+    turn: Arc<Turn<()>>,
+}
+
+impl Lineages {
+    pub(super) fn new(models: Arc<Models>) -> Lineages {
+        Lineages { models, cache: Mutex::default(), turn: Arc::default() }
+    }
+
+    /// Returns the lineage of a risk model that is not withdrawn.
+    pub(super) async fn of(self: &Arc<Self>, id: RecordId) -> Read {
+        let (record, commitment) = self.models.locate(id, &id.to_string())?;
+        if let Some(read) = self.cached(id) {
+            return read;
+        }
+        let (turn, this) = (self.turn.clone().lock_owned().await, self.clone());
+        if let Some(read) = self.cached(id) {
+            return read;
+        }
+        // Like the load of a model, the read outlives its request.
+        let reading = tokio::spawn(async move {
+            let _turn = turn;
+            let read = async {
+                let card = this.models.card(&record, &commitment)?;
+                let file = this.models.file(&record, &card.manifest, MAX_MANIFEST_BYTES).await?;
+                let decode =
+                    move || cbor::decode::<Manifest>(&file).map(|it| TrainedOn::new(&it.records));
+                let trained_on =
+                    owner::blocking(decode).await.map_err(|error| unreadable(id, &error))?;
+                Ok(Arc::new(Lineage { trained_on, compared: Mutex::default() }))
+            };
+            let read = read.await;
+            this.insert(id, read.clone());
+            read
+        });
+        reading.await.map_err(|error| unreadable(id, &error))?
+    }
+
+    fn cached(&self, id: RecordId) -> Option<Read> {
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        cache.retain(|(_, read, at)| read.is_ok() || at.elapsed() < RETRY_AFTER);
+        let at = cache.iter().position(|it| it.0 == id)?;
+        let entry = cache.remove(at)?;
+        cache.push_front(entry.clone());
+        Some(entry.1)
+    }
+
+    fn insert(&self, id: RecordId, read: Read) {
+        let mut cache = self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        cache.push_front((id, read, Instant::now()));
+        let records = |read: &Read| read.as_ref().map_or(0, |it| it.trained_on.records());
+        while cache.len() > MAX_MODELS
+            || cache.iter().map(|it| records(&it.1)).sum::<usize>() > MAX_RECORDS
+        {
+            cache.pop_back();
+        }
+    }
+}
+
+fn unreadable(id: RecordId, error: &dyn std::fmt::Display) -> NodeError {
+    NodeError::new(
+        codes::INVALID_MODEL,
+        format!("failed to read the manifest of model {id}: {error}"),
+    )
+}

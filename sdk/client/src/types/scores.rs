@@ -1,0 +1,125 @@
+//! Scores by threat, and the health of a model.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Fault, ScoreReason};
+
+/// The scores of a request, with the fields that [`ScoresAnswer`](super::ScoresAnswer) lacks.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DetailedScores {
+    /// Name of the model.
+    pub model: String,
+    /// Number of control results behind the rates.
+    pub results: u64,
+    /// Number of declarations that were refused.
+    pub refused: usize,
+    /// Warnings about the model and the tables that it uses.
+    #[serde(default)]
+    pub warnings: Vec<ModelWarning>,
+    /// One entry for each declaration, in the order of the request.
+    pub scores: Vec<DetailedScore>,
+}
+
+/// The scores of a declaration, or its validation errors.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct DetailedScore {
+    /// The declaration's reference; absent if the declaration was refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// Score of the riskiest line, from 0 to 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub score: Option<f64>,
+    /// Number of the riskiest line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<u16>,
+    /// Whether the declaration is drawn for a random control.
+    pub random: bool,
+    /// The features that moved the score most, the strongest first.
+    pub reasons: Vec<DetailedReason>,
+    /// The score of each threat for which the model has a head.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub threats: Vec<ThreatScore>,
+    /// The money at stake, if the model has a head for revenue.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub at_stake: Option<AtStake>,
+    /// Fields on which the model relies, and which the declaration lacks.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub absent: Vec<String>,
+    /// Fields that are stated, but cannot be compared with earlier results.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unchecked: Vec<String>,
+    /// Whether the score uses controls of a later day than the declaration.
+    #[serde(skip_serializing_if = "core::ops::Not::not")]
+    pub later_results: bool,
+    /// Validation errors of a refused declaration.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<Fault>,
+}
+
+/// One feature's part in a score.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DetailedReason {
+    /// The feature, its contribution and its evidence.
+    #[serde(flatten)]
+    pub reason: ScoreReason,
+    /// Currency of a value that is the logarithm of an amount of money.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+}
+
+/// The score of a declaration for one threat.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ThreatScore {
+    /// `revenue`, `restricted`, `narcotics`, `weapons` or `serious`.
+    pub threat: String,
+    /// Score of the riskiest line for this threat, from 0 to 1.
+    pub score: f64,
+    /// Number of that line.
+    pub line: u16,
+    /// The features that moved this score most, the strongest first.
+    pub reasons: Vec<DetailedReason>,
+    /// For revenue, the HS codes that controls found under the line's declared code.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub found_codes: Vec<String>,
+}
+
+/// The sum over the lines of the score for revenue times the line's taxes, or else its value.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AtStake {
+    /// The amount, as a decimal number.
+    pub amount: String,
+    /// The currency of the amount.
+    pub currency: String,
+    /// `taxes` or `value`. Only amounts of one currency and basis are comparable.
+    pub basis: String,
+}
+
+/// A model's training data, compared with the control results that may be used now.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ModelHealth {
+    /// Records that the model was trained on.
+    pub records: u64,
+    /// Those that are withdrawn, erased, or no longer covered by an agreement.
+    pub uncovered: u64,
+    /// Members whose results are in the rates, but were not in the training data.
+    pub new_members: Vec<String>,
+    /// Warnings for those who approve or use the model.
+    pub warnings: Vec<ModelWarning>,
+}
+
+/// A warning about a model.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ModelWarning {
+    /// Stable code.
+    pub code: String,
+    /// Explanation.
+    pub message: String,
+}
