@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use precinto_bench_report::{
-    analytics::{Analytics, Training},
+    analytics::{Analytics, Quality, Training},
     results::Latency,
 };
 use precinto_client::{
@@ -41,17 +41,17 @@ const COMMITTED_WITHIN: Duration = Duration::from_secs(20);
 /// Pause between two commits.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Measures quality on five small networks, and speed on one with `results` control results.
+/// Measures quality on ten small networks, and speed on one with `results` control results.
 pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
-    let mut recall = [(0.0, 0.0); 5];
-    for (seed, recall) in (1..).zip(&mut recall) {
-        *recall = quality(seed).await?;
-        say(format_args!("seed {seed}: local recall {:.3}, pooled {:.3}", recall.0, recall.1))?;
+    let mut quality = [Quality::default(); 5];
+    for (seed, quality) in (1..).zip(&mut quality) {
+        *quality = measure_quality(seed).await?;
+        say(format_args!("seed {seed}: {quality:.3?}"))?;
     }
     let network = Network::start().await;
     network.pool(TYPE, &NODES).await;
     let (each, tenth) = (results / NODES.len(), results / NODES.len() / 10);
-    let samples = samples(&network, 1, each).await?;
+    let samples = samples(&network, (1, ""), each).await?;
     fill(&network, &samples, |at| at % 10 == 9, tenth).await?;
     let small = train(&network, tenth * NODES.len()).await?;
     fill(&network, &samples, |at| at % 10 != 9, each).await?;
@@ -69,7 +69,7 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
     let declarations = declarations.lines().map(|it| RawValue::from_string(it.into()));
     let declarations: Vec<_> = declarations.collect::<Result<_, _>>()?;
     Ok(Analytics {
-        recall,
+        quality,
         training: [small, large],
         single: singles(&client, &declarations[..SINGLES]).await?,
         batch_per_s: batches(&client, &declarations, 0).await?,
@@ -78,38 +78,91 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
     })
 }
 
-/// Returns the local and the pooled recall at 5 % with 1,000 results a member, as means over the members.
-async fn quality(seed: u64) -> anyhow::Result<(f64, f64)> {
-    let network = Network::start().await;
-    network.pool(TYPE, &NODES).await;
-    let samples = samples(&network, seed, 5_000).await?;
-    fill(&network, &samples, |at| at % 5 == 0, 1_000).await?;
-    let (mut local, mut pooled) = (0.0, 0.0);
-    for (node, sample) in NODES.into_iter().zip(samples) {
-        let mut train = train_command(&network, node);
-        let output = spawn_blocking(move || train.arg("--truth").arg(sample).output()).await??;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        let trained: Value = serde_json::from_slice(&output.stdout)?;
-        let recall = |name: &str| -> Option<f64> {
-            let methods = trained["card"]["evaluation"]["methods"].as_array()?;
-            let budgets =
-                methods.iter().find(|it| it["method"] == name)?["metrics"]["budgets"].as_array()?;
-            budgets.iter().find(|it| it["percent"] == 5)?["recall"]["value"].as_str()?.parse().ok()
-        };
-        local += recall("local").context("the card has no local model")? / NODES.len() as f64;
-        pooled += recall("pooled").context("the card has no evaluation")? / NODES.len() as f64;
+async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
+    let (network, plain) = pooling(seed, "").await?;
+    let cards = train_all(&network, &plain).await?;
+    let of_method = |name| {
+        move |card: &Value| {
+            recall(&entry(&card["evaluation"]["methods"], "method", name)?["metrics"], 5)
+        }
+    };
+    let (local, pooled) = (mean(&cards, of_method("local"))?, mean(&cards, of_method("pooled"))?);
+
+    // With 1,000 results a member, narcotics have too few findings for a head.
+    fill(&network, &plain, |at| at % 5 != 0, 5_000).await?;
+    let cards = train_all(&network, &plain).await?;
+    let narcotics = |score: &str| {
+        mean(&cards, |card| {
+            recall(&entry(&card["threats"], "threat", "narcotics")?["evaluation"][score], 1)
+        })
+    };
+    drop(network);
+
+    let (network, shaped) = pooling(seed, " --shape all").await?;
+    for (node, sample) in NODES.into_iter().zip(&shaped) {
+        let options = "table publish --name exchange-rates --kind exchange-rates --label 2025 --from 2025-01-01";
+        let mut publish = command(&network, node, "supervisor");
+        publish.args(options.split(' ')).arg(sample.join("exchange-rates.csv"));
+        lists::seconds(publish).await?;
     }
-    Ok((local, pooled))
+    Ok(Quality {
+        local,
+        pooled,
+        shaped: mean(&train_all(&network, &shaped).await?, of_method("pooled"))?,
+        narcotics_single: narcotics("single")?,
+        narcotics_head: narcotics("metrics")?,
+    })
 }
 
-/// Generates each member's sample of the year 2025; returns the directories.
-async fn samples(network: &Network, seed: u64, results: usize) -> anyhow::Result<Vec<PathBuf>> {
+/// Starts a network whose members pool every fifth of their 5,000 results; returns it with the samples.
+async fn pooling(seed: u64, shapes: &str) -> anyhow::Result<(Network, Vec<PathBuf>)> {
+    let network = Network::start().await;
+    network.pool(TYPE, &NODES).await;
+    let samples = samples(&network, (seed, shapes), 5_000).await?;
+    fill(&network, &samples, |at| at % 5 == 0, 1_000).await?;
+    Ok((network, samples))
+}
+
+/// Trains a model at each member, and returns the cards with the evaluation on the sample's truth.
+async fn train_all(network: &Network, samples: &[PathBuf]) -> anyhow::Result<Vec<Value>> {
+    let mut cards = Vec::new();
+    for (node, sample) in NODES.into_iter().zip(samples) {
+        let mut train = train_command(network, node);
+        train.arg("--truth").arg(sample);
+        let output = spawn_blocking(move || train.output()).await??;
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        cards.push(serde_json::from_slice::<Value>(&output.stdout)?["card"].take());
+    }
+    Ok(cards)
+}
+
+fn mean(cards: &[Value], figure: impl Fn(&Value) -> Option<f64>) -> anyhow::Result<f64> {
+    let sum: Option<f64> = cards.iter().map(figure).sum();
+    Ok(sum.context("a card lacks an evaluation")? / cards.len() as f64)
+}
+
+/// Returns the entry of a list in which a field has a value.
+fn entry<'a>(list: &'a Value, field: &str, value: impl Into<Value>) -> Option<&'a Value> {
+    let value = value.into();
+    list.as_array()?.iter().find(|it| it[field] == value)
+}
+
+fn recall(metrics: &Value, percent: u8) -> Option<f64> {
+    entry(&metrics["budgets"], "percent", percent)?["recall"]["value"].as_str()?.parse().ok()
+}
+
+/// Generates each member's sample of the year 2025, with the options `shapes`; returns the directories.
+async fn samples(
+    network: &Network,
+    (seed, shapes): (u64, &str),
+    results: usize,
+) -> anyhow::Result<Vec<PathBuf>> {
     let mut directories = Vec::new();
     for member in NODES.map(|node| network.member(node)) {
         let directory = network.root().join(member);
         let options = format!(
             "sample --images 0 --from 2025-01-01 --until 2026-01-01 --member {member} --seed {seed} \
-             --control-results {results} --declarations {}",
+             --control-results {results} --declarations {}{shapes}",
             DECLARATIONS.max(results)
         );
         let mut sample = network.program().command(options.split(' '));
@@ -136,13 +189,16 @@ async fn fill(
     Ok(())
 }
 
-fn train_command(network: &Network, node: u64) -> Command {
-    let mut command = network.program().command(["--json", "--account", "analyst", "--at"]);
+fn command(network: &Network, node: u64, account: &str) -> Command {
+    let options = ["--json", "--account", account, "--at", network.member(node), "--dir"];
+    let mut command = network.program().command(options);
+    command.arg(network.directory());
     command
-        .arg(network.member(node))
-        .arg("--dir")
-        .arg(network.directory())
-        .args(["model", "train"]);
+}
+
+fn train_command(network: &Network, node: u64) -> Command {
+    let mut command = command(network, node, "analyst");
+    command.args(["model", "train"]);
     command
 }
 

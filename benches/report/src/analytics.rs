@@ -10,8 +10,8 @@ const T_OF_FIVE: f64 = 2.776;
 /// The results of `precinto-load analytics`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Analytics {
-    /// Recall at 5 % of the local and of the pooled model for five seeds, each a mean over the members.
-    pub recall: [(f64, f64); 5],
+    /// The recalls of five seeds.
+    pub quality: [Quality; 5],
     /// Training on a tenth of the results, and on all.
     pub training: [Training; 2],
     /// Latency of one declaration with three reasons.
@@ -22,6 +22,21 @@ pub struct Analytics {
     pub explained_per_s: f64,
     /// Commit latency on the idle network, and while a model trains.
     pub commit: [Latency; 2],
+}
+
+/// The recalls of one seed, each a mean over the members.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Quality {
+    /// At 5 %, of a model of own results.
+    pub local: f64,
+    /// At 5 %, of a model of all members' results.
+    pub pooled: f64,
+    /// The same, on samples with all shapes.
+    pub shaped: f64,
+    /// Of narcotics at 1 %, by the overall score.
+    pub narcotics_single: f64,
+    /// The same, by the head for narcotics.
+    pub narcotics_head: f64,
 }
 
 /// One run of `precinto model train`.
@@ -45,9 +60,10 @@ fn mean(values: [f64; 5]) -> (f64, f64) {
 impl Analytics {
     /// Returns the figures beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
-        let pooled = mean(self.recall.map(|it| it.1));
-        let local = mean(self.recall.map(|it| it.0));
-        let gain = mean(self.recall.map(|it| it.1 - it.0));
+        let of = |figure: fn(Quality) -> f64| mean(self.quality.map(figure));
+        let (pooled, local, shaped) = (of(|it| it.pooled), of(|it| it.local), of(|it| it.shaped));
+        let (single, head) = (of(|it| it.narcotics_single), of(|it| it.narcotics_head));
+        let gain = of(|it| it.pooled - it.local);
         let interval = |(mean, half): (f64, f64)| format!("{mean:.3} ± {half:.3}");
         let ([tenth, all], [idle, busy]) = (self.training, &self.commit);
         let (growth, megabytes) = (all.seconds / tenth.seconds, all.peak_bytes as f64 / 1e6);
@@ -60,6 +76,17 @@ impl Analytics {
             ),
             ("recall at 5 %, own data only".into(), interval(local), None),
             ("gain from pooling".into(), interval(gain), Some(("at least 0.08", gain.0 >= 0.08))),
+            (
+                "recall at 5 %, pooled, with all shapes".into(),
+                format!("{}, or {:.0} % of plain", interval(shaped), 100.0 * shaped.0 / pooled.0),
+                Some(("at least 90 %", shaped.0 >= 0.9 * pooled.0)),
+            ),
+            ("narcotics, recall at 1 %, overall score".into(), interval(single), None),
+            (
+                "narcotics, recall at 1 %, own head".into(),
+                format!("{}, or {:.1} times", interval(head), head.0 / single.0),
+                Some(("at least 2 times", head.0 >= 2.0 * single.0)),
+            ),
             (
                 format!("{many} results from the vault to a registered model"),
                 format!("{:.1} s, {megabytes:.0} MB", all.seconds),
