@@ -121,7 +121,7 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
       </Actions>
       {errorAt("sha256") && <Note tone="ended">{errorAt("sha256")}</Note>}
       {!sha256 && <Progress label={t("reading")} done={view.share} total={1} />}
-      {(format === "png" || format === "jpeg") && <Thumbnail file={file} />}
+      {(format === "png" || (format === "jpeg" && bit_depth === "8")) && <Thumbnail file={file} />}
       {typed && <small>{t(format === "tiff" ? "typeSize" : "typeFormat")}</small>}
       <div className={css.grid}>
         {typed && (
