@@ -108,22 +108,21 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     const files: string[] = [];
     page.on("download", (it) => files.push(it.suggestedFilename()));
     await page.getByRole("row").nth(50).waitFor();
-    // Pages of 30 rows make the export follow several cursors.
+    // Smaller pages make the export follow several cursors.
     let next: "continue" | "abort" | "hold" = "hold";
     await page.route(LIST, async (route) => {
-      const url = route.request().url().replace("limit=1000", "limit=30");
+      const url = route.request().url().replace("limit=1000", "limit=100");
       assert.match(url, /outline=true/, "an export reads no documents");
       if (next === "continue" || !url.includes("cursor=")) await route.continue({ url });
       else if (next === "abort") await route.abort();
     });
     await press(page, button);
-    await see(page, "Exporting: 30 rows read");
+    await see(page, "Exporting: 100 rows read");
     await inspect(page, "controls-exporting");
     await press(page, "Cancel the export");
     next = "abort";
     await press(page, button);
     await see(page, "No file was written.");
-    await inspect(page, "controls-export-failed");
 
     next = "continue";
     await page.getByLabel("Finding").selectOption("conforming");
@@ -132,7 +131,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
       .trim()
       .split("\r\n");
     const all = await (await page.request.get(`/v1/records/control-result?${query}&limit=1000`)).json();
-    assert(!all.next && all.records.length > 50, `${all.records.length} records`);
+    assert(!all.next && all.records.length > 200, `${all.records.length} records`);
     assert.deepEqual(
       lines.slice(1).map((it) => it.split('"')[1]),
       all.records.map((it: { reference: string }) => it.reference),

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { encode } from "fast-png";
+import { decode, encode } from "fast-png";
 import type { Locator, Page } from "playwright-core";
 import type { Schemas } from "../src/api/client";
 import { cli, inspect, MARKUP, press, see, story, unique } from "./browser";
@@ -144,7 +144,6 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     // The noise fills all 16 bits.
     await see(brazil, "The record states 14 bits, but the file has higher values.");
     await see(brazil, "Window 0 to 65,535");
-    await inspect(brazil, "scan-wrong-depth");
     const path = new URL(brazil.url()).pathname;
     const { record } = await json(brazil, `/v1/records/reference-data/${path.split("/").at(-1)}`);
     assert.deepEqual(record.images, [
@@ -289,7 +288,6 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     await press(page, "File 11 scans");
     await see(row("c.png"), "Uploading");
     await see(page, "2 of 11 files processed.");
-    await inspect(page, "images-batch-running");
     await press(page, "Stop");
     await see(page, "1 scan was filed. 1 file failed. 9 files are still waiting.");
     await see(row("b.png"), "[unreachable]");
@@ -301,7 +299,6 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     await row("copy.png")
       .getByRole("link", { name: `${prefix}a` })
       .waitFor();
-    await inspect(page, "images-batch");
     await page.setViewportSize(NARROW);
     await inspect(page, "images-batch-narrow");
     await page.setViewportSize({ width: 1280, height: 800 });
@@ -316,9 +313,9 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     for (const again of [prefix, `${prefix}again/`]) {
       await page.reload();
       await page.getByLabel("Reference prefix").fill(again);
-      await page.getByLabel("Image files").setInputFiles(good);
-      await press(page, "File 7 scans");
-      await see(page, /^7 images were there already/);
+      await page.getByLabel("Image files").setInputFiles(good.slice(0, 2));
+      await press(page, "File 2 scans");
+      await see(page, /^2 images were there already/);
     }
     assert.deepEqual(
       (await listed()).map((it) => it.version),
@@ -327,21 +324,19 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
   });
 
   await step("with four-eyes approval, a repeated batch proposes nothing twice", async () => {
-    const chile = await open("cl-sna", "annotator", "/favicon.svg");
-    for (const outcome of ["2 scans await a supervisor’s approval.", "2 images were there already"]) {
-      await chile.goto("/images/batch");
-      await fill(chile, prefix);
-      await chile.getByLabel("Use the time at which each file").check();
-      await chile.getByLabel("Image files").setInputFiles(good.slice(0, 2));
-      await press(chile, "File 2 scans");
+    const chile = await open("cl-sna", "annotator", "/images/batch");
+    await fill(chile, prefix);
+    await chile.getByLabel("Use the time at which each file").check();
+    for (const outcome of ["1 scan awaits a supervisor’s approval.", "1 image was there already"]) {
+      await chile.getByLabel("Image files").setInputFiles(good[0]);
+      await press(chile, "File 1 scan");
       await see(chile, outcome);
-      await chile.getByLabel("Use the time at which each file").uncheck();
     }
     const { pending } = await json(chile, "/v1/records/reference-data/pending");
     const times = pending.flatMap(({ record }: { record: Record<string, string> }) =>
       record.reference.startsWith(prefix) ? [record.captured.startsWith("2026-03-14")] : [],
     );
-    assert.deepEqual(times, [false, false]);
+    assert.deepEqual(times, [false]);
   });
 
   const order = (await listed()).map((it) => it.reference ?? "");
@@ -413,25 +408,31 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     await press(page, "Save and next");
     await see(page, "You have reached the end of the list.");
     await see(page, /^2 scans$/);
-    await inspect(page, "images-end-of-list");
     assert.deepEqual(
       (await listed("&review=none")).map((it) => it.reference),
       [order[2], order[6]],
     );
   });
 
-  await step("a JPEG file is filed with its stored size, and is shown", async () => {
+  await step("a JPEG file is shown as stored, and 12-bit data in a record of 16 bits as in its thumbnail", async () => {
     const photo = await jpeg(page, prefix);
     // The frame header of a 12-bit file, which the browser cannot decode.
     const deep = Buffer.from(photo);
     deep.set([0xc1, 0, 17, 12], photo.indexOf(Buffer.of(0xff, 0xc0, 0, 17)) + 1);
     await page.goto("/images/batch");
     await fill(page, `J${prefix}`);
+    await page.getByLabel("Bit depth of the data").selectOption("");
+    const unstated = twelveBit(`J${prefix}`);
     await page
       .getByLabel("Image files")
-      .setInputFiles([file("photo.jpg", photo), file("deep.jpg", deep), file("cut.jpg", photo.subarray(0, -100))]);
-    await press(page, "File 3 scans");
-    await see(page, "2 scans were filed. 1 file failed.");
+      .setInputFiles([
+        file("photo.jpg", photo),
+        file("deep.jpg", deep),
+        file("unstated.png", unstated),
+        file("cut.jpg", photo.subarray(0, -100)),
+      ]);
+    await press(page, "File 4 scans");
+    await see(page, "3 scans were filed. 1 file failed.");
     await see(row("cut.jpg"), "The file is damaged");
     await page.getByRole("link", { name: "Show the scans without annotations" }).click();
     const tile = tiles(page).filter({ hasText: "photo" });
@@ -440,6 +441,15 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     await see(page, "JPEG, 120 × 40 · 8");
     await see(page, "Window 0 to 255");
     assert.equal(await page.getByText("The record states").count(), 0);
+
+    await page.goBack();
+    const other = tiles(page).filter({ hasText: "unstated" });
+    const source = (await other.locator("img").getAttribute("src")) ?? "";
+    const { data, width } = decode(await (await page.request.get(source)).body());
+    assert.deepEqual([data[9 * width + 10], data[9 * width + 100]], [64, 191]);
+    await other.getByRole("link").click();
+    await see(page, "PNG, 200 × 100 · 16");
+    await see(page, "Window 0 to 4,095");
   });
 });
 

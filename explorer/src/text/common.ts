@@ -46,12 +46,6 @@ export const common = {
     "Uma planilha comporta até {rows, number} linhas, e uma célula, {characters, number} caracteres. Exporte a tabela como CSV.",
     "Une feuille contient au plus {rows, number} lignes, et une cellule {characters, number} caractères. Exportez le tableau en CSV.",
   ],
-  exportRows: [
-    "Export {count, plural, one {this row} other {these # rows}}",
-    "Exportar {count, plural, one {esta fila} other {estas # filas}}",
-    "Exportar {count, plural, one {esta linha} other {estas # linhas}}",
-    "Exporter {count, plural, one {cette ligne} other {ces # lignes}}",
-  ],
   exportAll: [
     "Export all matching rows",
     "Exportar todas las filas coincidentes",
