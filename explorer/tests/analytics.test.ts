@@ -84,6 +84,10 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(analyst.getByRole("group", { name: /^Threats/ }), "Revenue");
     assert.equal(await analyst.getByRole("button", { name: /Activate/ }).count(), 0);
     await inspect(analyst, "analytics-compare");
+    await analyst.setViewportSize({ width: 360, height: 800 });
+    const second = await analyst.getByRole("columnheader", { name: "demo/1" }).first().boundingBox();
+    assert(second && second.x + second.width <= 360, "a phone shows both models");
+    await analyst.setViewportSize({ width: 1280, height: 800 });
   });
   const { models } = await cli(...as("analyst"), "model", "list");
   const model = models.find((it: { card: { reference: string } }) => it.card.reference === name);
@@ -228,7 +232,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     );
     await press(analyst, "Score");
     await see(analyst, "Scoring continues automatically");
-    refusal = { status: 400, json: { code: "too-many-items", detail: "" } };
+    refusal = { status: 413, json: { code: "too-many-items", detail: "" } };
     await see(analyst, "1,002 declarations were scored. 1 is not valid.");
     await see(analyst, "Columns that are not read: Lane.");
     await see(analyst, "Times without a zone are read in America/Montevideo.");

@@ -9,7 +9,7 @@ import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
 import { type Model, MODELS } from "./card";
 import { messages } from "./messages";
-import { ModelWarnings } from "./Warnings";
+import { HealthWarnings, Warnings } from "./Warnings";
 
 /** The node's limit. */
 const MAX_REASON = 500;
@@ -47,7 +47,9 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
           onSubmit={submit}
           onClose={() => setOpen(false)}
         >
-          <ModelWarnings model={model} />
+          <Warnings of={model.card.warnings} />
+          {/* The dialog scrolls to its field, so the gravest warnings come last. */}
+          <HealthWarnings model={model} />
           <p>{t("confirm.activate")}</p>
           {outdated ? (
             <Note tone="suspended">{t("reasonUnsupported")}</Note>

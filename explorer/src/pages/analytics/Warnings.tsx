@@ -35,8 +35,17 @@ function useHealth(model: Model): UseQueryResult<Warning[]> {
   });
 }
 
-/** All warnings of a model. An unfinished or failed check is shown, so that it is never taken for a clean one. */
 export function ModelWarnings({ model }: { model: Model }): ReactElement {
+  return (
+    <>
+      <HealthWarnings model={model} />
+      <Warnings of={model.card.warnings} />
+    </>
+  );
+}
+
+/** The warnings about the present data. An unfinished or failed check is shown, so that it is never taken for a clean one. */
+export function HealthWarnings({ model }: { model: Model }): ReactElement {
   const [t, health] = [useText(messages), useHealth(model)];
   return (
     <>
@@ -47,7 +56,7 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
           <ErrorNote error={health.error} retry={() => health.refetch()} />
         </>
       )}
-      <Warnings of={[...(health.data ?? []), ...model.card.warnings]} />
+      <Warnings of={health.data ?? []} />
     </>
   );
 }
@@ -63,9 +72,4 @@ export function WarningsCell({ model }: { model: Model }): ReactElement {
       {notes.length > 0 && <strong> ({notes.join("; ")})</strong>}
     </span>
   );
-}
-
-/** The warnings about the present data alone. */
-export function HealthWarnings({ model }: { model: Model }): ReactElement {
-  return <Warnings of={useHealth(model).data ?? []} />;
 }
