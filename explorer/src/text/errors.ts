@@ -536,10 +536,10 @@ export const errors = {
     "Ce fichier n’est pas arrivé : son propriétaire ne le partage pas ou est injoignable. Réessayez plus tard.",
   ],
   "error.no-preview": [
-    "The node cannot show this file: it is not a PNG or TIFF image, or it is damaged or too large. Download the file instead.",
-    "El nodo no puede mostrar este archivo: no es una imagen PNG o TIFF, está dañado o es demasiado grande. Descargue el archivo.",
-    "O nó não consegue mostrar este arquivo: não é uma imagem PNG ou TIFF, está danificado ou é grande demais. Baixe o arquivo.",
-    "Le nœud ne peut pas afficher ce fichier : ce n’est pas une image PNG ou TIFF, ou il est endommagé ou trop grand. Téléchargez le fichier.",
+    "The node cannot show this file: it is not a PNG, JPEG or TIFF image, or it is damaged or too large. Download the file instead.",
+    "El nodo no puede mostrar este archivo: no es una imagen PNG, JPEG o TIFF, está dañado o es demasiado grande. Descargue el archivo.",
+    "O nó não consegue mostrar este arquivo: não é uma imagem PNG, JPEG ou TIFF, está danificado ou é grande demais. Baixe o arquivo.",
+    "Le nœud ne peut pas afficher ce fichier : ce n’est pas une image PNG, JPEG ou TIFF, ou il est endommagé ou trop grand. Téléchargez le fichier.",
   ],
   "error.file-missing": [
     "The node no longer has this file. Ask the node’s operator to restore it from a backup.",
