@@ -11,7 +11,7 @@ from typing import Any
 import pandas as pd
 import pytest
 
-from network import ROOT, Network
+from network import ROOT, Network, eventually
 from precinto import PrecintoError
 from precinto.analytics import FeatureTable, FeatureTableError, InvalidDeclaration, ModelStatus, Score
 from precinto.verify import Trust, verify
@@ -40,8 +40,14 @@ def table(network: Network, declarations: Declarations) -> FeatureTable:  # noqa
 
 
 def test_the_life_cycle_of_a_model(network: Network, declarations: Declarations) -> None:
-    first, second = train(network, "cycle"), train(network, "cycle")
+    first, second = train(network, "cycle"), "cycle/2"
     with network.client(1, "analyst") as analyst, network.client(1, "supervisor") as supervisor:
+        training = analyst.analytics.training
+        assert (training.job(), training.cancel()) == (None, None)
+        started = training.start(name="cycle", trees=20)
+        job = eventually("the job ends", lambda: (it := training.job()) and it.status != "running" and it)
+        assert job
+        assert (job.id, job.status, job.model, job.error) == (started.id, "done", second, None)
         models = analyst.analytics.models
         assert {it.name for it in models.list()} == {"risk/1", first, second}
         model = models.get(first)
@@ -54,7 +60,7 @@ def test_the_life_cycle_of_a_model(network: Network, declarations: Declarations)
         with pytest.raises(PrecintoError, match="role-required"):
             models.activate(first)
 
-        assert supervisor.analytics.models.activate(first).status == "committed"
+        assert supervisor.analytics.models.activate(first, reason="Première").status == "committed"
         running = analyst.analytics.score_many(declarations[:2], batch_size=1)
         before = next(running)
         supervisor.analytics.models.activate(second)
@@ -67,6 +73,7 @@ def test_the_life_cycle_of_a_model(network: Network, declarations: Declarations)
         history = models.history(first)
         assert [it.status for it in history] == list(ModelStatus)
         assert [it.approved_by is not None for it in history[:2]] == [False, True]
+        assert [it.reason for it in models.records.history(model.id)] == [None, "Première", None]
 
         assert analyst.wait(retired.id, attested=True).attested
         trust = Trust.from_genesis((network.directory / "genesis.cbor").read_bytes())
@@ -167,7 +174,7 @@ def test_the_feature_table_as_data_frame_and_parquet(table: FeatureTable, tmp_pa
     assert table.weights().index.equals(frame.index)
     assert table.weights().min() > 0
     assert table.weights().nunique() > 1
-    findings = frame.groupby("member")["label"].sum().to_dict()
+    findings = frame[frame["label"] == 1].groupby("member")["record"].nunique().to_dict()
     assert findings == {it["member"]: it["findings"] for it in table.data["sources"]}
     assert table.test_from is not None
     assert table.test_from.year == 2025

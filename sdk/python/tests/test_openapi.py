@@ -68,6 +68,7 @@ RESPONSES = {
     records.Version: "get /v1/records/{type}/{id}/versions versions",
     records.AccessReport: "get /v1/exchange/reading/{id}",
     analytics.ModelHealth: "get /v1/records/model/{id}/health",
+    analytics.TrainingJob: "delete /v1/analytics/training job?",
     library.ScanOutline: "get /v1/library/scans scans",
     library.ScanReview: "get /v1/library/scans/{id} review",
     library.LibraryReport: "get /v1/library/report",
@@ -80,7 +81,7 @@ RESPONSES = {
     governance.Module: "post /v1/governance/modules",
     governance.RootResult: "post /v1/governance/root-calls",
 }
-"""The operation that returns each type, and the field of the response that holds the type."""
+"""The operation that returns each type, and the field of the response that holds it (optional: `?`)."""
 RECORDS = (
     records.ControlResult,
     records.ReferenceData,
@@ -144,8 +145,8 @@ def operation(route):
 def response(route):
     schema = flat(operation(route)["responses"]["200"]["content"]["application/json"]["schema"])
     for field in route.split()[2:]:
-        assert field in schema["required"]
-        schema = flat(schema["properties"][field])
+        assert field.endswith("?") or field in schema["required"]
+        schema = flat(schema["properties"][field.removesuffix("?")])
         schema = flat(schema.get("items", schema))
     return schema
 

@@ -34,7 +34,8 @@ PISTOL, BRICKS, PALLET, DRILL = "weapon.pistol", "narcotics.bricks", "cargo.pall
 OWN, PARTNER = "uy-dna", "br-rfb"
 SHAPES = {PISTOL: [(0, 0, 3, 12), (3, 0, 7, 4)], BRICKS: [(0, 0, 8, 8)], None: [(0, 0, 2, 32)]}
 """Rectangles (top, left, height, width) of 64 pixels in total, for each label and for harmless cargo."""
-SCHEMA = json.loads((ROOT / "schemas/records/model/2.json").read_text())
+SCHEMAS = [json.loads((ROOT / f"schemas/records/model/{it}.json").read_text()) for it in (2, 3)]
+"""A node files a classifier's card under either, depending on the table `schema-model`."""
 
 
 def draw(rng, label, grey=20):
@@ -103,7 +104,8 @@ def train(root, out, *options):
     card = json.loads((out / "card.json").read_text())
     file = {"sha256": "0" * 64, "bytes": 1, "media_type": "application/octet-stream"}
     added = {"reference": "images/1", "file": file, "manifest": file, "manifest_root": "0" * 64}
-    jsonschema_rs.validate(SCHEMA, {**card, **added}, validate_formats=True)
+    for schema in SCHEMAS:
+        jsonschema_rs.validate(schema, {**card, **added}, validate_formats=True)
     return card, text
 
 

@@ -7,6 +7,7 @@ registered models. `FeatureTable` reads the output of `precinto model table` and
 from precinto.analytics.models import Models
 from precinto.analytics.scoring import Analytics
 from precinto.analytics.table import FeatureTable, FeatureTableError
+from precinto.analytics.training import Training
 from precinto.analytics.types import (
     AtStake,
     InvalidDeclaration,
@@ -18,6 +19,9 @@ from precinto.analytics.types import (
     Score,
     ScoreOptions,
     ThreatScore,
+    TrainingFailure,
+    TrainingJob,
+    TrainingOptions,
 )
 
 __all__ = [
@@ -35,4 +39,8 @@ __all__ = [
     "Score",
     "ScoreOptions",
     "ThreatScore",
+    "Training",
+    "TrainingFailure",
+    "TrainingJob",
+    "TrainingOptions",
 ]

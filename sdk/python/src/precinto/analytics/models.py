@@ -43,17 +43,18 @@ class Models:
         path = ("v1", "records", "model", self.get(name).id, "health")
         return read(ModelHealth, when_loaded(self._transport, lambda: self._transport.get(*path)))
 
-    def activate(self, name: str, *, wait: float | None = WAIT) -> Transaction:
+    def activate(self, name: str, *, reason: str | None = None, wait: float | None = WAIT) -> Transaction:
         """Makes a model the active one and retires the previous one.
 
-        The caller must have the role `supervisor` and must not be the model's author.
+        The caller must have the role `supervisor` and must not be the model's author. `reason` is one line
+        that only the member can read, in `records.history`. It cannot be changed or erased.
         """
-        return self._change(name, "activate", wait)
+        return self._change(name, "activate", wait, None if reason is None else {"reason": reason})
 
     def retire(self, name: str, *, wait: float | None = WAIT) -> Transaction:
         """Takes a model out of use (role `supervisor`)."""
         return self._change(name, "retire", wait)
 
-    def _change(self, name: str, action: str, wait: float | None) -> Transaction:
+    def _change(self, name: str, action: str, wait: float | None, form: object = None) -> Transaction:
         path = ("v1", "records", "model", self.get(name).id, action)
-        return read(Transaction, self._transport.post(*path, form=None, query=wait_query(wait)))
+        return read(Transaction, self._transport.post(*path, form=form, query=wait_query(wait)))

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Unpack
 
 from precinto.analytics.loading import when_loaded
 from precinto.analytics.models import Models
+from precinto.analytics.training import Training
 from precinto.analytics.types import InvalidDeclaration, Score, ScoreOptions
 from precinto.decode import read, unexpected
 from precinto.transport import Transport
@@ -55,6 +56,8 @@ class Analytics:
         self._transport = transport
         self.models = Models(transport)
         """The member's registered models."""
+        self.training = Training(transport)
+        """The training of risk models at the node."""
 
     def score(self, declaration: Declaration, **options: Unpack[ScoreOptions]) -> Score:
         """Scores one declaration; raises `invalid-field` if the declaration is invalid."""

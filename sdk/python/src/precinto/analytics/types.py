@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from datetime import datetime
 from enum import StrEnum
 from typing import Any, TypedDict
 
@@ -42,8 +43,6 @@ class Reason:
     """The reason as an English sentence."""
     currency: str | None = None
     """Currency of a feature that is an amount of money."""
-    absent: bool = False
-    """Whether the declaration lacks the feature's field, so that `value` is a stand-in."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -133,6 +132,50 @@ class InvalidDeclaration:
 
     faults: tuple[Fault, ...]
     """The validation errors."""
+
+
+class TrainingOptions(TypedDict, total=False):
+    """Options of training. The defaults are those of `precinto model train`."""
+
+    name: str
+    """Name of the model, such as `risk`. The registry appends a number."""
+    trees: int
+    depth: int
+    learning_rate: float
+    incomplete: bool
+    """Whether to continue although some partners' results have not arrived."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TrainingFailure:
+    """The cause of a failed training job."""
+
+    code: str
+    """An error code of `precinto model train`, or `training-timeout` or `training-failed`."""
+    message: str
+    hint: str = ""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class TrainingJob:
+    """The state of a training job at a node."""
+
+    id: str
+    status: str
+    """`running`, `done`, `failed` or `cancelled`."""
+    started: datetime
+    started_by: str
+    """The account that started the job, which is the model's author."""
+    step: str
+    """`waiting`, `reading`, `training` or `registering`."""
+    done: int
+    """Completed units of work of this step."""
+    total: int | None
+    """All units of work of this step; `None` if the number is unknown."""
+    model: str | None
+    """Name of the registered model, if the status is `done`."""
+    error: TrainingFailure | None
+    """The cause, if the status is `failed`."""
 
 
 class ModelStatus(StrEnum):

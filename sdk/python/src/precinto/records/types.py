@@ -313,6 +313,10 @@ class Version:
     """Who judged, and how, as the document says."""
     changes: tuple[Change, ...] | None
     """What is other than in the version before; `None` if the node does not have both documents."""
+    reason: str | None = None
+    """The supervisor's reason, if this version activates an own model."""
+    reason_unreadable: bool = False
+    """Whether a reason was recorded with a key that the node lacks."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
