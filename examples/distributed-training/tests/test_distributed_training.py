@@ -104,7 +104,9 @@ def assert_same_scores(network: Network, name: str, file: Path, declarations: De
     text = io.StringIO(command(network, "score", listed, "--features"))
     features = pd.read_csv(text, index_col=["reference", "line"]).astype("float32")
     assert len(features) == sum(len(it["lines"]) for it in declarations)
-    assert features[["rate_importer", "log_mass"]].isna().sum().min() >= len(declarations) // 4
+    # An absent operator has the rate of an unknown one, and an absent amount is a missing value.
+    bare = features.loc[[it["reference"] for it in declarations[::4]]]
+    assert (set(bare["rate_importer"]), bare["log_mass"].count()) == ({1}, 0)
 
     booster, matrix = xgboost.Booster(model_file=file), xgboost.DMatrix(features)
     predicted = pd.Series(booster.predict(matrix), features.index)
