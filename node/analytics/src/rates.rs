@@ -144,6 +144,16 @@ impl<'a> Rates<'a> {
         })
     }
 
+    /// Returns the index of the feature that explains the feature `at`: that of the wider group if one stands in.
+    pub(crate) fn source(of: &Subject<'_>, at: usize) -> usize {
+        let Kind::Rate(group, scope) = FEATURES[at].kind else { return at };
+        let mut groups = std::iter::successors(Some(group), |it| it.wider());
+        let index =
+            |group, scope| FEATURES.iter().position(|it| it.kind == Kind::Rate(group, scope));
+        let known = groups.find(|it| of.keys[*it as usize].is_some());
+        known.and_then(|group| index(group, scope).or(index(group, Scope::All))).unwrap_or(at)
+    }
+
     /// Returns the controls behind a rate of a head; `None` if the line lacks the fields for it.
     pub(crate) fn evidence(
         &self,

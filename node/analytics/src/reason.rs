@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use serde::Serialize;
 
 use crate::{
-    Currency, Feature,
+    Currency, Feature, Threat,
     features::{Evidence, Kind, Scope},
 };
 
@@ -38,7 +38,7 @@ pub struct Reason {
 impl Reason {
     /// Creates a reason. `is_stated` tells whether the line has the feature's fields, even if it has no `value`.
     pub(crate) fn new(
-        feature: &Feature,
+        (feature, threat): (&Feature, Option<Threat>),
         contribution: f64,
         (value, is_stated): (Option<f32>, bool),
         currency: Option<Currency>,
@@ -59,11 +59,11 @@ impl Reason {
             irregularities: kinds.collect(),
             text: String::new(),
         };
-        reason.text = reason.sentence(feature);
+        reason.text = reason.sentence(feature, threat);
         reason
     }
 
-    fn sentence(&self, Feature { subject, kind, .. }: &Feature) -> String {
+    fn sentence(&self, Feature { subject, kind, .. }: &Feature, threat: Option<Threat>) -> String {
         let is_relative = matches!(kind, Kind::MassVsMedian | Kind::ValueVsMedian);
         match (self.value, kind, self.currency) {
             (None, _, Some(currency)) => {
@@ -73,7 +73,7 @@ impl Reason {
                 format!("The {subject} cannot be compared with earlier controls.")
             }
             (None, ..) => format!("The declaration does not fully state the {subject}."),
-            (Some(_), Kind::Rate(_, scope), _) => self.rate_sentence(subject, *scope),
+            (Some(_), Kind::Rate(_, scope), _) => self.rate_sentence(subject, *scope, threat),
             (Some(log), ..) if is_relative => {
                 let ratio = amount(log.exp(), 2);
                 format!("The {subject} is {ratio} times the median of this HS subheading.")
@@ -85,7 +85,7 @@ impl Reason {
         }
     }
 
-    fn rate_sentence(&self, subject: &str, scope: Scope) -> String {
+    fn rate_sentence(&self, subject: &str, scope: Scope, threat: Option<Threat>) -> String {
         let Reason { controls, findings, members, .. } = *self;
         let own = if scope == Scope::Own { " by your administration" } else { "" };
         let (earlier, about) =
@@ -94,8 +94,16 @@ impl Reason {
             return format!("No {earlier} control of this {subject}{own} is known.");
         }
         let plural = |count| if count == 1 { "" } else { "s" };
+        let finding = match threat {
+            None => "a finding",
+            Some(Threat::Revenue) => "a finding on revenue",
+            Some(Threat::Restricted) => "a finding of restricted goods",
+            Some(Threat::Narcotics) => "a finding of narcotics",
+            Some(Threat::Weapons) => "a finding of weapons",
+            Some(Threat::Serious) => "a serious finding",
+        };
         let mut text = format!(
-            "{about}{findings} of {controls} control{} of this {subject}{own} had a finding",
+            "{about}{findings} of {controls} control{} of this {subject}{own} had {finding}",
             plural(controls)
         );
         if findings > 0 && scope == Scope::All {

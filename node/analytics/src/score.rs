@@ -218,15 +218,23 @@ impl Scorer<'_> {
             return Vec::new();
         }
         let features = &features[at_head];
-        let contributions = head.contributions(features).into_iter().take(FEATURES.len());
-        let mut ranked: Vec<_> = contributions.enumerate().filter(|it| it.1 != 0.0).collect();
+        let subject = match &self.counts {
+            Counts::Version1(_) => None,
+            Counts::Version2(rates) => Some((rates, rates.subject(of, line, self.member))),
+        };
+        let mut contributions = [0.0; FEATURES.len()];
+        for (at, part) in (0..FEATURES.len()).zip(head.contributions(features)) {
+            contributions[subject.as_ref().map_or(at, |it| Rates::source(&it.1, at))] += part;
+        }
+        let mut ranked: Vec<_> =
+            contributions.into_iter().enumerate().filter(|it| it.1 != 0.0).collect();
         ranked.sort_by(|a, b| b.1.abs().total_cmp(&a.1.abs()));
         let reason = |(at, contribution): (usize, f64)| {
             let feature = &FEATURES[at];
-            let evidence = match (&self.counts, feature.kind) {
-                (Counts::Version1(counts), _) => Some(counts.evidence(of, line, self.member, at)),
-                (Counts::Version2(rates), Kind::Rate(group, scope)) => {
-                    rates.evidence(&rates.subject(of, line, self.member), (group, scope), at_head)
+            let evidence = match (&self.counts, &subject, feature.kind) {
+                (Counts::Version1(counts), ..) => Some(counts.evidence(of, line, self.member, at)),
+                (_, Some((rates, subject)), Kind::Rate(group, scope)) => {
+                    rates.evidence(subject, (group, scope), at_head)
                 }
                 _ => Some(Evidence::default()),
             };
@@ -234,7 +242,7 @@ impl Scorer<'_> {
             let is_stated = feature.fields().iter().all(|it| of.states(line, *it) > 0);
             let currency = self.currency.or(line.value.map(|it| it.currency));
             Reason::new(
-                feature,
+                (feature, Threat::ALL.into_iter().find(|it| it.head() == at_head)),
                 contribution,
                 (value, is_stated),
                 currency,

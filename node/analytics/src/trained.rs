@@ -18,8 +18,8 @@ use crate::{
     xgboost,
 };
 
-/// Share of the values without an exchange rate from which the card warns.
-const MANY_UNCONVERTED: f64 = 0.01;
+/// Share of late results, or of values without an exchange rate, from which the card warns.
+const MANY: f64 = 0.01;
 
 /// Most names in one warning.
 const MAX_NAMED: usize = 20;
@@ -191,7 +191,7 @@ impl TrainingSet {
              for the whole period, and train again.",
             named(missing.keys().map(Currency::to_string))
         );
-        let is_many = f64::from(count) >= MANY_UNCONVERTED * f64::from(values);
+        let is_many = f64::from(count) >= MANY * f64::from(values);
         is_many.then(|| Warning::new("no-exchange-rates", message))
     }
 }
@@ -223,7 +223,8 @@ impl Data {
                            need an agreement in force with the purpose risk-model-training.";
             warnings.push(Warning::new("no-partners", message));
         }
-        if self.assumed_known > 0 {
+        let results: u64 = self.sources.iter().map(|it| it.results).sum();
+        if self.assumed_known as f64 > MANY * results as f64 {
             let message = format!(
                 "{} results were entered more than {LATE_DAYS} days after their control, as in an \
                  imported history. Training and the test assume that each was known from the day \

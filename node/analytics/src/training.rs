@@ -23,7 +23,8 @@ pub(crate) const FEW_FINDINGS: u64 = 50;
 pub(crate) const FEW_RANDOM_FINDINGS: u64 = 20;
 
 /// Share of the results in which training hides each optional field, so that the model learns what an omission means.
-const BLANKED: f64 = 0.1;
+/// A larger share costs recall on complete declarations, and gains nothing on incomplete ones.
+const BLANKED: f64 = 0.03;
 
 /// Controls by which the member's own hit rate is drawn towards that of all results.
 const PRIOR_CONTROLS: f64 = 10.0;

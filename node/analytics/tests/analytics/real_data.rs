@@ -147,7 +147,9 @@ fn an_omission_does_not_clear_risky_goods() {
     let border = Border::of(&year(400, risky_cigarettes));
     let no_origin = with(declaration(CIGARETTES), "/lines/0/origin", Value::Null);
     for partial in [no_origin, declaration(&CIGARETTES[..4])] {
-        assert!(border.score(&partial) > 0.7, "{partial}");
+        let Score { score, reasons, .. } = border.explain(&partial);
+        assert!(score > 0.7, "{partial}");
+        assert!(reasons[0].findings > 0, "the goods are the reason, not the omission: {reasons:?}");
     }
     assert_eq!(border.explain(&declaration(&CIGARETTES[..4])).absent, ["hs"]);
 }
@@ -303,10 +305,8 @@ fn each_threat_ranks_its_own_goods_first() {
     let [revenue, narcotics] = [0, 2].map(|at| [shoes.threats[at].score, coffee.threats[at].score]);
     assert!(shoes.score > coffee.score && revenue[0] > 10.0 * revenue[1], "{revenue:?}");
     assert!(narcotics[1] > 10.0 * narcotics[0], "{narcotics:?}");
-    assert_eq!(
-        coffee.threats[2].reasons[0].findings > 0,
-        coffee.threats[2].reasons[0].contribution > 0.0
-    );
+    let reason = &coffee.threats[2].reasons[0].text;
+    assert!(reason.contains("had a finding of narcotics"), "{reason}");
 
     let at_stake = shoes.at_stake.unwrap();
     assert_eq!((at_stake.amount, at_stake.basis), (format!("{:.2}", 2e4 * revenue[0]), "value"));

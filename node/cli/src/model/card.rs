@@ -214,7 +214,7 @@ pub(super) fn gain(evaluation: &Evaluation) -> Option<String> {
     let recall = |method| Some(evaluation.of(method)?.metrics.at(BUDGET)?.recall.value.0);
     let verdict = if low.0 <= 0.0 && high.0 >= 0.0 { " The difference may be chance." } else { "" };
     Some(format!(
-        "Pooling changes recall at {BUDGET} % from {:.2} to {:.2}: {:+.2} ({:+.2} to {:+.2}).{verdict}",
+        "Pooling changes recall at {BUDGET} % from {:.3} to {:.3}: {:+.3} ({:+.3} to {:+.3}).{verdict}",
         recall(Method::Local)?,
         recall(Method::Pooled)?,
         value.0,

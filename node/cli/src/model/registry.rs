@@ -100,7 +100,7 @@ impl Unregistered {
         let model = Model::read(&self.file)?;
         let now = std::time::UNIX_EPOCH.elapsed()?;
         let of_evaluation = self.evaluation.iter().flat_map(Evaluation::warnings);
-        Ok(Card {
+        let card = Card {
             reference,
             trained: format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")),
             engine: self.engine.clone(),
@@ -124,7 +124,9 @@ impl Unregistered {
                 .chain(self.data.warnings())
                 .chain(self.warnings.clone())
                 .collect(),
-        })
+        };
+        // The figures are rounded as they are stored, so that every command prints the same ones.
+        Ok(serde_json::from_value(serde_json::to_value(card)?)?)
     }
 
     /// Stores the files at the node and registers the card as `<family>/<next number>`.
