@@ -30,8 +30,8 @@ pub(crate) struct Counts {
     /// A member keeps its index after its last result is removed.
     pub(crate) members: Vec<Member>,
     pub(crate) groups: HashMap<Key, Tally>,
-    /// For each kind of group, all results that have the fields for it.
-    pub(crate) totals: [Tally; GROUPS],
+    /// By [`compared`] direction and kind of group: all results that have the fields for the group.
+    pub(crate) totals: BTreeMap<Option<Key>, [Tally; GROUPS]>,
     pub(crate) medians: Medians,
     /// For the group of a declared HS subheading, the codes that controls found instead.
     pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
@@ -86,6 +86,11 @@ struct Part {
 pub(crate) fn weight(day_ms: u64) -> f64 {
     let days = (day_ms / DAY_MS) as f64 - f64::from(EPOCH.0);
     (days / HALF_LIFE_DAYS).clamp(-980.0, 980.0).exp2()
+}
+
+/// Returns the direction with which a kind of group is compared. A direction itself is compared with all results.
+pub(crate) fn compared(of: &Consignment, group: usize) -> Option<Key> {
+    of.direction.filter(|_| group != Group::Direction as usize)
 }
 
 /// Returns the groups in which the masses, and the values per kilogram in a currency, are compared.
@@ -150,7 +155,8 @@ impl Counts {
             (member * CHECKS + result.check as usize, weight(consignment.day_ms));
         for ((group, key), part) in parts {
             let Some(key) = key else {
-                self.totals[group].count(result, &part, (stratum, weight), sign);
+                let totals = self.totals.entry(compared(consignment, group)).or_default();
+                totals[group].count(result, &part, (stratum, weight), sign);
                 continue;
             };
             let tally = self.groups.entry(key).or_default();

@@ -1,15 +1,18 @@
 //! The features of a line, computed from the counts at one moment.
 //!
 //! A rate compares a group's findings with the findings that its controls would have if each had the
-//! hit rate of its stratum: its member and its kind of check. A partner that selects better, or a
-//! kind of check that finds less, therefore does not change the rate of the goods that it controls.
+//! hit rate of its stratum: its member and its kind of check, in its direction. A partner that selects
+//! better, or a kind of check that finds less, therefore does not change the rate of the goods that it controls.
 
-use std::{array, collections::BTreeSet};
+use std::{
+    array,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use crate::{
     Consignment, Currency, FEATURES, Features, References,
     consignment::{Key, Line},
-    counts::{Cell, Counts, Sum, peers, weight},
+    counts::{Cell, Counts, Sum, Tally, compared, peers, weight},
     features::{Evidence, GROUPS, Group, Keys, Kind, Scope, keys},
     fields::Fields,
     label::CHECKS,
@@ -26,12 +29,15 @@ const STEP: f64 = 1.2;
 /// Most codes that a score lists as found under the declared one.
 const MAX_FOUND_CODES: usize = 3;
 
+/// By stratum and kind of group: the hit rate of each head, of all results and of recent ones.
+type HitRates = Vec<[[[f64; HEADS]; 2]; GROUPS]>;
+
 /// Counts, with the hit rates that follow from them.
 pub(crate) struct Rates<'a> {
     counts: &'a Counts,
     references: &'a References,
-    /// By stratum and kind of group: the hit rate of each head, of all results and of recent ones.
-    hit_rates: Vec<[[[f64; HEADS]; 2]; GROUPS]>,
+    /// By [`compared`] direction.
+    hit_rates: BTreeMap<Option<Key>, HitRates>,
     /// By member: the fields that are ignored because their presence depends on the outcome.
     ignored: Vec<Fields>,
     /// Weight of the newest control's day. Results age as newer ones arrive, so a pause changes no score.
@@ -49,17 +55,8 @@ pub(crate) struct Subject<'a> {
 
 impl<'a> Rates<'a> {
     pub(crate) fn new(counts: &'a Counts, references: &'a References) -> Rates<'a> {
-        let mut hit_rates = vec![[[[0.0; HEADS]; 2]; GROUPS]; counts.members.len() * CHECKS];
-        for (group, total) in counts.totals.iter().enumerate() {
-            for Cell { stratum, controls, findings } in &total.0 {
-                let Some(findings) = findings else { continue };
-                let ratio = |found: f64, all: f64| if all > 0.0 { found / all } else { 0.0 };
-                hit_rates[*stratum][group] = [
-                    findings.by_head.map(|it| ratio(it.shares, controls.shares)),
-                    findings.by_head.map(|it| ratio(it.recent_shares, controls.recent_shares)),
-                ];
-            }
-        }
+        let strata = counts.members.len() * CHECKS;
+        let hit_rates = counts.totals.iter().map(|(at, it)| (*at, hit_rates(it, strata))).collect();
         let ignored = counts.members.iter().map(|it| it.presence.telling()).collect();
         let newest = weight(counts.newest_day_ms().unwrap_or(0));
         Rates { counts, references, hit_rates, ignored, newest }
@@ -123,8 +120,11 @@ impl<'a> Rates<'a> {
         let is_recent = scope == Scope::Recent;
         let shares = |sum: &Sum| if is_recent { sum.recent_shares } else { sum.shares };
         let (mut found, mut expected) = ([0.0; HEADS], [0.0; HEADS]);
+        let Some(hit_rates) = self.hit_rates.get(&compared(of.consignment, group as usize)) else {
+            return [1.0; HEADS];
+        };
         for cell in self.cells(of, group, scope) {
-            let hit_rates = &self.hit_rates[cell.stratum][group as usize][usize::from(is_recent)];
+            let hit_rates = &hit_rates[cell.stratum][group as usize][usize::from(is_recent)];
             for head in 0..HEADS {
                 expected[head] += shares(&cell.controls) * hit_rates[head];
                 found[head] += cell.findings.as_ref().map_or(0.0, |it| shares(&it.by_head[head]));
@@ -195,6 +195,21 @@ impl<'a> Rates<'a> {
         codes.sort_by_key(|(_, count)| -**count);
         codes.into_iter().take(MAX_FOUND_CODES).map(|(code, _)| (*code).into()).collect()
     }
+}
+
+fn hit_rates(totals: &[Tally; GROUPS], strata: usize) -> HitRates {
+    let mut hit_rates = vec![[[[0.0; HEADS]; 2]; GROUPS]; strata];
+    for (group, total) in totals.iter().enumerate() {
+        for Cell { stratum, controls, findings } in &total.0 {
+            let Some(findings) = findings else { continue };
+            let ratio = |found: f64, all: f64| if all > 0.0 { found / all } else { 0.0 };
+            hit_rates[*stratum][group] = [
+                findings.by_head.map(|it| ratio(it.shares, controls.shares)),
+                findings.by_head.map(|it| ratio(it.recent_shares, controls.recent_shares)),
+            ];
+        }
+    }
+    hit_rates
 }
 
 fn rounded(rate: f64) -> f32 {

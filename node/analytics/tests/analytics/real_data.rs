@@ -209,6 +209,11 @@ fn directions_have_their_own_rates_and_a_correlation_links_editions() {
     let border = Border::new(&results, &PublishedTables::default());
     assert!(border.warns("mixed-editions"));
     let timber = border.explain(&declaration(TIMBER));
+    let rate = |goods: Value| {
+        let goods = Consignment::of_declaration(&goods, OWN);
+        border.history.features(2, None, OWN).by_line(&goods)[0].1[6]
+    };
+    assert_eq!([declaration(RICE), export()].map(rate), [1.0; 2], "each direction has one origin");
     assert!(timber.score < 0.5 * border.score(&export()), "{timber:?}");
     assert!(timber.reasons.iter().all(|it| !it.feature.contains("hs") || it.controls == 0));
 
