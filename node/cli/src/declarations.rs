@@ -44,8 +44,8 @@ pub(crate) struct TableOptions {
 pub(crate) struct Declarations {
     /// The documents. Those of a table are valid; those of a JSON file are not checked yet.
     pub(crate) documents: Vec<Document>,
-    /// The first row and the errors of each invalid declaration of a table.
-    pub(crate) refused: Vec<(Place, Vec<Fault>)>,
+    /// The reference, the first row and the errors of each invalid declaration of a table.
+    pub(crate) refused: Vec<(Option<String>, Place, Vec<Fault>)>,
 }
 
 impl TableOptions {
@@ -98,7 +98,7 @@ impl TableOptions {
                 Ok(it) => read.documents.push(Document { place: it.place, text: it.text }),
                 Err(it) => {
                     let faults = it.errors.into_iter().map(|error| fault(it.place, error));
-                    read.refused.push((it.place, faults.collect()));
+                    read.refused.push((it.reference, it.place, faults.collect()));
                 }
             }
         }

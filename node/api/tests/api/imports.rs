@@ -132,7 +132,7 @@ async fn a_reader_converts_a_sheet_to_declarations() {
         (&bad["errors"][0]["line"], &bad["errors"][0]["field"]),
         (&json!(4), &json!("HS code"))
     );
-    assert!(bad["document"].is_null());
+    assert_eq!((&bad["document"], &bad["reference"]), (&Value::Null, &json!("B")));
 }
 
 #[tokio::test]

@@ -46,7 +46,7 @@ fn validate<'a>(documents: &'a [Document], member: &str) -> (Vec<Declared<'a>>, 
                 reference: declaration["reference"].as_str().unwrap_or_default().into(),
                 consignment: Consignment::of_declaration(&declaration, member),
             }),
-            Err(problems) => invalid.push(Outcome::invalid(document.place, problems)),
+            Err(problems) => invalid.push(Outcome::invalid(document, problems)),
         }
     }
     (valid, invalid)
@@ -78,7 +78,7 @@ impl ScoreArgs {
             let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
             score.reference = Some(reference.clone());
             score.later_results |= self.backtest && until.is_some_and(|it| it >= consignment.day());
-            outcomes.push(Outcome::new(document.place, name.clone(), score));
+            outcomes.push(Outcome::new(document, name.clone(), score));
         }
         Ok(Scored { outcomes, warnings })
     }

@@ -83,7 +83,9 @@ impl ScoreArgs {
     /// Scores the file. Invalid declarations are reported, and make the command end with status 1.
     pub async fn run(mut self, client: &Client, json: bool) -> anyhow::Result<()> {
         let Declarations { documents, refused } = self.table.read(&self.file)?;
-        let bad_rows = refused.into_iter().map(|(place, faults)| Outcome::refused(place, faults));
+        let bad_rows = refused
+            .into_iter()
+            .map(|(reference, place, faults)| Outcome::refused(reference, place, faults));
         if self.features {
             let invalid = bad_rows.len();
             bad_rows.for_each(|it| it.print());
@@ -191,9 +193,8 @@ async fn send(
 ) -> anyhow::Result<Scored> {
     // A text that is not JSON cannot be part of a request.
     let (fit, unfit): (Vec<_>, Vec<_>) = batch.iter().partition(|it| is_fit(&it.text));
-    let refuse = |it: &Document| {
-        Some(Outcome::invalid(it.place, read_declaration(it.text.as_bytes()).err()?))
-    };
+    let refuse =
+        |it: &Document| Some(Outcome::invalid(it, read_declaration(it.text.as_bytes()).err()?));
     let mut scored =
         Scored { outcomes: unfit.into_iter().filter_map(refuse).collect(), warnings: Vec::new() };
     if !fit.is_empty() {
@@ -212,9 +213,9 @@ async fn send(
             answer => answer?,
         };
         let scores = fit.iter().zip(answer.scores);
-        scored.outcomes.extend(
-            scores.map(|(it, score)| Outcome::new(it.place, Some(answer.model.clone()), score)),
-        );
+        scored
+            .outcomes
+            .extend(scores.map(|(it, score)| Outcome::new(it, Some(answer.model.clone()), score)));
         scored.warnings = answer.warnings;
     }
     Ok(scored)

@@ -1,16 +1,18 @@
 //! The outcome for each declaration: its rank, its text, and its row in a table.
 
-use std::{collections::BTreeSet, path::Path};
+use std::{collections::BTreeMap, path::Path};
 
 use anyhow::ensure;
 use precinto_client::types::{DetailedReason, DetailedScore, Fault, ThreatScore};
 use precinto_import::Place;
 use precinto_records::Problem;
 use serde::Serialize;
+use serde_json::Value;
 
 use crate::{
     exit::Failure,
     output,
+    record::documents::Document,
     table_writer::{Destination, TableWriter, is_xlsx},
 };
 
@@ -29,23 +31,37 @@ pub(super) struct Outcome {
     pub(super) model: Option<String>,
     #[serde(flatten)]
     pub(super) score: DetailedScore,
+    /// The reference, also of a refused declaration. In JSON, only a scored one has it.
+    #[serde(skip)]
+    reference: Option<String>,
 }
 
 impl Outcome {
-    pub(super) fn new(place: Place, model: Option<String>, score: DetailedScore) -> Outcome {
-        Outcome { input_line: place.line, input_position: place.position, model, score }
+    pub(super) fn new(of: &Document, model: Option<String>, score: DetailedScore) -> Outcome {
+        let stated =
+            || Some(serde_json::from_str::<Value>(&of.text).ok()?["reference"].as_str()?.into());
+        let reference = score.reference.clone().or_else(stated);
+        Outcome { model, score, ..Outcome::refused(reference, of.place, Vec::new()) }
     }
 
-    pub(super) fn refused(place: Place, faults: Vec<Fault>) -> Outcome {
+    pub(super) fn refused(reference: Option<String>, place: Place, faults: Vec<Fault>) -> Outcome {
         let mut score = DetailedScore::default();
         score.faults = faults;
-        Outcome::new(place, None, score)
+        Outcome {
+            input_line: place.line,
+            input_position: place.position,
+            model: None,
+            score,
+            reference,
+        }
     }
 
-    pub(super) fn invalid(place: Place, problems: Vec<Problem>) -> Outcome {
+    pub(super) fn invalid(of: &Document, problems: Vec<Problem>) -> Outcome {
         let fault =
             |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
-        Outcome::refused(place, problems.into_iter().map(fault).collect())
+        let mut score = DetailedScore::default();
+        score.faults = problems.into_iter().map(fault).collect();
+        Outcome::new(of, None, score)
     }
 
     pub(super) fn place(&self) -> Place {
@@ -128,14 +144,21 @@ pub(super) fn keep_top(
         );
     }
     if by == Some(AT_STAKE) {
-        let amounts = outcomes.iter().filter_map(|it| it.score.at_stake.as_ref());
-        let units =
-            BTreeSet::from_iter(amounts.map(|it| format!("{} in {}", it.basis, it.currency)));
-        let message = format!(
-            "cannot rank amounts of different kinds: {}",
-            Vec::from_iter(units.iter().cloned()).join(", ")
-        );
-        let hint = "publish the table exchange-rates, and state the taxes on all lines or on none";
+        let mut units: BTreeMap<String, Vec<Place>> = BTreeMap::new();
+        for (it, money) in outcomes.iter().filter_map(|it| Some((it, it.score.at_stake.as_ref()?)))
+        {
+            units
+                .entry(format!("{} in {}", money.basis, money.currency))
+                .or_default()
+                .push(it.place());
+        }
+        let describe = |(unit, places): (&String, &Vec<Place>)| {
+            format!("{unit} ({} declarations, the first on line {})", places.len(), places[0])
+        };
+        let kinds = units.iter().map(describe).collect::<Vec<_>>().join("; ");
+        let message = format!("cannot rank amounts of different kinds: {kinds}");
+        let hint = "publish an exchange rate for each currency, and state the taxes in all declarations or in none; \
+                    or write all scores with --output, and sort them there";
         ensure!(units.len() <= 1, Failure::failed("cannot-rank", message, hint));
     }
     let rank =
@@ -174,13 +197,13 @@ pub(super) fn write_table(outcomes: &[Outcome], file: &Path) -> anyhow::Result<(
             |it: &DetailedReason| format!("{} ({:+.2})", it.reason.text, it.reason.contribution);
         reasons.iter().map(sentence).collect::<Vec<_>>().join(" ")
     };
-    for outcome @ Outcome { input_line, model, score, .. } in outcomes {
+    for outcome @ Outcome { input_line, model, score, reference, .. } in outcomes {
         let number = |score: Option<f64>| score.map(|it| format!("{it:.6}"));
         let faults = score.faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
         let (money, of_threats) =
             (score.at_stake.as_ref(), threats.iter().map(|it| outcome.threat(it)));
         let cells = [
-            score.reference.clone(),
+            reference.clone(),
             Some(input_line.to_string()),
             number(score.score),
             score.line.map(|it| it.to_string()),

@@ -102,7 +102,8 @@ impl Group {
         }
         if !self.errors.is_empty() {
             self.errors.sort_by_key(RowError::place);
-            return Err(Refused { place: self.place, lines: self.lines, errors: self.errors });
+            let Group { reference, place, lines, errors, .. } = self;
+            return Err(Refused { reference, place, lines, errors });
         }
         let mut document = tree.value();
         if document["kind"] == "dismissal" && document.get("controls").is_none() {

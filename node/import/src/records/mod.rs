@@ -100,6 +100,8 @@ impl Origins {
 /// The rows of a record that cannot be built.
 #[derive(Debug)]
 pub struct Refused {
+    /// The reference, if it is known.
+    pub reference: Option<String>,
     /// Place of the first row.
     pub place: Place,
     /// Lines of the rows.

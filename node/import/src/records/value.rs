@@ -63,7 +63,12 @@ impl Kind {
         Ok(Value::String(match self {
             Kind::Integer => return spelling.integer(cell).map(Value::from),
             Kind::Boolean => return spelling.boolean(cell).map(Value::from),
-            Kind::Decimal(_) => without_noise(spelling.decimal(cell)?),
+            Kind::Decimal(_) => match spelling.decimal(cell)? {
+                number if number.starts_with('-') => {
+                    return Err(misread("is negative", "write a number of 0 or more"));
+                }
+                number => without_noise(number),
+            },
             Kind::Time => spelling.time(cell)?,
             Kind::Date => spelling.date(cell)?,
             Kind::Hs => subheading(commodity_code(cell)?)?,

@@ -168,3 +168,11 @@ fn a_problem_of_all_rows_is_reported_once() {
     let error = try_read(b"Reference,Date,HS,Value,CIF\nA,,,,\n", "", &all).unwrap_err();
     assert!(error.message.contains("both \"Value\" and \"CIF\""), "{error}");
 }
+
+#[test]
+fn an_operation_is_the_direction_and_a_negative_amount_is_named() {
+    let text = "Referência;Data;Operação;NCM;Valor\nA;2026-03-14;Exportação;100630;5,50\nB;2026-03-14;Importação;100630;-5,50\n";
+    let (good, errors, _) = read(text, "currency=BRL");
+    assert_eq!(values(&good, "/direction"), json!(["export"]));
+    assert_refused(&errors, &[3], "is negative");
+}

@@ -176,6 +176,14 @@ async fn invalid_declarations_do_not_stop_the_others(network: &Network) {
         (Some(1), vec![(Some(4), false), (Some(6), true)])
     );
     assert_eq!(lines[0]["faults"][0]["pointer"], "Net weight");
+    let table = path(network, "scores.csv");
+    run(
+        network,
+        &[vec!["score", &sheet, "--output", &table], options.split(' ').collect()].concat(),
+    );
+    let table = fs::read_to_string(table).unwrap();
+    let rows: Vec<_> = table.lines().skip(1).map(|it| &it[..5]).collect();
+    assert_eq!(rows, ["A,4,,", "B,6,0"], "a refused declaration keeps its reference");
 
     let numbered = |number: u32| -> Box<RawValue> {
         let mut declaration = declaration();

@@ -125,6 +125,9 @@ pub(crate) struct ImportRowAnswer {
     /// Position of the first row among the rows, from 1. Present if rows share a line, as in compact JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) position: Option<u32>,
+    /// For a declaration with errors: its reference, if the rows have one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reference: Option<String>,
     /// The errors. A row with errors has neither `request` nor `document`.
     pub(super) errors: Vec<ImportErrorAnswer>,
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.

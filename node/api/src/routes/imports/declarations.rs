@@ -31,11 +31,11 @@ pub(super) fn read(
     };
     for declaration in all {
         output.message(&match declaration {
-            Ok(Declaration { place, lines, text }) => {
+            Ok(Declaration { place, lines, text, .. }) => {
                 let document = RawValue::from_string(text).expect("a declaration is JSON");
                 Message::Declaration(place, lines, document)
             }
-            Err(refused) => Message::Refused(refused.place, refused.lines, refused.errors),
+            Err(it) => Message::Unfit(it.reference, it.place, it.lines, it.errors),
         });
     }
     Ok(survey.summarized(summary, declarations::fields()))

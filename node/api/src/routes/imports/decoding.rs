@@ -37,10 +37,12 @@ pub(super) enum Message {
     Record(Unchecked),
     /// A valid declaration, with the place of its first row and its lines.
     Declaration(Place, Vec<u64>, Box<RawValue>),
+    /// An invalid declaration: its reference, and the rest as in `Refused`.
+    Unfit(Option<String>, Place, Vec<u64>, Vec<RowError>),
     /// Places of the records whose reference appears again further down.
     Spoiled(BTreeSet<Place>),
     /// The last message: the preview without its rows.
-    End(Result<ImportPreviewAnswer, ApiError>),
+    End(Box<Result<ImportPreviewAnswer, ApiError>>),
 }
 
 impl Job for ImportJob {
@@ -57,7 +59,7 @@ impl Job for ImportJob {
             Kind::Declarations => declarations::read(file, &mapping, &defaults, output),
             Kind::Table => table::read(file, &mapping, table, output),
         });
-        output.message(&Message::End(answer));
+        output.message(&Message::End(Box::new(answer)));
     }
 }
 
@@ -80,6 +82,10 @@ pub(super) fn receive(
             Message::Refused(place, lines, errors) => {
                 rows.push(ImportRowAnswer::refused(place, lines, errors))?
             }
+            Message::Unfit(reference, place, lines, errors) => rows.push(ImportRowAnswer {
+                reference,
+                ..ImportRowAnswer::refused(place, lines, errors)
+            })?,
             Message::Codes(Place { line, position }, codes) => {
                 let (lines, understood) = (vec![line], Some(codes));
                 rows.push(ImportRowAnswer {
@@ -108,7 +114,7 @@ pub(super) fn receive(
             Message::Spoiled(lines) => {
                 checker.take().ok_or(Failure::Crashed)?.finish(&lines, &mut rows)?
             }
-            Message::End(answer) => return Ok((answer?, rows, listed)),
+            Message::End(answer) => return Ok(((*answer)?, rows, listed)),
         }
     }
 }

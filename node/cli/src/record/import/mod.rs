@@ -218,5 +218,5 @@ fn encode(record: Record) -> Result<(Record, Box<RawValue>), Refused> {
     }
     let reason = format!("the record exceeds {MAX_RECORD_BYTES} bytes");
     let errors = vec![RowError::of_row(record.place, reason, "split it into several records")];
-    Err(Refused { place: record.place, lines: record.lines, errors })
+    Err(Refused { reference: None, place: record.place, lines: record.lines, errors })
 }

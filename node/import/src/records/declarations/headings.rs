@@ -45,11 +45,15 @@ const HEADINGS: [(&str, &str); 26] = [
         dataderegistro datedacceptation date? fecha? data?",
     ),
     ("office", "officeid officecode customsoffice aduana alfandega bureau bureaudedouane"),
-    ("direction", "flow sentido flujo fluxo sens"),
+    (
+        "direction",
+        "flow sentido flujo fluxo sens directionofthegoods sentidodelasmercancias sentidodasmercadorias sensdesmarchandises \
+        operation? operacion? operacao?",
+    ),
     ("procedure", "customsprocedure regimen regime"),
     (
         "transport_mode",
-        "modeoftransport mododetransporte viadetransporte modedetransport transport? transporte?",
+        "modeoftransport mododetransporte viadetransporte modedetransport transport? transporte? via?",
     ),
     ("hs_edition", "hsversion edicionsa edicaosh editionsh"),
     (

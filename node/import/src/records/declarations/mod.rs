@@ -28,6 +28,7 @@ pub type Defaults = BTreeMap<String, String>;
 /// A valid declaration.
 #[derive(Debug)]
 pub struct Declaration {
+    reference: Option<String>,
     /// Place of the first row.
     pub place: Place,
     /// Lines of the rows.
@@ -69,7 +70,8 @@ pub fn read(
                 let reason = "the declaration's reference appears again further down";
                 let hint = "sort the table by reference: only adjacent rows are one declaration";
                 let errors = vec![RowError::of_row(it.place, reason, hint)];
-                *outcome = Err(Refused { place: it.place, lines: it.lines.clone(), errors });
+                let (reference, lines) = (it.reference.take(), it.lines.clone());
+                *outcome = Err(Refused { reference, place: it.place, lines, errors });
             }
             Ok(_) => {}
             Err(refused) => {
@@ -88,8 +90,9 @@ pub fn read(
 fn checked(mut record: Record) -> Result<Declaration, Refused> {
     list_operators(&mut record.tree);
     let (place, text) = (record.place, record.tree.value().to_string());
+    let reference = record.document["reference"].as_str().map(String::from);
     let Err(faults) = read_declaration(text.as_bytes()) else {
-        return Ok(Declaration { place, lines: record.lines, text });
+        return Ok(Declaration { reference, place, lines: record.lines, text });
     };
     let origins = record.origins();
     let error = |fault: precinto_records::Problem| {
@@ -98,7 +101,7 @@ fn checked(mut record: Record) -> Result<Declaration, Refused> {
     };
     let mut errors: Vec<_> = faults.into_iter().map(error).collect();
     errors.sort_by_key(RowError::place);
-    Err(Refused { place, lines: record.lines, errors })
+    Err(Refused { reference, place, lines: record.lines, errors })
 }
 
 /// Moves the operator of each role's columns into the list `operators`.

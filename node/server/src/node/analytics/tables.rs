@@ -156,13 +156,12 @@ fn editions(table: &Table) -> Option<[u16; 2]> {
     (table.kind == TableKind::Correlation && editions[0] < editions[1]).then_some(editions)
 }
 
-/// Returns the versions to load, each with its editions if it is a correlation. Of two tables with one name, the first
-/// that has a version counts.
-fn versions(
-    ledger: &Notarized,
-    tables: &[Table],
-) -> Result<Vec<(TableVersion, Option<[u16; 2]>)>, NodeError> {
-    let mut all: Vec<(TableVersion, _)> = Vec::new();
+/// A version of a table, with its editions if it is a correlation.
+type Version = (TableVersion, Option<[u16; 2]>);
+
+/// Returns the versions to load. Of two tables with one name, the first that has a version counts.
+fn versions(ledger: &Notarized, tables: &[Table]) -> Result<Vec<Version>, NodeError> {
+    let mut all: Vec<Version> = Vec::new();
     for table in tables {
         if all.iter().any(|it| it.0.name == table.name) {
             continue;
