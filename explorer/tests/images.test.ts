@@ -191,6 +191,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
       await chile.goto("/images/new");
       await chile.getByLabel("Image files").setInputFiles(file("side.png", side));
       await see(chile, "PNG, 640");
+      await chile.getByLabel("Bit depth of the data").selectOption("16");
       await fill(chile, reference);
       await press(chile, "File the scan");
       await see(chile, outcome);
@@ -326,6 +327,7 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
   await step("with four-eyes approval, a repeated batch proposes nothing twice", async () => {
     const chile = await open("cl-sna", "annotator", "/images/batch");
     await fill(chile, prefix);
+    await chile.getByLabel("Bit depth of the data").selectOption("12");
     await chile.getByLabel("Use the time at which each file").check();
     for (const outcome of ["1 scan awaits a supervisor’s approval.", "1 image was there already"]) {
       await chile.getByLabel("Image files").setInputFiles(good[0]);
@@ -432,6 +434,10 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
         file("cut.jpg", photo.subarray(0, -100)),
       ]);
     await press(page, "File 4 scans");
+    await see(page, "2 scans were filed. 2 files failed.");
+    await see(row("unstated.png"), "Choose the bit depth of its data");
+    await page.getByLabel("Bit depth of the data").selectOption("16");
+    await press(page, "File 2 scans");
     await see(page, "3 scans were filed. 1 file failed.");
     await see(row("cut.jpg"), "The file is damaged");
     await page.getByRole("link", { name: "Show the scans without annotations" }).click();

@@ -157,7 +157,9 @@ function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["
     return outcome;
   }
   async function saveAndNext(): Promise<void> {
-    announce(t.code("outcome", await save()));
+    const outcome = t.code("outcome", await save());
+    // The notice appears over the next scan.
+    announce(t("outcomeOf", { reference: scan.content?.reference ?? "", outcome }));
     // If the editor stays, it must show the saved version.
     await advance.mutateAsync().catch(reload);
   }

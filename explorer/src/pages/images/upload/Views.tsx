@@ -132,28 +132,28 @@ function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElem
             <Input {...bind("bit_depth")} {...number} />
           </>
         )}
-        {!typed && bit_depth === "16" && <UsedDepth value={view.used ?? ""} onChange={(used) => onChange({ used })} />}
+        {!typed && bit_depth === "16" && (
+          <UsedDepth required value={view.used ?? ""} onChange={(used) => onChange({ used })} />
+        )}
         <Select {...bind("view")} options={t.options("view")} optional />
       </div>
     </fieldset>
   );
 }
 
-/** Asks how many bits of a 16-bit file the scanner uses. The file's header does not say so. */
-export function UsedDepth(props: { value: string; onChange: (value: string) => void }): ReactElement {
+/** Asks how many bits of a 16-bit file the scanner uses. The file's header does not say so, and a default would be wrong unnoticed. */
+export function UsedDepth(props: {
+  required?: boolean;
+  value: string;
+  onChange: (value: string) => void;
+}): ReactElement {
   const t = useText(messages);
-  const options = ["14", "12", "10", "8"].map(
+  const options = ["16", "14", "12", "10", "8"].map(
     (bits) => [bits, t("usedBits", { bits, white: 2 ** Number(bits) - 1 })] as const,
   );
   return (
     <div className={css.wide}>
-      <Select
-        {...props}
-        label={t("usedDepth")}
-        hint={t("usedDepthHint")}
-        blank={t("usedBits", { bits: 16, white: 65_535 })}
-        options={options}
-      />
+      <Select {...props} label={t("usedDepth")} hint={t("usedDepthHint")} options={options} />
     </div>
   );
 }

@@ -22,7 +22,12 @@ export type State =
   | { is: "waiting" }
   | { is: "reading" | "uploading"; share: number }
   | ({ is: "filed" | "proposed" | "known" | "knownProposed" } & Found)
-  | { is: "failed"; why?: "empty" | "tooLarge" | "damaged" | "otherFormat"; faults?: Fault[]; error?: Error };
+  | {
+      is: "failed";
+      why?: "empty" | "tooLarge" | "damaged" | "otherFormat" | "noDepth";
+      faults?: Fault[];
+      error?: Error;
+    };
 
 export interface Item {
   key: number;
@@ -97,6 +102,7 @@ export async function startRun({ common, member, pseudonym, signal, tooLarge }: 
     report({ is: "reading", share: 0 });
     const header = await readHeader(file).catch(() => undefined);
     if (!header?.width) return { is: "failed", why: header ? "otherFormat" : "damaged" };
+    if (header.bit_depth === "16" && !common.used) return { is: "failed", why: "noDepth" };
     const sha256 = await digestOf(file, signal, (share) => report({ is: "reading", share }));
     const captured = common.fileTimes ? localTime(new Date(file.lastModified)) : common["/captured"];
     const entry = { ...common, "/reference": reference, "/captured": captured };

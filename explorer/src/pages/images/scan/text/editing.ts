@@ -211,4 +211,5 @@ export const editing = {
     "Pode arbitrar um anotador ou um servidor que não tenha desenhado nenhuma das formas em disputa.",
     "Un annotateur ou un agent qui n’a tracé aucune des formes contestées peut arbitrer.",
   ],
+  outcomeOf: ["{reference}: {outcome}", "{reference}: {outcome}", "{reference}: {outcome}", "{reference} : {outcome}"],
 } satisfies Messages;

@@ -142,4 +142,10 @@ export const batch = {
     "Mostrar os escaneamentos sem anotações",
     "Afficher les scans sans annotation",
   ],
+  "why.noDepth": [
+    "This is a 16-bit file. Choose the bit depth of its data above, and try again.",
+    "Este archivo es de 16 bits. Elija arriba la profundidad de sus datos y reintente.",
+    "Este arquivo é de 16 bits. Escolha acima a profundidade dos dados e tente de novo.",
+    "Ce fichier est en 16 bits. Choisissez ci-dessus la profondeur de ses données, puis réessayez.",
+  ],
 } satisfies Messages;
