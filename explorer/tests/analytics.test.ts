@@ -5,6 +5,8 @@ import { strFromU8, unzipSync } from "fflate";
 import type { Page } from "playwright-core";
 import { ordersOf, ranked } from "../src/pages/analytics/ranking";
 import type { Scored } from "../src/pages/analytics/requests";
+import { terms } from "../src/pages/analytics/terms";
+import { evaluation } from "../src/pages/analytics/text/evaluation";
 import { xlsx } from "../src/ui/xlsx";
 import { alter, cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
 
@@ -46,6 +48,17 @@ test("amounts are ranked only within one currency and basis", () => {
     ["CLP taxes", 1, 2, 0, 3],
     ["USD value", 2, 1, 0, 3],
   ]);
+});
+
+test("the translated warnings state the node's thresholds", () => {
+  const source = readFileSync("../node/analytics/src/training.rs", "utf8");
+  for (const [name, texts] of [
+    ["FEW_FINDINGS", terms["warning.few-findings"]],
+    ["FEW_RANDOM_FINDINGS", [...terms["warning.few-random-controls"], ...evaluation.tooFewRandom]],
+  ] as const) {
+    const threshold = new RegExp(`const ${name}: u64 = (\\d+);`).exec(source)?.[1];
+    for (const text of texts) assert.match(text, new RegExp(` ${threshold}\\b`));
+  }
 });
 
 story("a risk model is trained, compared, activated, used and retired", async ({ open, step }) => {
@@ -96,7 +109,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await page.getByRole("link", { name: `Read the card of ${name}` }).click();
     await see(page, "In the top 5%, this model finds");
     const sections = await page.getByRole("heading", { level: 2 }).allTextContents();
-    assert.deepEqual(sections.slice(0, 4), ["On random controls", "On selected controls", "Calibration", "Threats"]);
+    assert.deepEqual(sections.slice(0, 4), ["On random controls", "On all own controls", "Calibration", "Threats"]);
     const { random, segments, cases, findings } = model.card.evaluation;
     await see(page, `The test period has ${random.cases} random controls, ${random.findings} with a finding.`);
     const origins = page.getByRole("region", { name: "Results by origin" });
@@ -202,6 +215,14 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await score([declaration("B", { [MARKUP]: 1 }), ...known]);
     await see(page, / \d+ of \d+ controls? had a finding/);
     await see(page, `${known.length} declarations were scored. 1 is not valid.`);
+    await page
+      .getByRole("region", { name: "Declarations to correct" })
+      .getByRole("cell", { name: "B", exact: true })
+      .waitFor();
+    assert.match((await saved(page, "Download the errors (CSV)")).toString(), /"reference","line",.*\r\n"B",1,/);
+    await page.getByLabel("Sort by").selectOption({ label: "Revenue" });
+    await see(page, /had a finding on revenue/);
+    await page.getByLabel("Sort by").selectOption("overall");
     await see(page, "<img src=x onerror=alert(1)>");
     assert.equal(await page.locator("main img").count(), 0);
     await inspect(page, "analytics-file");
@@ -223,7 +244,9 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     const defaults = analyst.getByRole("group", { name: "Values for all rows" });
     await defaults.getByLabel("Direction").selectOption("import");
     await defaults.getByLabel("Mode of transport").selectOption("1");
+    await see(analyst, "No column supplies these fields: HS edition.");
     await defaults.getByLabel("edition").fill("2022");
+    await analyst.getByText("No column supplies these fields").waitFor({ state: "detached" });
     const loading = { status: 503, json: { code: "rates-loading", detail: "", retryable: true } };
     // The node loads its rates, and then refuses a large batch, as it does for a large model.
     let refusal: object = loading;
@@ -236,7 +259,7 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(analyst, "1,002 declarations were scored. 1 is not valid.");
     await see(analyst, "Columns that are not read: Lane.");
     await see(analyst, "Times without a zone are read in America/Montevideo.");
-    await see(analyst.getByRole("row", { name: /^4 Net weight/ }), "heavy");
+    await see(analyst.getByRole("row", { name: /^4 D2 Net weight/ }), "heavy");
     await see(analyst, "These scores are not a fair test");
 
     /** Returns a column of the exported CSV file. */
@@ -244,6 +267,9 @@ story("a risk model is trained, compared, activated, used and retired", async ({
       const lines = (await saved(analyst, "Export all 1,002 scores (CSV)")).toString().slice(1).trim().split("\r\n");
       const fields = (line: string) => [...line.matchAll(/(?:^|,)(?:"([^"]*)"|([^,]*))/g)].map((it) => it[1] ?? it[2]);
       const [headings, ...rows] = lines.map(fields);
+      const refused = rows.pop() ?? [];
+      assert.deepEqual([refused[0], refused[headings.indexOf("Score")]], ["D2", ""]);
+      assert.match(refused[headings.indexOf("Problem")], /^Line 4: Net weight: /);
       assert.equal(rows.length, 1_002);
       return titles.map((title) => rows.map((row) => row[headings.indexOf(title)]));
     }
@@ -258,10 +284,12 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     assert(falls(amounts.slice(0, -10)));
     assert.deepEqual(currencies.slice(-11), ["USD", ...Array(10).fill("KWD")]);
     const sheet = unzipSync(await saved(analyst, "Export all 1,002 scores (XLSX)"))["xl/worksheets/sheet1.xml"];
-    assert.equal(strFromU8(sheet).match(/<row/g)?.length, 1_003);
+    assert.equal(strFromU8(sheet).match(/<row/g)?.length, 1_004);
     await analyst.getByText("Reasons of the other scores").first().click();
     await see(analyst, "Overall score: 0.");
     await inspect(analyst, "analytics-spreadsheet");
+    const scores = analyst.getByRole("group", { name: "Score", exact: true });
+    assert(await scores.evaluate((it) => it.scrollWidth <= it.clientWidth), "the reasons are in view");
 
     await choose(
       analyst,
@@ -305,5 +333,14 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(chile, "Your administration has no risk model yet.");
     await chile.getByRole("button", { name: "Train a model" }).waitFor();
     await inspect(chile, "analytics-empty");
+
+    // A colleague's first model arrives while the dialog is open.
+    await press(chile, "Train a model");
+    const { records } = await (await page.request.get("/v1/records/model")).json();
+    await alter(chile, /records\/model$/, (it) => ({ ...it, records }));
+    const { job } = await (await page.request.get("/v1/analytics/training")).json();
+    await alter(chile, /analytics\/training$/, () => ({ job }));
+    await see(chile, "No model is active.");
+    assert(await chile.getByRole("dialog").isVisible());
   });
 });

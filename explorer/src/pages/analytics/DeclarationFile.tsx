@@ -17,7 +17,7 @@ import css from "./analytics.module.css";
 import type { SourceProps } from "./DeclarationForm";
 import { messages } from "./messages";
 import { entriesOf, type Entry } from "./requests";
-import { type Read, type Settings, Understood } from "./Understood";
+import { isReadWith, type Read, type Settings, Understood } from "./Understood";
 
 /** The page holds every score with its reasons in memory. */
 const LIMITS = { count: 50_000, size: MAX_FILE_MIB };
@@ -92,15 +92,14 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
   const pasted = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
 
   async function rowsOf(file: Upload): Promise<Entry[]> {
-    const isCurrent =
-      last?.file === file &&
-      JSON.stringify([last.mapping, last.defaults]) === JSON.stringify([settings.mapping, defaults]);
+    const isCurrent = last?.file === file && isReadWith(last, settings);
     // The reader's own error is shown above the options that may fix it.
     const reading = isCurrent ? last.reading : await reader.mutateAsync({ file, ...settings }).catch(() => undefined);
     if (!reading || reading.problem) throw new Error(t("fixColumns"));
-    return reading.rows.map(({ lines, position, document, errors }) => ({
+    return reading.rows.map(({ lines, position, reference, document, errors }) => ({
       lines,
       position,
+      reference,
       errors,
       declaration: document as Json,
     }));

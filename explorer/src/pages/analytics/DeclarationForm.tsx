@@ -7,6 +7,7 @@ import { useDraft } from "../../ui/state";
 import type { Json } from "../controls/json";
 import { useWords } from "../controls/words";
 import css from "./analytics.module.css";
+import { useDeclarationWords } from "./fields";
 import { messages } from "./messages";
 import { entriesOf, type Entry } from "./requests";
 
@@ -62,34 +63,34 @@ function declarationOf(form: typeof EMPTY): Json {
 }
 
 export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
-  const [t, words] = [useText(messages), useWords()];
+  const [t, words, { title }] = [useText(messages), useWords(), useDeclarationWords()];
   const { value, bind } = useDraft("declaration", EMPTY);
   const country = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
   const amount = { optional: true, type: "number", min: 0, step: "any" };
   return (
     <Form submit={t("do.score")} onSubmit={() => onSubmit(async () => entriesOf([declarationOf(value)]))}>
       <div className={css.fields}>
-        <Input label={t("reference")} required pattern={REFERENCE} {...bind("reference")} />
+        <Input label={title("reference")} required pattern={REFERENCE} {...bind("reference")} />
         <Select
-          label={t("feature.rate_transport")}
+          label={title("transport_mode")}
           options={MODES.map((it) => [it, words.value("/transport_mode", it)])}
           required
           {...bind("mode")}
         />
         <Select
-          label={t("feature.rate_direction")}
+          label={title("direction")}
           options={words.options("/direction") ?? []}
           blank={false}
           {...bind("direction")}
         />
-        <Input label={t("feature.rate_office")} optional pattern={REFERENCE} {...bind("office")} />
-        <Input label={t("hs")} hint={t("hsHint")} required pattern="(\d\d[. ]?){1,3}" {...bind("hs")} />
-        <Input label={words.label("/hs_edition")} required pattern="\d{4}" {...bind("edition")} />
-        <Input label={t("feature.rate_origin")} {...country} {...bind("origin")} />
-        <Input label={t("feature.rate_departure")} {...country} {...bind("departure")} />
-        <Input label={t("mass")} {...amount} {...bind("mass")} />
-        <Input label={t("feature.log_value")} {...amount} {...bind("value")} />
-        <Input label={t("taxes")} {...amount} {...bind("taxes")} />
+        <Input label={title("office")} optional pattern={REFERENCE} {...bind("office")} />
+        <Input label={title("lines/0/hs")} hint={t("hsHint")} required pattern="(\d\d[. ]?){1,3}" {...bind("hs")} />
+        <Input label={title("hs_edition")} required pattern="\d{4}" {...bind("edition")} />
+        <Input label={title("lines/0/origin")} {...country} {...bind("origin")} />
+        <Input label={title("departure")} {...country} {...bind("departure")} />
+        <Input label={title("lines/0/net_mass")} {...amount} {...bind("mass")} />
+        <Input label={title("lines/0/value")} {...amount} {...bind("value")} />
+        <Input label={title("lines/0/taxes")} {...amount} {...bind("taxes")} />
         <Input
           label={t("currency")}
           required={value.value !== "" || value.taxes !== ""}
@@ -100,9 +101,9 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
       </div>
       {ROLES.map((role) => (
         <div key={role} className={css.fields}>
-          <Input label={t("identifier", { role: t(`feature.rate_${role}`) })} optional maxLength={64} {...bind(role)} />
+          <Input label={title(`${role}/value`)} optional maxLength={64} {...bind(role)} />
           <Select
-            label={t("scheme", { role: t(`feature.rate_${role}`) })}
+            label={title(`${role}/scheme`)}
             options={SCHEMES.map((it) => [it, it.toUpperCase().replace("-", " ")])}
             required={value[role] !== ""}
             {...bind(`${role}Scheme`)}

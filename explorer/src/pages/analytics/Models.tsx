@@ -35,7 +35,10 @@ export function Models(): ReactElement {
     <Loaded query={query}>
       {(models) => (
         <>
-          {models.some(isRiskModel) ? <ModelTable models={models.filter(isRiskModel)} /> : <NoModels />}
+          {models.some(isRiskModel) ? <ActiveModel models={models} /> : <HowToTrain />}
+          {/* Training is outside the branches, so that its dialog stays open when a colleague's first model arrives. */}
+          <Training models={models} />
+          {models.some(isRiskModel) && <ModelTable models={models.filter(isRiskModel)} />}
           <p>
             <Link href="/analytics/hit-rate">{t("seeHitRate")}</Link>
           </p>
@@ -46,16 +49,40 @@ export function Models(): ReactElement {
   );
 }
 
+/** The content of a page that needs a model. */
 export function NoModels(): ReactElement {
+  const t = useText(messages);
+  return (
+    <>
+      <HowToTrain />
+      <p>
+        <Link href="/analytics">{t("toTraining")}</Link>
+      </p>
+    </>
+  );
+}
+
+function HowToTrain(): ReactElement {
   const t = useText(messages);
   return (
     <div className={css.narrow}>
       <Stack>
         <Verdict tone="neutral">{t("noModels")}</Verdict>
         <p>{t("howToTrain")}</p>
-        <Training models={[]} />
       </Stack>
     </div>
+  );
+}
+
+function ActiveModel({ models }: { models: Model[] }): ReactElement {
+  const [t, active] = [useText(messages), models.find((it) => it.status === "active")];
+  return (
+    <>
+      <Verdict tone={active ? "valid" : "neutral"}>
+        {active ? t("activeModel", { name: active.card.reference }) : t("noActiveModel")}
+      </Verdict>
+      {active && <HealthWarnings model={active} />}
+    </>
   );
 }
 
@@ -82,8 +109,7 @@ const PAGE_MODELS = 10;
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   const [t, c, identity, format] = [useText(messages), useText(common), useIdentity(), useFormat()];
   const [{ percent }, [limit, setLimit]] = [useFigures(), useState(PAGE_MODELS)];
-  const active = models.find((it) => it.status === "active");
-  const rows = models.filter((it, at) => at < limit || it === active);
+  const rows = models.filter((it, at) => at < limit || it.status === "active");
   const budget = percent(BUDGET / 100);
   function onRandom({ evaluation }: RiskCard): string {
     const { random } = evaluation ?? {};
@@ -91,11 +117,6 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
   }
   return (
     <>
-      <Verdict tone={active ? "valid" : "neutral"}>
-        {active ? t("activeModel", { name: active.card.reference }) : t("noActiveModel")}
-      </Verdict>
-      {active && <HealthWarnings model={active} />}
-      <Training models={models} />
       <Table<Model<RiskCard>>
         label={t("riskModels")}
         rows={rows}

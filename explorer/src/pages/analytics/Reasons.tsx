@@ -16,7 +16,7 @@ export type Threat = NonNullable<Scored["threats"]>[number];
 export const isRelative = (feature: string): boolean => feature.endsWith("_vs_median");
 
 export interface Wording {
-  /** A reason of a declaration's score, or of one of its threats. For a newer node's feature, the node's sentence. */
+  /** A reason of a declaration's score, or of one of its threats. For a newer node's feature or threat, the node's sentence. */
   reason: (reason: Reason, threat?: Threat) => string;
   /** Names fields of a declaration. */
   fields: (names: string[] | undefined) => string;
@@ -24,7 +24,7 @@ export interface Wording {
 
 export function useWording(): Wording {
   const [t, format, types] = [useText(messages), useFormat(), useText(irregularityTypes)];
-  function explain(reason: Reason, threat: boolean): string {
+  function explain(reason: Reason, threat: string): string {
     const { feature, value, controls, findings, members, irregularities, currency } = reason;
     const relative = isRelative(feature);
     if (typeof value !== "number" && currency) return t("why.noRate", { currency });
@@ -34,7 +34,8 @@ export function useWording(): Wording {
       if (controls === 0) return t(recent ? "why.notRecently" : "why.unseen");
       const names = irregularities.map((it) => types.code("irregularity-types", it));
       const kinds = names.length > 0 ? ` (${names.join("; ")})` : "";
-      const counts = { controls, findings, kinds, threat, members: feature.startsWith("rate_own_") ? 0 : members };
+      const finding = t.code("findingOf", threat);
+      const counts = { controls, findings, kinds, finding, members: feature.startsWith("rate_own_") ? 0 : members };
       // A rate is a multiple of the expected findings, so many findings can still be usual.
       const usual = findings > 0 && value <= 1 ? ` ${t("why.usual")}` : "";
       return t(recent ? "why.recent" : "why.rate", counts) + usual;
@@ -47,13 +48,13 @@ export function useWording(): Wording {
   // An export has up to a million reasons, most of them alike. The node's sentence has every figure that ours has.
   const known = new Map<string, string>();
   return {
-    reason(reason, threat) {
+    reason(reason, of) {
+      const threat = of?.threat ?? "overall";
       const { feature, text, members, irregularities } = reason;
-      if (!(`feature.${feature}` in messages)) return text;
-      const key = [feature, text, !threat, members, irregularities].join();
+      if (!(`feature.${feature}` in messages && `findingOf.${threat}` in messages)) return text;
+      const key = [feature, text, threat, members, irregularities].join();
       const sentence =
-        known.get(key) ??
-        t("reason", { factor: t.code("feature", feature), explanation: explain(reason, Boolean(threat)) });
+        known.get(key) ?? t("reason", { factor: t.code("feature", feature), explanation: explain(reason, threat) });
       known.set(key, sentence);
       return sentence;
     },

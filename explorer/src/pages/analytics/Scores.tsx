@@ -1,5 +1,5 @@
 /** The scores of an input with their reasons, and the declarations that the node refused. */
-import { type ReactElement, useMemo, useState } from "react";
+import { Fragment, type ReactElement, useMemo, useState } from "react";
 import { useFormat, useText } from "../../text";
 import { common } from "../../text/common";
 import { Export } from "../../ui/Export";
@@ -8,7 +8,7 @@ import { Select } from "../../ui/fields";
 import type { Cell } from "../../ui/files";
 import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
-import type { Column } from "../../ui/tables";
+import { messages as imports } from "../import/messages";
 import { DownloadErrors, Errors, Rows } from "../import/parts";
 import css from "./analytics.module.css";
 import { type RiskCard, useFigures } from "./card";
@@ -17,6 +17,8 @@ import { type Order, ordersOf, OVERALL, ranked, type Stake, threatOf, threatsOf 
 import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
 import type { Entry, Outcome, Scored } from "./requests";
 import { Warnings } from "./Warnings";
+
+const MAX_PROBLEM_LENGTH = 1_000;
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
@@ -63,7 +65,10 @@ export function Scores({ of, card }: { of: Outcome; card: RiskCard }): ReactElem
             <Rows<Entry>
               label={t("problem")}
               rows={refused}
-              columns={[{ title: t("problem"), cell: (it) => <Errors {...it} /> }]}
+              columns={[
+                { title: t("reference"), cell: (it) => <b className={css.reference}>{it.reference}</b> },
+                { title: t("problem"), cell: (it) => <Errors {...it} /> },
+              ]}
             />
             <Actions>
               <DownloadErrors rows={refused} />
@@ -74,6 +79,7 @@ export function Scores({ of, card }: { of: Outcome; card: RiskCard }): ReactElem
         {scored.length > 0 && (
           <small>
             ▲ {t("raises")}. ▼ {t("lowers")}. {t("basis", { model: of.model, results: of.results })}{" "}
+            {card.feature_version > 1 && t("byDirection")}{" "}
             {card.calibration ? t("calibrated", card.calibration) : t("uncalibrated")}{" "}
             {scored.some((it) => it.at_stake) && t("stakeHint")}
           </small>
@@ -105,13 +111,13 @@ function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement
           ))}
         </Section>
       ) : null}
-      <ExportScores model={outcome.model} rows={[of]} />
+      <ExportScores of={outcome} rows={[of]} />
     </>
   );
 }
 
-function Ranking({ of: { scored, model } }: { of: Outcome }): ReactElement {
-  const [t, { score }] = [useText(messages), useFigures()];
+function Ranking({ of }: { of: Outcome }): ReactElement {
+  const [t, { score }, { scored }] = [useText(messages), useFigures(), of];
   const [orders, threats] = useMemo(() => [ordersOf(scored), threatsOf(scored)] as const, [scored]);
   const [order, setOrder] = useState(OVERALL);
   const rows = useMemo(() => ranked(scored, order), [scored, order]);
@@ -132,7 +138,7 @@ function Ranking({ of: { scored, model } }: { of: Outcome }): ReactElement {
         </Row>
       )}
       {unranked > 0 && <Note tone="suspended">{t("unranked", { count: unranked })}</Note>}
-      <ExportScores model={model} rows={rows} />
+      <ExportScores of={of} rows={rows} />
       <div className={css.scores}>
         <Rows<Scored>
           key={order.key}
@@ -143,17 +149,13 @@ function Ranking({ of: { scored, model } }: { of: Outcome }): ReactElement {
               title: t("reference"),
               cell: (it) => (
                 <>
-                  <b>{it.reference}</b>
+                  <b className={css.reference}>{it.reference}</b>
                   {it.random && <small>{t("drawn")}</small>}
                 </>
               ),
             },
             { title: t("score"), numeric: true, text: (it) => score(it.score) },
-            ...threats.map((threat): Column<Scored> => ({
-              title: t.code("threat", threat),
-              numeric: true,
-              text: (it) => score(threatOf(it, threat)?.score),
-            })),
+            threats.length > 0 && { title: t("threats"), cell: (it) => <ThreatScores of={it} sorted={order.threat} /> },
             orders.some((it) => it.stake) && {
               title: t("atStake"),
               numeric: true,
@@ -167,6 +169,21 @@ function Ranking({ of: { scored, model } }: { of: Outcome }): ReactElement {
         />
       </div>
     </Section>
+  );
+}
+
+/** The scores of all threats share one cell, because a column for each leaves no room for the reasons. */
+function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }): ReactElement {
+  const [t, { score }] = [useText(messages), useFigures()];
+  return (
+    <dl className={css.threats}>
+      {of.threats?.map((it) => (
+        <Fragment key={it.threat}>
+          <dt data-sorted={it.threat === sorted}>{t.code("threat", it.threat)}</dt>
+          <dd data-sorted={it.threat === sorted}>{score(it.score)}</dd>
+        </Fragment>
+      ))}
+    </dl>
   );
 }
 
@@ -225,9 +242,9 @@ function Money({ of: { amount, currency, basis } }: { of: Stake }): ReactElement
   );
 }
 
-/** Exports every score in the order of `rows`, whichever page is shown. */
-function ExportScores({ model, rows }: { model: string; rows: Scored[] }): ReactElement {
-  const [t, c, wording] = [useText(messages), useText(common), useWording()];
+/** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
+function ExportScores({ of: { model, refused }, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
+  const [t, c, i, wording] = [useText(messages), useText(common), useText(imports), useWording()];
   function cells(): Cell[][] {
     const reasons = (of: Scored, threat?: Threat): string =>
       (threat ?? of).reasons.map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`).join(" ");
@@ -264,11 +281,20 @@ function ExportScores({ model, rows }: { model: string; rows: Scored[] }): React
         [t("stakeBasis"), ({ at_stake }) => at_stake && t.code("stake", at_stake.basis)],
       );
     }
-    return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, cell]) => cell(row)))];
+    if (refused.length > 0) columns.push([t("problem"), () => undefined]);
+    const unscored = refused.map(({ reference, errors }): Cell[] => {
+      const problems = errors.map(({ line, position, field, reason }) =>
+        [`${i(position ? "position" : "line")} ${position ?? line}`, field, reason].filter(Boolean).join(": "),
+      );
+      // A cell of a spreadsheet is limited, and the download of errors has them all.
+      return [reference, ...columns.slice(2).map(() => undefined), problems.join("; ").slice(0, MAX_PROBLEM_LENGTH)];
+    });
+    return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, cell]) => cell(row))), ...unscored];
   }
   return (
     <Actions>
       <Export label={t("exportScores", { count: rows.length })} name="scores" rows={cells} />
+      {refused.length > 0 && <small>{t("exportsRefused", { count: refused.length })}</small>}
     </Actions>
   );
 }

@@ -5,7 +5,7 @@ import { Note } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
 import { Stack } from "../../ui/layout";
 import { Columns } from "../import/Columns";
-import type { Mapping } from "../import/mapping";
+import { columnsOf, fold, type Mapping, ruleOf } from "../import/mapping";
 import { messages as imports } from "../import/messages";
 import { MappingFile, Options } from "../import/Options";
 import { HowRead, Notices, Problem } from "../import/parts";
@@ -26,6 +26,9 @@ export interface Read extends Settings {
   reading: Reading;
 }
 
+export const isReadWith = (last: Read, { mapping, defaults }: Settings): boolean =>
+  JSON.stringify([last.mapping, last.defaults]) === JSON.stringify([mapping, defaults]);
+
 interface Props {
   /** Undefined if the node could not read the file, which a reading option may fix. */
   last: Read | undefined;
@@ -40,6 +43,15 @@ const CONSTANT = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/
 export function Understood({ last, settings: { mapping, defaults }, onChange, onLoad }: Props): ReactElement {
   const [t, i, format, words] = [useText(messages), useText(imports), useFormat(), useDeclarationWords()];
   const { problem, missing = [], unread = [], notices, columns = [], fields = [] } = last?.reading ?? {};
+  // The node reads the file again only for scoring. Until then, the notes omit what the user has settled.
+  const isStale = last && !isReadWith(last, { mapping, defaults });
+  function isSupplied(field: string): boolean {
+    const rule = ruleOf(mapping, field) ?? {};
+    return Boolean(defaults[field]) || columnsOf(rule).length > 0 || (rule.value ?? "") !== "";
+  }
+  const lacking = isStale ? missing.filter((it) => !isSupplied(it)) : missing;
+  const mapped = Object.keys(mapping.fields ?? {}).flatMap((it) => columnsOf(ruleOf(mapping, it) ?? {}).map(fold));
+  const unused = isStale ? unread.filter((it) => !mapped.includes(fold(it))) : unread;
   const props = { kind: "declarations", mapping, onChange: (mapping: Mapping) => onChange({ mapping }) } as const;
   // The table of columns lists the required fields, and leaves those with a default to the form above it.
   const asked = [...new Set([...Object.keys({ ...last?.defaults, ...defaults }), ...missing])].filter((it) =>
@@ -61,11 +73,12 @@ export function Understood({ last, settings: { mapping, defaults }, onChange, on
   return (
     <Stack>
       {last && <HowRead {...last} />}
-      {problem && (
-        <Problem detail={problem.detail}>
-          {missing.length > 0 ? t("missingFields", { list: missing.map(words.title).join("; ") }) : i("badColumns")}
+      {problem && lacking.length > 0 && (
+        <Problem detail={isStale ? "" : problem.detail}>
+          {t("missingFields", { list: lacking.map(words.title).join("; ") })}
         </Problem>
       )}
+      {problem && missing.length === 0 && <Problem detail={problem.detail}>{i("badColumns")}</Problem>}
       {asked.length > 0 && (
         <fieldset>
           <legend>
@@ -75,7 +88,7 @@ export function Understood({ last, settings: { mapping, defaults }, onChange, on
         </fieldset>
       )}
       {last && <Columns {...props} reading={{ ...last.reading, fields: listed }} readWith={last.mapping} />}
-      {unread.length > 0 && <Note tone="suspended">{i("unread", { list: format.list(unread) })}</Note>}
+      {unused.length > 0 && <Note tone="suspended">{i("unread", { list: format.list(unused) })}</Note>}
       <Notices notices={notices} />
       {mapping.zone && <small>{t("zoneIs", { zone: mapping.zone })}</small>}
       <details open={!last || (Boolean(problem) && missing.length === 0)}>
@@ -84,6 +97,7 @@ export function Understood({ last, settings: { mapping, defaults }, onChange, on
           <MappingFile name="declarations.toml" mapping={mapping} onChange={onLoad} />
         </Options>
       </details>
+      {isStale && <small>{t("readAgain")}</small>}
     </Stack>
   );
 }

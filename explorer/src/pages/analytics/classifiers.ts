@@ -87,7 +87,7 @@ export const classifiers = {
   "warning.too-few-cases": [
     "There are too few images for reliable figures.",
     "Hay muy pocas imágenes para obtener cifras fiables.",
-    "Há imagens de menos para números confiáveis.",
+    "As imagens são insuficientes para números confiáveis.",
     "Les images sont trop peu nombreuses pour des chiffres fiables.",
   ],
   "warning.no-real-images": [

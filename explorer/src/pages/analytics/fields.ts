@@ -13,6 +13,9 @@ export function useDeclarationWords(): FieldWords {
   /** Returns the same field of a control result. A table names an operator by its role. */
   const pointer = (field: string): string => `/${field.replace(new RegExp(`^(${ROLES.join("|")})/`), "operators/0/")}`;
   function title(field: string): string {
+    const [role = "", part] = field.split("/");
+    if (ROLES.includes(role) && (part === "scheme" || part === "value"))
+      return t(`operator.${part}`, { role: words.value("/operators/0/role", role) });
     const steps = field.replace(/^lines\/0\/(.*?)(\/amount)?$/, "$1").split("/");
     const titles = steps.map((step, at) => {
       if (isIndex(step)) return String(Number(step) + 1);

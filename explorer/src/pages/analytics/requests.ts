@@ -1,6 +1,6 @@
 /** Requests that need the node's rates: the wait for them, and scoring in batches. */
 import { api, ApiError, ok, type Schemas } from "../../api/client";
-import type { Json } from "../controls/json";
+import { type Json, textAt } from "../controls/json";
 import type { ReadRow, RowError } from "../import/reading";
 import type { Warning } from "./card";
 
@@ -25,7 +25,7 @@ type Place = Pick<ReadRow, "lines" | "position">;
 type Answer = Schemas["ScoresAnswer"]["scores"][number];
 
 /** A declaration with its place in the input. An entry with errors is not sent to the node. */
-export type Entry = Place & { declaration?: Json; errors: RowError[] };
+export type Entry = Place & { reference?: string | null; declaration?: Json; errors: RowError[] };
 export type Scored = Omit<Answer, "score"> & Entry & { score: number };
 
 export interface Outcome {
@@ -97,7 +97,7 @@ export async function scoreAll(
       else {
         const place = { line: entry.lines[0] ?? 0, position: entry.position, value: "", hint: "" };
         const errors = (answer?.faults ?? []).map((it) => ({ ...place, field: it.pointer, reason: it.hint }));
-        refused.push({ ...entry, errors });
+        refused.push({ ...entry, reference: textAt(entry.declaration, "/reference"), errors });
       }
     });
     done += batch.length;

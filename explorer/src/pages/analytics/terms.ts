@@ -1,4 +1,6 @@
 import type { Messages } from "../../text";
+import { fields } from "../controls/text/fields";
+import { declarationFields } from "./text/fields";
 
 /** The code lists of models and declarations. */
 export const terms = {
@@ -37,10 +39,10 @@ export const terms = {
     "Il y a une fuite des étiquettes : les données ont des doublons ou sont synthétiques ; ces chiffres surestiment donc la performance à la frontière.",
   ],
   "warning.few-findings": [
-    "The training data has too few findings for a reliable model.",
-    "Los datos de entrenamiento tienen muy pocos hallazgos para un modelo fiable.",
-    "Os dados de treinamento têm constatações de menos para um modelo confiável.",
-    "Les données d’entraînement comptent trop peu de constatations pour un modèle fiable.",
+    "The training data has too few findings for a reliable model. At least 50 are needed.",
+    "Los datos de entrenamiento tienen muy pocos hallazgos para un modelo fiable. Se necesitan al menos 50.",
+    "Os dados de treinamento têm constatações insuficientes para um modelo confiável. São necessárias pelo menos 50.",
+    "Les données d’entraînement comptent trop peu de constatations pour un modèle fiable. Il en faut au moins 50.",
   ],
   "warning.few-test-findings": [
     "The test period has few findings, so the figures are uncertain.",
@@ -79,15 +81,10 @@ export const terms = {
   "feature.rate_hs6": ["HS subheading", "Subpartida SA", "Subposição SH", "Sous-position SH"],
   "feature.rate_hs4": ["HS heading", "Partida SA", "Posição SH", "Position SH"],
   "feature.rate_hs2": ["HS chapter", "Capítulo SA", "Capítulo SH", "Chapitre SH"],
-  "feature.rate_origin": ["Country of origin", "País de origen", "País de origem", "Pays d’origine"],
-  "feature.rate_departure": [
-    "Country of departure",
-    "País de procedencia",
-    "País de procedência",
-    "Pays de provenance",
-  ],
-  "feature.rate_office": ["Customs office", "Aduana", "Unidade aduaneira", "Bureau de douane"],
-  "feature.rate_transport": ["Mode of transport", "Modo de transporte", "Modo de transporte", "Mode de transport"],
+  "feature.rate_origin": declarationFields["field.origin"],
+  "feature.rate_departure": declarationFields["field.departure"],
+  "feature.rate_office": fields["field.office"],
+  "feature.rate_transport": fields["field.transport_mode"],
   "feature.rate_hs6_origin": [
     "Subheading and origin",
     "Subpartida y origen",
@@ -118,8 +115,8 @@ export const terms = {
     "Exportador e subposição (controles próprios)",
     "Exportateur et sous-position (nos contrôles)",
   ],
-  "feature.log_mass": ["Net mass", "Masa neta", "Massa líquida", "Masse nette"],
-  "feature.log_value": ["Customs value", "Valor en aduana", "Valor aduaneiro", "Valeur en douane"],
+  "feature.log_mass": ["Net mass", "Peso neto", "Peso líquido", "Masse nette"],
+  "feature.log_value": fields["field.value"],
   "feature.log_value_per_kg": [
     "Value per kilogram",
     "Valor por kilogramo",
@@ -128,8 +125,8 @@ export const terms = {
   ],
   "feature.mass_vs_median": [
     "Relative net mass",
-    "Masa neta relativa",
-    "Massa líquida relativa",
+    "Peso neto relativo",
+    "Peso líquido relativo",
     "Masse nette relative",
   ],
   "feature.value_per_kg_vs_median": [
@@ -138,12 +135,7 @@ export const terms = {
     "Valor relativo por quilograma",
     "Valeur relative au kilogramme",
   ],
-  "feature.rate_direction": [
-    "Direction of the goods",
-    "Sentido de las mercancías",
-    "Sentido das mercadorias",
-    "Sens des marchandises",
-  ],
+  "feature.rate_direction": declarationFields["field.direction"],
   "feature.recent_importer": [
     "Importer (recent controls)",
     "Importador (controles recientes)",
@@ -197,7 +189,7 @@ export const terms = {
     "code SH à six chiffres",
   ],
   "declared.origin": ["country of origin", "país de origen", "país de origem", "pays d’origine"],
-  "declared.net_mass": ["net mass", "masa neta", "massa líquida", "masse nette"],
+  "declared.net_mass": ["net mass", "peso neto", "peso líquido", "masse nette"],
   "declared.value": ["customs value", "valor en aduana", "valor aduaneiro", "valeur en douane"],
   "stake.taxes": ["of duties and taxes", "de derechos e impuestos", "de direitos e tributos", "de droits et taxes"],
   "stake.value": ["of customs value", "de valor en aduana", "de valor aduaneiro", "de valeur en douane"],
@@ -233,10 +225,10 @@ export const terms = {
     "Une table publiée de taux de change ou de correspondances du SH est inutilisable ; les scores n’en tiennent donc pas compte.",
   ],
   "warning.few-random-controls": [
-    "There are too few random controls to measure the performance on all declarations.",
-    "Hay muy pocos controles aleatorios para medir el rendimiento sobre todas las declaraciones.",
-    "Há controles aleatórios de menos para medir o desempenho em todas as declarações.",
-    "Les contrôles aléatoires sont trop peu nombreux pour mesurer la performance sur l’ensemble des déclarations.",
+    "There are too few random controls to measure the performance on all declarations. At least 20 with a finding are needed.",
+    "Hay muy pocos controles aleatorios para medir el rendimiento sobre todas las declaraciones. Se necesitan al menos 20 con hallazgo.",
+    "Os controles aleatórios são insuficientes para medir o desempenho em todas as declarações. São necessários pelo menos 20 com constatação.",
+    "Les contrôles aléatoires sont trop peu nombreux pour mesurer la performance sur l’ensemble des déclarations. Il en faut au moins 20 avec constatation.",
   ],
   "warning.assumed-entry": [
     "Some results were entered long after the control. Training assumed that they were known on the next day.",
@@ -273,5 +265,11 @@ export const terms = {
     "El modelo solo tiene la puntuación general, sin puntuación por amenaza.",
     "O modelo tem apenas a pontuação geral, sem pontuação por ameaça.",
     "Le modèle n’a que le score global, sans score par menace.",
+  ],
+  "warning.no-rates": [
+    "The model knows only masses and values, and cannot identify risky goods, origins or operators. It learns these from findings that were known on an earlier day. Check the fields “End of the control” and “Entered at” of your results.",
+    "El modelo solo conoce pesos y valores, y no distingue mercancías, orígenes ni operadores de riesgo. Los aprende de hallazgos conocidos en un día anterior. Revise los campos «Fin del control» e «Ingresado el» de sus resultados.",
+    "O modelo conhece apenas pesos e valores, e não distingue mercadorias, origens nem operadores de risco. Ele os aprende com constatações conhecidas em um dia anterior. Verifique os campos “Fim do controle” e “Inserido em” dos seus resultados.",
+    "Le modèle ne connaît que les masses et les valeurs, et ne distingue pas les marchandises, origines ou opérateurs à risque. Il les apprend des constatations connues un jour antérieur. Vérifiez les champs « Fin du contrôle » et « Saisi le » de vos résultats.",
   ],
 } satisfies Messages;

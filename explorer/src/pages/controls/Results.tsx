@@ -10,6 +10,7 @@ import { Actions } from "../../ui/layout";
 import { Day, Member, Status, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
+import { SCHEMES } from "../operators/parts";
 import { Uncovered } from "../records/Uncovered";
 import css from "./controls.module.css";
 import { messages } from "./messages";
@@ -34,6 +35,8 @@ function withScheme(typed: string): string {
   };
   return `${Object.entries(shapes).find(([, shape]) => shape.test(value))?.[0] ?? "ucr"} ${value}`;
 }
+
+const hasScheme = (operator: string): boolean => new RegExp(`^\\s*(${SCHEMES.join("|")})[ :]`, "i").test(operator);
 
 export function Results(): ReactElement {
   const [t, c, l, members] = [useText(messages), useText(common), useText(links), useMembers()];
@@ -84,6 +87,11 @@ export function Results(): ReactElement {
       )}
       {identifier && operator ? (
         <Note tone="ended">{l("notBoth")}</Note>
+      ) : operator && !hasScheme(operator) ? (
+        <Note tone="suspended">
+          <p>{l("needsScheme", { value: operator, schemes: SCHEMES.join(", ") })}</p>
+          <Link href={`/search?${new URLSearchParams({ q: operator })}`}>{l("searchAll")}</Link>
+        </Note>
       ) : (
         <ResultList query={query} empty={t(filtered ? "noMatches" : "noResults")} />
       )}

@@ -122,12 +122,13 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
   );
 }
 
-export function DownloadErrors({ rows }: { rows: readonly { errors: RowError[] }[] }): ReactElement {
+export function DownloadErrors({ rows }: { rows: readonly Pick<ReadRow, "errors" | "reference">[] }): ReactElement {
   const t = useText(messages);
   function cells(): Cell[][] {
-    const errors = rows.flatMap((row) => row.errors);
-    const names: (keyof RowError)[] = ["line", "field", "value", "reason", "hint"];
+    const errors = rows.flatMap(({ errors, reference }) => errors.map((it) => ({ ...it, reference })));
+    const names: (keyof RowError | "reference")[] = ["line", "field", "value", "reason", "hint"];
     if (errors[0]?.position) names.push("position");
+    if (errors.some((it) => it.reference)) names.unshift("reference");
     return [names, ...errors.map((it) => names.map((name) => it[name] ?? ""))];
   }
   return <Export label={t("downloadErrors")} name="errors" rows={cells} />;

@@ -85,9 +85,12 @@ export function Awaiting(): ReactElement {
         }),
         target: APPROVAL_PAGES[it.type] ?? it,
       })),
-    ...(models.data ?? []).map(({ id, recorded_ms }) => ({
+    ...(models.data ?? []).map(({ id, record, recorded_ms }) => ({
       id: `model-${id}`,
-      text: t("model", { time: format.time(recorded_ms) }),
+      text: t("model", {
+        name: (record as { reference?: string } | null)?.reference ?? id.slice(0, 8),
+        time: format.time(recorded_ms),
+      }),
       target: `/analytics/models/${id}`,
     })),
     ...(keys.data ?? []).map(({ id, roles, until }) => ({

@@ -33,10 +33,10 @@ export const messages = {
     "L’accord de partage « {id} » ({partners}) attend la signature d’un second superviseur.",
   ],
   model: [
-    "The risk model registered on {time} is a candidate for activation.",
-    "El modelo de riesgo registrado el {time} es candidato a la activación.",
-    "O modelo de risco registrado em {time} é candidato à ativação.",
-    "Le modèle de risque enregistré le {time} est candidat à l’activation.",
+    "The risk model {name}, registered on {time}, is a candidate for activation.",
+    "El modelo de riesgo {name}, registrado el {time}, es candidato a la activación.",
+    "O modelo de risco {name}, registrado em {time}, é candidato à ativação.",
+    "Le modèle de risque {name}, enregistré le {time}, est candidat à l’activation.",
   ],
   key: [
     "The signing key {id} ({roles}) expires on {day}. Rotate it before then.",

@@ -187,4 +187,10 @@ export const lifecycle = {
     "Não foi possível verificar os dados de treinamento",
     "Les données d’entraînement n’ont pas pu être vérifiées",
   ],
+  toTraining: [
+    "Go to the training of models",
+    "Ir al entrenamiento de modelos",
+    "Ir para o treinamento de modelos",
+    "Aller à l’entraînement des modèles",
+  ],
 } satisfies Messages;

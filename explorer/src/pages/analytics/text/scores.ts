@@ -2,7 +2,6 @@
 import type { Messages } from "../../../text";
 
 export const scores = {
-  taxes: ["Duties and taxes", "Derechos e impuestos", "Direitos e tributos", "Droits et taxes"],
   readingOptions: [
     "Reading options and mapping file",
     "Opciones de lectura y archivo de correspondencias",
@@ -112,10 +111,10 @@ export const scores = {
     "aucun contrôle récent n’est connu.",
   ],
   "why.recent": [
-    "about {findings, number} of {controls, plural, one {# control} other {# controls}} had a finding{threat, select, true { of this threat} other {}}.",
-    "hallazgos{threat, select, true { de esta amenaza} other {}} en aproximadamente {findings, number} de {controls, plural, one {# control} other {# controles}}.",
-    "constatações{threat, select, true { desta ameaça} other {}} em cerca de {findings, number} de {controls, plural, one {# controle} other {# controles}}.",
-    "constatations{threat, select, true { de cette menace} other {}} dans environ {findings, number} sur {controls, plural, one {# contrôle} other {# contrôles}}.",
+    "about {findings, number} of {controls, plural, one {# control} other {# controls}} had {finding}.",
+    "{finding} en aproximadamente {findings, number} de {controls, plural, one {# control} other {# controles}}.",
+    "{finding} em cerca de {findings, number} de {controls, plural, one {# controle} other {# controles}}.",
+    "{finding} dans environ {findings, number} sur {controls, plural, one {# contrôle} other {# contrôles}}.",
   ],
   missingFields: [
     "No column supplies these fields: {list}. Choose a column for each, or a value for all rows.",
@@ -134,5 +133,44 @@ export const scores = {
     "Las horas sin zona se leen en {zone}.",
     "As horas sem fuso são lidas em {zone}.",
     "Les heures sans fuseau sont lues en {zone}.",
+  ],
+  "findingOf.overall": ["a finding", "hallazgos", "constatações", "constatations"],
+  "findingOf.revenue": [
+    "a finding on revenue",
+    "hallazgos de recaudación",
+    "constatações de arrecadação",
+    "constatations relatives aux recettes",
+  ],
+  "findingOf.restricted": [
+    "a finding of prohibited or restricted goods",
+    "hallazgos de mercancías prohibidas o restringidas",
+    "constatações de mercadorias proibidas ou restritas",
+    "constatations de marchandises prohibées ou réglementées",
+  ],
+  "findingOf.narcotics": [
+    "a finding of narcotics",
+    "hallazgos de estupefacientes",
+    "constatações de entorpecentes",
+    "constatations de stupéfiants",
+  ],
+  "findingOf.weapons": ["a finding of weapons", "hallazgos de armas", "constatações de armas", "constatations d’armes"],
+  "findingOf.serious": ["a serious finding", "hallazgos graves", "constatações graves", "constatations graves"],
+  exportsRefused: [
+    "The file ends with {count, plural, one {the declaration} other {the # declarations}} to correct, without a score.",
+    "El archivo termina con {count, plural, one {la declaración} other {las # declaraciones}} por corregir, sin puntuación.",
+    "O arquivo termina com {count, plural, one {a declaração} other {as # declarações}} a corrigir, sem pontuação.",
+    "Le fichier se termine par {count, plural, one {la déclaration} other {les # déclarations}} à corriger, sans score.",
+  ],
+  readAgain: [
+    "Your changes are checked when you score.",
+    "Sus cambios se comprobarán al puntuar.",
+    "As suas alterações serão verificadas ao pontuar.",
+    "Vos modifications seront vérifiées lors de l’évaluation.",
+  ],
+  byDirection: [
+    "A reason counts only the controls with the declaration’s direction.",
+    "Un motivo solo cuenta los controles con la misma operación que la declaración.",
+    "Um motivo conta apenas os controles com a mesma operação da declaração.",
+    "Un motif ne compte que les contrôles de la même opération que la déclaration.",
   ],
 } satisfies Messages;

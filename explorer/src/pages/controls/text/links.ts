@@ -68,4 +68,16 @@ export const links = {
     "Os contêineres são reutilizados, por isso um contêiner só vincula registros dentro de {days} dias. Um vínculo não confirma o que um escaneamento mostra.",
     "Les conteneurs sont réutilisés : un conteneur ne lie des enregistrements que sur {days} jours. Un lien ne confirme pas ce que montre un scan.",
   ],
+  needsScheme: [
+    "Start with the kind of identifier, as in “tin {value}”. The kinds are {schemes}.",
+    "Empiece por el tipo de identificador, como en «tin {value}». Los tipos son {schemes}.",
+    "Comece pelo tipo de identificador, como em “tin {value}”. Os tipos são {schemes}.",
+    "Commencez par le type d’identifiant, comme dans « tin {value} ». Les types sont {schemes}.",
+  ],
+  searchAll: [
+    "Search for this identifier in all kinds",
+    "Buscar este identificador en todos los tipos",
+    "Buscar este identificador em todos os tipos",
+    "Rechercher cet identifiant dans tous les types",
+  ],
 } satisfies Messages;
