@@ -28,8 +28,8 @@ pub(super) const ROLES: [(&str, &str); 7] = [
 
 /// Words before or after a role, for its two fields.
 const OPERATOR_WORDS: [(&str, &str); 2] = [
-    ("value", "id identifier code codigo number taxid tin eori cnpj cuit nif nit rfc ruc rut"),
-    ("scheme", "scheme esquema"),
+    ("value", "id identifier identificador identifiant code codigo number taxid tin eori cnpj cuit nif nit rfc ruc rut"),
+    ("scheme", "scheme esquema kindofidentifier tipodeidentificador typedidentifiant"),
 ];
 
 /// Folded headings of each field. A heading with `?` counts only if the table has no other heading for the field.
@@ -41,21 +41,20 @@ const HEADINGS: [(&str, &str); 26] = [
     ),
     (
         "accepted",
-        "acceptancedate dateofacceptance declarationdate fechadeaceptacion fechaderegistro datadeaceitacao \
+        "acceptancedate timeofacceptance dateofacceptance declarationdate fechadeaceptacion fechaderegistro datadeaceitacao \
         dataderegistro datedacceptation date? fecha? data?",
     ),
-    ("office", "officeid officecode customsoffice aduana alfandega bureau bureaudedouane"),
+    ("office", "officeid officecode customsoffice aduana alfandega unidadeaduaneira bureau bureaudedouane"),
     (
         "direction",
-        "flow sentido flujo fluxo sens directionofthegoods sentidodelasmercancias sentidodasmercadorias sensdesmarchandises \
-        operation? operacion? operacao?",
+        "flow sentido flujo fluxo sens operation? operacion? operacao?",
     ),
     ("procedure", "customsprocedure regimen regime"),
     (
         "transport_mode",
         "modeoftransport mododetransporte viadetransporte modedetransport transport? transporte? via?",
     ),
-    ("hs_edition", "hsversion edicionsa edicaosh editionsh"),
+    ("hs_edition", "hsversion edicionsa ediciondelsa edicaosh edicaodosh editionsh editiondush"),
     (
         "route/departure",
         "departure countryofdeparture departurecountry countryofdispatch procedencia paisdeprocedencia \
@@ -90,7 +89,7 @@ const HEADINGS: [(&str, &str); 26] = [
     ("lines/0/price/currency", "pricecurrency"),
     (
         "lines/0/taxes/amount",
-        "taxesamount taxes dutiesandtaxes tributos impuestos impostos droitsettaxes",
+        "taxesamount taxes dutiesandtaxes tributos impuestos impostos derechoseimpuestos direitosetributos droitsettaxes",
     ),
     ("lines/0/taxes/currency", "taxescurrency taxcurrency"),
     ("lines/0/preference", "preference preferencia"),
