@@ -20,6 +20,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/aeo/mras",
     "/v1/aeo/mras/abababababababababababababababababababababababababababababababab",
     "/v1/analytics/tables",
+    "/v1/analytics/training",
     "/v1/library/labels",
     "/v1/webhooks",
     "/livez",

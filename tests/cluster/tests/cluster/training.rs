@@ -63,12 +63,12 @@ pub(crate) async fn a_job_acts_as_its_analyst(network: &Network) {
     assert_eq!(own.unwrap_err().code(), Some("same-person"));
 }
 
-/// Starts a job of many minutes at node 1, and returns the directory of its process in `/proc`.
+/// Starts a long job at node 1, and returns the directory of its process in `/proc`.
 async fn long_job(network: &Network) -> PathBuf {
     let analyst = network.node(1).client("analyst");
     analyst.start_training(&options("long", 2_000, 10)).await.unwrap();
-    let running = job(&analyst, |it| it.step == "training" || it.error.is_some()).await;
-    assert_eq!((running.error, running.total.is_some()), (None, true));
+    let running = job(&analyst, |it| it.step == "training" && it.total.is_some() || it.error.is_some()).await;
+    assert_eq!(running.error, None);
     let node = network.node(1).pid().unwrap().to_string();
     let processes = fs::read_dir("/proc").unwrap().map(|it| it.unwrap().path());
     let mut children = processes.filter(|it| stat(it).get(1) == Some(&node));
