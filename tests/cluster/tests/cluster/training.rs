@@ -67,7 +67,8 @@ pub(crate) async fn a_job_acts_as_its_analyst(network: &Network) {
 async fn long_job(network: &Network) -> PathBuf {
     let analyst = network.node(1).client("analyst");
     analyst.start_training(&options("long", 2_000, 10)).await.unwrap();
-    let running = job(&analyst, |it| it.step == "training" && it.total.is_some() || it.error.is_some()).await;
+    let running =
+        job(&analyst, |it| it.step == "training" && it.total.is_some() || it.error.is_some()).await;
     assert_eq!(running.error, None);
     let node = network.node(1).pid().unwrap().to_string();
     let processes = fs::read_dir("/proc").unwrap().map(|it| it.unwrap().path());

@@ -28,7 +28,10 @@ pub(super) const ROLES: [(&str, &str); 7] = [
 
 /// Words before or after a role, for its two fields.
 const OPERATOR_WORDS: [(&str, &str); 2] = [
-    ("value", "id identifier identificador identifiant code codigo number taxid tin eori cnpj cuit nif nit rfc ruc rut"),
+    (
+        "value",
+        "id identifier identificador identifiant code codigo number taxid tin eori cnpj cuit nif nit rfc ruc rut",
+    ),
     ("scheme", "scheme esquema kindofidentifier tipodeidentificador typedidentifiant"),
 ];
 
@@ -44,11 +47,11 @@ const HEADINGS: [(&str, &str); 26] = [
         "acceptancedate timeofacceptance dateofacceptance declarationdate fechadeaceptacion fechaderegistro datadeaceitacao \
         dataderegistro datedacceptation date? fecha? data?",
     ),
-    ("office", "officeid officecode customsoffice aduana alfandega unidadeaduaneira bureau bureaudedouane"),
     (
-        "direction",
-        "flow sentido flujo fluxo sens operation? operacion? operacao?",
+        "office",
+        "officeid officecode customsoffice aduana alfandega unidadeaduaneira bureau bureaudedouane",
     ),
+    ("direction", "flow sentido flujo fluxo sens operation? operacion? operacao?"),
     ("procedure", "customsprocedure regimen regime"),
     (
         "transport_mode",
