@@ -101,7 +101,7 @@ async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
     let (network, shaped) = pooling(seed, " --shape all").await?;
     for (node, sample) in NODES.into_iter().zip(&shaped) {
         let options = "table publish --name exchange-rates --kind exchange-rates --label 2025 --from 2025-01-01";
-        let mut publish = command(&network, node, "supervisor");
+        let mut publish = command(&network, node, "officer");
         publish.args(options.split(' ')).arg(sample.join("exchange-rates.csv"));
         lists::seconds(publish).await?;
     }
