@@ -76,7 +76,7 @@ pub(super) struct Metrics {
     /// Own records that the vault lacks, and records and files that were found damaged.
     pub vault_defects: IntGaugeVec,
     /// Training records of the active risk model: all, and those that are no longer covered.
-    pub model_records: IntGaugeVec,
+    model_records: IntGaugeVec,
     /// Accepted and unfinished transactions.
     pub pending: IntGauge,
     /// Blocks and transactions.
@@ -198,6 +198,13 @@ impl Metrics {
         let node = node.to_string();
         let labels = [env!("CARGO_PKG_VERSION"), network, &node, member];
         self.info.with_label_values(&labels).set(1);
+    }
+
+    /// Sets the training records of the active risk model.
+    pub(super) fn training_records(&self, all: u64, uncovered: u64) {
+        for (state, count) in [("all", all), ("uncovered", uncovered)] {
+            self.model_records.with_label_values(&[state]).set(count as i64);
+        }
     }
 
     /// What is owed to partners, and lacking of them.

@@ -90,6 +90,9 @@ impl Analytics {
             timer.tick().await;
             let exchange = self.exchange.clone();
             let active = owner::blocking(move || active_model(&exchange)).await.ok();
+            if active.is_none() {
+                self.exchange.metrics.training_records(0, 0);
+            }
             let is_needed = active.is_some() || self.rates.is_in_use().await;
             if !is_needed || self.exchange.check_caught_up().await.is_err() {
                 continue;
@@ -102,10 +105,7 @@ impl Analytics {
                 Ok((rates, _)) => {
                     let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
                     let (all, uncovered) = health.map_or((0, 0), |it| (it.records, it.uncovered));
-                    for (state, count) in [("all", all), ("uncovered", uncovered)] {
-                        let gauge = &self.exchange.metrics.model_records;
-                        gauge.with_label_values(&[state]).set(count as i64);
-                    }
+                    self.exchange.metrics.training_records(all, uncovered);
                 }
                 Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
             }
