@@ -86,7 +86,7 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     ];
     await post(author, "/v1/records/aeo", { records });
     const chile = await open("cl-sna", "supervisor", "/");
-    const proposal = chile.getByRole("listitem").filter({ hasText: "proposes to file a record" });
+    const proposal = chile.getByRole("listitem").filter({ hasText: "to file a record (Operator’s details)" });
     await press(proposal, "Review");
     await see(chile.getByRole("dialog"), MARKUP);
     await inspect(chile, "today-review");

@@ -125,10 +125,19 @@ def assert_same_scores(network: Network, name: str, file: Path, declarations: De
     np.testing.assert_allclose(found, predicted.iloc[rows], rtol=0, atol=1e-5)
     reasons = [{reason.feature: reason.contribution for reason in it.reasons} for it in scores]
     explained = pd.DataFrame(reasons, columns=features.columns).fillna(0).to_numpy()
-    np.testing.assert_allclose(explained, contributions[rows], rtol=0, atol=1e-4)
+    expected = pd.DataFrame(contributions[rows], columns=features.columns)
+    # The bare declarations have no origin, so the reason of their HS subheading includes that of the pair.
+    for pair, wider in (
+        ("rate_hs6_origin", "rate_hs6"),
+        ("rate_own_hs6_origin", "rate_hs6"),
+        ("recent_hs6_origin", "recent_hs6"),
+    ):
+        expected.loc[::4, wider] += expected.loc[::4, pair]
+        expected.loc[::4, pair] = 0
+    np.testing.assert_allclose(explained, expected, rtol=0, atol=1e-4)
     print(
         f"{name}: scores differ by at most {np.abs(found - riskiest).max():.1e},",
-        f"contributions by {np.abs(explained - contributions[rows]).max():.1e}",
+        f"contributions by {np.abs(explained - expected.to_numpy()).max():.1e}",
     )
 
 
