@@ -100,6 +100,13 @@ def repair(network: Network) -> None:
     refused(network, cancel, "proposal-closed")
 
 
+def new_model(network: Network) -> None:
+    """A model of the newest feature version replaces the stored one, under the stored module of `models`."""
+    name = network.do("--at cl-sna --account analyst model train --trees 5")["card"]["reference"]
+    network.do(f"--at cl-sna --account supervisor model activate {name}")
+    network.await_answer("--at cl-sna model show", {"card": {"reference": name, "feature_version": 2}})
+
+
 def main() -> int:
     """Runs the steps on a copy of the stored network."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -108,6 +115,7 @@ def main() -> int:
     given = parser.parse_args()
     signal.signal(signal.SIGTERM, signal.default_int_handler)  # So that the nodes are stopped then, too.
     with unpacked(given.kit, given.binary) as network, network.running():
+        new_model(network)
         aeo_before(network)
         documents_before(network)
         upgrade(network, given.contracts)
