@@ -102,9 +102,18 @@ def repair(network: Network) -> None:
 
 def new_model(network: Network) -> None:
     """A model of the newest feature version replaces the stored one, under the stored module of `models`."""
+
+    def expect_last_feature(name: str) -> None:
+        network.do("--at cl-sna score declarations.jsonl --features --output features.csv")
+        headings = (network.folder / "features.csv").read_text().splitlines()[0]
+        if not headings.endswith(f",{name}"):
+            raise RuntimeError(f"the features are not those of the active model: {headings}")
+
+    expect_last_feature("value_per_kg_vs_median")
     name = network.do("--at cl-sna --account analyst model train --trees 5")["card"]["reference"]
     network.do(f"--at cl-sna --account supervisor model activate {name}")
     network.await_answer("--at cl-sna model show", {"card": {"reference": name, "feature_version": 2}})
+    expect_last_feature("recent_exporter_hs6")
 
 
 def main() -> int:

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use precinto_analytics::{Consignment, Feature, History, Input, Model, classifier::AnyCard};
+use precinto_analytics::{
+    Consignment, FEATURE_VERSION, Feature, History, Input, Model, classifier::AnyCard,
+};
 use precinto_client::{
     Client,
     types::{DetailedScore, ModelWarning},
@@ -102,6 +104,16 @@ impl ScoreArgs {
         let warnings =
             health::of(client, &registered).await?.map(|it| it.warnings).unwrap_or_default();
         Ok((model.or_in(card.currency), Known { name, until, warnings }))
+    }
+}
+
+/// Returns the feature version of the active model, or else the newest.
+pub(super) async fn active_version(client: &Client) -> anyhow::Result<u64> {
+    match registry::find(client, None).await.map(|it| it.card) {
+        Ok(AnyCard::Risk(card)) => Ok(card.feature_version),
+        // A `Failure` means that there is no registry or no active model.
+        Err(error) if !error.is::<Failure>() => Err(error),
+        _ => Ok(FEATURE_VERSION),
     }
 }
 

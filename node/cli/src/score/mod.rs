@@ -62,7 +62,7 @@ pub struct ScoreArgs {
     /// Print the features of every line as CSV instead of scores
     #[arg(long, conflicts_with_all = ["model", "model_file", "backtest", "random_share", "top", "reasons"])]
     features: bool,
-    /// Print the features of this version, for a model that was trained on an earlier one; default: the newest
+    /// Print the features of this version; default: that of the active model, or else the newest
     #[arg(long, requires = "features", value_name = "NUMBER", value_parser = RangedU64ValueParser::<u64>::new().range(1..=FEATURE_VERSION))]
     feature_version: Option<u64>,
     /// Write the scores or the features to this file as a table: XLSX if the name ends in .xlsx, otherwise CSV
@@ -89,7 +89,10 @@ impl ScoreArgs {
         if self.features {
             let invalid = bad_rows.len();
             bad_rows.for_each(|it| it.print());
-            let version = self.feature_version.unwrap_or(FEATURE_VERSION);
+            let version = match self.feature_version {
+                Some(version) => version,
+                None => local::active_version(client).await?,
+            };
             let printed =
                 local::print_features(client, &documents, version, self.output.as_deref());
             return conclude(invalid + printed.await?);
