@@ -26,7 +26,7 @@ run: ## build the node and run the development network until Ctrl-C (RELEASE=1 f
 package: ## build the Debian package and the Python wheel into dist/ (BINARY=path skips the build)
 	@scripts/package.sh
 
-deployment-test: ## follow docs/DEPLOYMENT.md on three containers with the package in dist/ (needs root)
+deployment-test: ## follow docs/operating/DEPLOYMENT.md on three containers with the package in dist/ (needs root)
 	@tests/deployment/run.sh
 
 test: ## run all tests (STAGES="cluster python" selects stages)
@@ -47,7 +47,7 @@ properties: ## run the property tests with new seeds (ROUNDS=n, SEED=s)
 simulate: ## run simulated networks with faults: make simulate SEEDS=0..1000
 	@scripts/simulate.sh --seeds $(or $(SEEDS),0..100)
 
-bench: ## run all benchmarks and update docs/BENCHMARKS.md (QUICK=1, BENCH_SIZES)
+bench: ## run all benchmarks and update docs/assurance/BENCHMARKS.md (QUICK=1, BENCH_SIZES)
 	@scripts/bench.sh
 
 chaos: ## inject faults into real nodes under load, then check their data (ROUNDS=n, SEED=s)

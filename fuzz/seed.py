@@ -164,7 +164,7 @@ def frames():
 
 def config():
     """A node's file with every setting that is documented, and the development network with one contract."""
-    settings = dict(re.findall(r"^\| `(\S+)` \| `(.*?)` \|", (ROOT / "docs/CONFIGURATION.md").read_text(), re.M))
+    settings = dict(re.findall(r"^\| `(\S+)` \| `(.*?)` \|", (ROOT / "docs/operating/CONFIGURATION.md").read_text(), re.M))
     settings |= {name: f'"{name}"' for name in ("genesis", "data", "code", "keys")}
     settings |= {"node": "1", "p2p": '"127.0.0.1:7701"', "api": '"127.0.0.1:8701"'}
     lists = {

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Measures everything that docs/BENCHMARKS.md shows, on this machine, built with optimization.
+# Measures everything that docs/assurance/BENCHMARKS.md shows, on this machine, built with optimization.
 #
 #   BENCH_SIZES="10000 100000"   records of the growth runs; by default also 1000000
-#   QUICK=1                      a short form that shows that it works; docs/BENCHMARKS.md stays as it is
+#   QUICK=1                      a short form that shows that it works; docs/assurance/BENCHMARKS.md stays as it is
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/setup.sh chaos bench
@@ -63,7 +63,7 @@ for records in $sizes; do
   load growth --records "$records" "${quick[@]}" --out "$results/growth-$records.json"
 done
 
-to=docs/BENCHMARKS.md
+to=docs/assurance/BENCHMARKS.md
 [ ${#quick[@]} -eq 0 ] || to="$results/BENCHMARKS.md"
 "$CARGO_TARGET_DIR/release/precinto-bench-report" --results "$results" --criterion "$criterion" --to "$to"
 echo "bench: the tables are in $to"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Rounds of faults on networks of real processes under load: docs/CHAOS.md.
+# Rounds of faults on networks of real processes under load: docs/internals/CHAOS.md.
 #
 #   chaos.sh [ROUNDS [SEED]]    by default ten rounds, of a seed from the clock
 set -euo pipefail

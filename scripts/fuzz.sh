@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Fuzz one target, or all targets in sequence, for MINUTES each (docs/FUZZING.md):
+# Fuzz one target, or all targets in sequence, for MINUTES each (docs/internals/FUZZING.md):
 #   scripts/fuzz.sh TARGET MINUTES
 #   scripts/fuzz.sh --all MINUTES
 # Failing inputs are saved in fuzz/artifacts/<target>/. New inputs are stored outside the clone;

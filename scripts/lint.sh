@@ -15,7 +15,7 @@ done
 
 scripts/python.sh --lint
 
-# The golden vectors against the programs that wrote them from docs/FORMATS.md.
+# The golden vectors against the programs that wrote them from docs/assurance/FORMATS.md.
 venv="$(scripts/python.sh --venv | tail -n 1)"
 for generator in generate_log_state generate_core; do
   "$venv/bin/python" -B "schemas/vectors/$generator.py" --check

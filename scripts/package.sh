@@ -46,7 +46,9 @@ mkdir -p "$root/DEBIAN" "$root/usr/bin" "$work/dist"
 strip --remove-section=.comment -o "$root/usr/bin/precinto" "$binary"
 chmod 755 "$root/usr/bin/precinto"
 install -D -m 644 -t "$root/lib/systemd/system" ops/systemd/precinto@.service
-install -D -m 644 -t "$share/doc/precinto" docs/*.md CHANGELOG.md ops/debian/copyright
+install -D -m 644 -t "$share/doc/precinto" README.md CHANGELOG.md ops/debian/copyright
+# The manual keeps its directories, so that the links between its pages work.
+find docs -type f -exec install -D -m 644 {} "$share/doc/precinto/{}" \;
 for directory in ops/nginx ops/prometheus ops/grafana network-configs; do
   install -D -m 644 -t "$share/precinto/${directory#ops/}" "$directory"/*.*
 done

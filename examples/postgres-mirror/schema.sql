@@ -127,7 +127,7 @@ CREATE TABLE IF NOT EXISTS control_result (
     finding     text NOT NULL,        -- not-verified: nobody looked at the goods
     categories  text[] NOT NULL,      -- of what was irregular
     identifiers text[] NOT NULL,      -- of the consignment: container CSQU3054383
-    document    jsonb NOT NULL,       -- docs/RECORDS.md; decimals are text
+    document    jsonb NOT NULL,       -- docs/using/RECORDS.md; decimals are text
     PRIMARY KEY (member, record)
 );
 CREATE INDEX IF NOT EXISTS control_result_identifiers ON control_result USING gin (identifiers);

@@ -21,7 +21,7 @@ test("every translation parses and has the arguments of the English message", as
 });
 
 test("every translated error code exists", () => {
-  const documented = [...readFileSync("../docs/ERRORS.md", "utf8").matchAll(/^\| `([a-z-]+)`/gm)].map((it) => it[1]);
+  const documented = [...readFileSync("../docs/integrating/ERRORS.md", "utf8").matchAll(/^\| `([a-z-]+)`/gm)].map((it) => it[1]);
   const known = [...documented, "unreachable", "still-pending"].map((it) => `error.${it}`);
   assert.deepEqual(
     Object.keys(errors).filter((it) => !known.includes(it)),

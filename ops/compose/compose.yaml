@@ -2,7 +2,7 @@
 #   docker compose up --build --detach
 #   docker compose exec uy-dna precinto --at uy-dna status
 # The APIs and explorers are at http://127.0.0.1:8701, :8702 and :8703. `docker compose down --volumes` deletes the network.
-# One service generates every member's keys, so real members found their network as docs/DEPLOYMENT.md describes.
+# One service generates every member's keys, so real members found their network as docs/operating/DEPLOYMENT.md describes.
 
 x-container: &container
   image: precinto

@@ -1,4 +1,4 @@
-# Alert rules for a Precinto node. docs/METRICS.md and docs/OPERATIONS.md say what to do about each.
+# Alert rules for a Precinto node. docs/operating/METRICS.md and docs/operating/OPERATIONS.md say what to do about each.
 # prometheus.yml shows how to scrape the nodes; `promtool test rules alerts.test.yml` tests the rules.
 groups:
   - name: precinto

@@ -3,7 +3,7 @@
 block.json, leaf.json, genesis.json, tag.json, aeo.json, records.json, documents.json
 and receipt.json.
 
-An implementation of its own, written from docs/FORMATS.md and the RFCs, so that the Rust code is
+An implementation of its own, written from docs/assurance/FORMATS.md and the RFCs, so that the Rust code is
 checked against a second reading of the formats and not against itself. What must be refused is
 otherwise as it should be, correctly signed over its own bytes. Needs Python 3.9 and the
 `cryptography` package (Ed25519).

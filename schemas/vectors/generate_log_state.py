@@ -2,7 +2,7 @@
 """Writes log.json, state.json and checkpoint.json: test vectors for the Merkle log, the state tree
 and checkpoints.
 
-An implementation of its own, written from docs/FORMATS.md and the RFCs as plainly as possible
+An implementation of its own, written from docs/assurance/FORMATS.md and the RFCs as plainly as possible
 (recursive, whole lists in memory), so that the Rust code is checked against a second reading of the
 formats and not against itself. Needs Python 3.9 and the `cryptography` package (Ed25519).
 

@@ -1,4 +1,4 @@
-"""Reads the numbered steps of docs/DEPLOYMENT.md, and performs them on a machine."""
+"""Reads the numbered steps of docs/operating/DEPLOYMENT.md, and performs them on a machine."""
 
 import re
 import shlex
@@ -6,7 +6,7 @@ from pathlib import Path
 
 from machine import Machine
 
-MANUAL = Path(__file__).parents[2] / "docs/DEPLOYMENT.md"
+MANUAL = Path(__file__).parents[2] / "docs/operating/DEPLOYMENT.md"
 PASSWORD = "a long password for ana"
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/DEPLOYMENT.md on three Debian containers, with the package in dist/ (make package) or the given one. Needs root.
+# Follows docs/operating/DEPLOYMENT.md on three Debian containers, with the package in dist/ (make package) or the given one. Needs root.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 [ "$(id -u)" -eq 0 ] || { echo "deployment: containers need root: run with sudo" >&2; exit 2; }

@@ -1,4 +1,4 @@
-"""Calls every operation of a running node with every role, and compares the result with docs/ROLES.md.
+"""Calls every operation of a running node with every role, and compares the result with docs/assurance/ROLES.md.
 
 Usage: roles.py URL NODE_DIRECTORY. With UPDATE_DOCS=1, rewrites the page's tables instead.
 """
@@ -12,7 +12,7 @@ from pathlib import Path
 
 from probe import Node, Request
 
-PAGE = Path(__file__).parents[2] / "docs/ROLES.md"
+PAGE = Path(__file__).parents[2] / "docs/assurance/ROLES.md"
 MARK = "<!-- The rest of this page is generated. -->\n"
 CALLERS = ["admin", "officer", "supervisor", "inspector", "annotator", "analyst", "auditor", "restore"]
 
@@ -64,8 +64,8 @@ def main() -> None:
         PAGE.write_text(observed)
     elif observed != committed:
         print(*difflib.unified_diff(committed.splitlines(), observed.splitlines(), n=0), sep="\n")
-        sys.exit("docs/ROLES.md differs from the node. If intended: UPDATE_DOCS=1 tests/security/schemathesis.sh")
-    print("roles: docs/ROLES.md matches the node")
+        sys.exit("docs/assurance/ROLES.md differs from the node. If intended: UPDATE_DOCS=1 tests/security/schemathesis.sh")
+    print("roles: docs/assurance/ROLES.md matches the node")
 
 
 if __name__ == "__main__":

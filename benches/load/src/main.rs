@@ -69,7 +69,7 @@ struct Cli {
 enum Command {
     /// Describe the machine
     Machine,
-    /// Everything that docs/BENCHMARKS.md shows of a network of three voters
+    /// Everything that docs/assurance/BENCHMARKS.md shows of a network of three voters
     Network {
         /// Only show that it works
         #[arg(long)]

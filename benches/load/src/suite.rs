@@ -1,4 +1,4 @@
-//! The measurements that docs/BENCHMARKS.md shows, in their order.
+//! The measurements that docs/assurance/BENCHMARKS.md shows, in their order.
 
 use anyhow::ensure;
 use precinto_bench_report::results::{Arrival, At, Keys, Kind, Mix, NetworkRun, Point, Workload};

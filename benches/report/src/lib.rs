@@ -3,7 +3,7 @@
 //! # Mental model
 //! `precinto-load` measures and writes [`results`] as JSON, one file per run; criterion keeps those of
 //! the single steps in its own directory ([`steps`]). [`tables`] makes Markdown of them, and
-//! [`document`] puts each table between its markers in docs/BENCHMARKS.md, so that no figure there is
+//! [`document`] puts each table between its markers in docs/assurance/BENCHMARKS.md, so that no figure there is
 //! typed by hand. [`targets`] holds the absolute targets, and [`compare`] those that are ratios.
 //!
 //! # Invariants

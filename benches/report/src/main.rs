@@ -20,7 +20,7 @@ struct Args {
     #[arg(long)]
     criterion: PathBuf,
     /// The document with markers
-    #[arg(long, default_value = "docs/BENCHMARKS.md")]
+    #[arg(long, default_value = "docs/assurance/BENCHMARKS.md")]
     document: PathBuf,
     /// Where the renewed document goes; in its own place if not given
     #[arg(long)]

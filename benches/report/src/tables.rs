@@ -428,7 +428,7 @@ mod tests {
 
     #[test]
     fn every_table_of_the_document_exists_and_says_when_nothing_was_measured() {
-        let document = include_str!("../../../docs/BENCHMARKS.md");
+        let document = include_str!("../../../docs/assurance/BENCHMARKS.md");
         let mut tables = 0;
         let results = Results::default();
         let renewed = crate::document::renew(document, |name| {

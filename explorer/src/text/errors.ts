@@ -32,7 +32,7 @@ const ALREADY_RECORDED: Message = [
   "Cette version est déjà enregistrée. Aucune action n’est nécessaire.",
 ];
 
-/** What happened and what to do, by error code (docs/ERRORS.md). `unreachable` and `still-pending` arise in the page. */
+/** What happened and what to do, by error code (docs/integrating/ERRORS.md). `unreachable` and `still-pending` arise in the page. */
 export const errors = {
   "error.unreachable": [
     "The node does not respond. If you were saving a change, check whether it was recorded before you try again.",

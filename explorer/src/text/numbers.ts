@@ -1,4 +1,4 @@
-/** Typed numbers, by the rules of the table reader (docs/IMPORT.md). No value passes through floating point. */
+/** Typed numbers, by the rules of the table reader (docs/using/IMPORT.md). No value passes through floating point. */
 import type { Language, Messages } from ".";
 
 const signOf = (language: Language): string => (language === "en" ? "." : ",");

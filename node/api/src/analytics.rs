@@ -162,7 +162,7 @@ pub struct ModelHealth {
 /// A warning about a model.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct ModelWarning {
-    /// Stable code (docs/ANALYTICS.md).
+    /// Stable code (docs/using/ANALYTICS.md).
     #[schema(example = "uncovered-data")]
     pub code: String,
     /// Explanation in English.
@@ -172,7 +172,7 @@ pub struct ModelWarning {
 /// Contribution of one feature to a score.
 #[derive(Clone, PartialEq, Debug, Serialize, ToSchema)]
 pub struct ScoreReason {
-    /// Name of the feature (docs/ANALYTICS.md).
+    /// Name of the feature (docs/using/ANALYTICS.md).
     #[schema(example = "rate_exporter_hs6")]
     pub feature: &'static str,
     /// TreeSHAP contribution to the log-odds of the score. A positive contribution raises the score.

@@ -269,7 +269,7 @@ const NODE: &[CodeInfo] = &[
 /// Codes of admission and execution.
 #[rustfmt::skip]
 const EXECUTION: &[CodeInfo] = &[
-    info(MALFORMED, 400, "Malformed transaction", "Send a transaction in its deterministic encoding (docs/FORMATS.md); use a client library."),
+    info(MALFORMED, 400, "Malformed transaction", "Send a transaction in its deterministic encoding (docs/assurance/FORMATS.md); use a client library."),
     info("statement-too-large", 413, "Statement too large", "A statement has at most 60 KiB; put large documents elsewhere and notarize their commitment."),
     info("wrong-channel", 422, "Signed for another channel", "Sign with the genesis hash that /v1/status shows as `channel`."),
     info("unknown-identity", 403, "Unknown identity", "Check the key id; an admin of the member enrols keys."),
@@ -361,7 +361,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("not-annotated", 409, "Not annotated", "Wait until the record's owner has added annotations."),
     info("already-revoked", 409, "Already revoked", "No action is needed."),
     info("node-identity", 403, "Node identity", "A node's keys cannot be changed separately. Replace the node (`precinto node replace`)."),
-    info("no-possession", 422, "No proof of possession", "Sign the message that docs/FORMATS.md specifies with the new key. `precinto node prepare` does this for a node."),
+    info("no-possession", 422, "No proof of possession", "Sign the message that docs/assurance/FORMATS.md specifies with the new key. `precinto node prepare` does this for a node."),
     info("unknown-node", 404, "Unknown node", "Specify an active node of the signing admin's member; /v1/nodes lists the nodes."),
     info("already-registered", 409, "Already registered", "A node's id, storage and keys cannot be reused. Prepare the node again with a higher id."),
     info("change-pending", 409, "Change pending", "The previous membership change is not in force yet. Try again shortly; if `precinto status` shows a stuck seal, complete that first."),
@@ -422,8 +422,8 @@ const CONTRACTS: &[CodeInfo] = &[
 #[rustfmt::skip]
 const GOVERNANCE: &[CodeInfo] = &[
     info(GOVERNANCE_NOT_ENABLED, 409, "Governance not enabled", "Upgrade all nodes, then enable governance with `precinto root enable`. Every member must sign."),
-    info(MODULE_REFUSED, 422, "Module refused", "Correct the cause that the message names, then upload the module again. docs/CONTRACTS.md lists the rules for modules."),
-    info(CONTRACT_OUTDATED, 409, "Contract outdated", "The members must first upgrade this contract by a proposal (docs/GOVERNANCE.md)."),
+    info(MODULE_REFUSED, 422, "Module refused", "Correct the cause that the message names, then upload the module again. docs/internals/CONTRACTS.md lists the rules for modules."),
+    info(CONTRACT_OUTDATED, 409, "Contract outdated", "The members must first upgrade this contract by a proposal (docs/operating/GOVERNANCE.md)."),
     info(NODES_NOT_READY, 409, "Nodes not ready", "Ask the named members to upgrade and start their nodes, then submit the statement again."),
     info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --preview` checks a proposal without submitting it."),
     info("protocol-too-old", 409, "Protocol version too old", "Activate protocol version 2 first (`precinto proposal new --protocol 2`)."),

@@ -22,7 +22,7 @@ use crate::{
     port::{NodeError, NodePort, ProofOf},
 };
 
-/// Media type of a `.precinto` file (docs/FORMATS.md).
+/// Media type of a `.precinto` file (docs/assurance/FORMATS.md).
 pub(crate) const MEDIA_TYPE: &str = "application/vnd.precinto.proof";
 
 /// Direct state reads, with which a proof request finds its keys without a contract call.

@@ -1,4 +1,4 @@
-//! The trust file of offline verifiers (docs/FORMATS.md).
+//! The trust file of offline verifiers (docs/assurance/FORMATS.md).
 
 use std::collections::BTreeMap;
 

@@ -64,7 +64,7 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
     if answer.evidence.iter().any(|it| it.misconduct.as_deref() == Some("outvoted")) {
         output::notice(format_args!(
             "note: `outvoted` proves that a majority signed a different history. Earlier releases also recorded it for a \
-             node that holds blocks which the majority lost: see docs/OPERATIONS.md, \"Lost blocks\""
+             node that holds blocks which the majority lost: see docs/operating/OPERATIONS.md, \"Lost blocks\""
         ));
     }
     Ok(())

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::output;
 
-/// What the exit codes mean, as `--help` and docs/CLI.md tell it.
+/// What the exit codes mean, as `--help` and docs/using/CLI.md tell it.
 pub const HELP: &str = "\
 Exit codes:
   0  success

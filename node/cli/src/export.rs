@@ -39,7 +39,7 @@ pub fn run(args: ExportArgs, json: bool) -> anyhow::Result<()> {
         &report,
         format_args!(
             "{channels}Wrote {to}, unencrypted. Another network imports it with `table publish`, `record attach` and \
-             `record file`: see docs/RECOVERY.md"
+             `record file`: see docs/operating/RECOVERY.md"
         ),
     );
     let mut causes = Vec::new();

@@ -103,8 +103,12 @@ fn read_mapping(file: &Path) -> anyhow::Result<Mapping> {
         .with_context(|| format!("cannot read {}", file.display()))?;
     toml::from_slice(&bytes).map_err(|error| {
         let message = format!("{} is not a valid mapping: {error}", file.display());
-        Failure::failed("bad-mapping", message.trim_end(), "docs/IMPORT.md describes the format")
-            .into()
+        Failure::failed(
+            "bad-mapping",
+            message.trim_end(),
+            "docs/using/IMPORT.md describes the format",
+        )
+        .into()
     })
 }
 

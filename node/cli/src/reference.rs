@@ -1,4 +1,4 @@
-//! docs/CLI.md, written from the commands themselves, so that it is always true.
+//! docs/using/CLI.md, written from the commands themselves, so that it is always true.
 
 use std::{fmt::Write, fs, path::Path};
 
@@ -20,7 +20,7 @@ error. Progress is shown only on a terminal. The target node is the node that a 
 
 #[test]
 fn the_reference_is_what_the_program_says() {
-    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/CLI.md");
+    let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/using/CLI.md");
     let expected = markdown();
     if std::env::var_os("UPDATE_CLI").is_some() {
         fs::write(&page, &expected).unwrap();
@@ -28,7 +28,7 @@ fn the_reference_is_what_the_program_says() {
     let written = fs::read_to_string(&page).unwrap_or_default();
     assert!(
         written == expected,
-        "docs/CLI.md is out of date: regenerate it with UPDATE_CLI=1 cargo test --workspace --lib reference"
+        "docs/using/CLI.md is out of date: regenerate it with UPDATE_CLI=1 cargo test --workspace --lib reference"
     );
 }
 

@@ -111,7 +111,7 @@ const MAX_FILE_BYTES: usize = 4 * MAX_STATEMENT_BYTES;
 
 fn read(file: &Path) -> anyhow::Result<Transaction> {
     let (name, bytes) = (file.display(), input::read(file, MAX_FILE_BYTES)?);
-    let hint = "the file must contain a signed transaction in binary (docs/FORMATS.md), not in hexadecimal";
+    let hint = "the file must contain a signed transaction in binary (docs/assurance/FORMATS.md), not in hexadecimal";
     Transaction::decode(&bytes).map_err(|error| {
         Failure::failed("malformed", format!("{name} is not a valid transaction: {error}"), hint)
             .into()

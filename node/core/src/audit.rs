@@ -4,7 +4,7 @@
 //! Of a block are checked here: that a registered node signed it, and that its place in the Raft log is
 //! after the last one's. Execution checks the rest as in any node: channel and epoch, the link to the
 //! block before, rising time, the protocol version; and of each transaction its author's signature, its
-//! endorsements and everything else in the table of what becomes of an item (docs/FORMATS.md).
+//! endorsements and everything else in the table of what becomes of an item (docs/assurance/FORMATS.md).
 
 use std::{collections::BTreeMap, sync::Arc};
 

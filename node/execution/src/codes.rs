@@ -54,7 +54,7 @@ pub(crate) fn void_reason(reason: VoidReason) -> &'static str {
 /// What to do about it.
 pub(crate) fn void_hint(reason: VoidReason) -> &'static str {
     match reason {
-        VoidReason::Malformed => "encode the transaction as specified in docs/FORMATS.md",
+        VoidReason::Malformed => "encode the transaction as specified in docs/assurance/FORMATS.md",
         VoidReason::WrongChannel => "put this channel's genesis hash in the call and sign again",
         VoidReason::UnknownIdentity => {
             "ask your administrator to enrol the key, or sign with another key"

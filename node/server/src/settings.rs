@@ -1,6 +1,6 @@
 //! The settings of `node.toml`, each in one place: its name, what it is for, its default. The parser's
 //! defaults, the file that `precinto network init` writes, `precinto node config` and
-//! docs/CONFIGURATION.md all come from this table.
+//! docs/operating/CONFIGURATION.md all come from this table.
 //!
 //! Three layers: what the file says; where it is silent, the default; and every mistake told at
 //! once ([`crate::fields`]).
@@ -33,7 +33,7 @@ const fn with_default(name: &'static str, default: &'static str, about: &'static
 pub const SETTINGS: &[Setting] = &[
     required("node", "Id of this node, as registered on the ledger."),
     required("genesis", "Genesis file of the channel; identical on every node."),
-    required("data", "Directory of the Raft log and the ledger, preferably on a dedicated local disk.\nNever restore it from a copy: see docs/DEPLOYMENT.md."),
+    required("data", "Directory of the Raft log and the ledger, preferably on a dedicated local disk.\nNever restore it from a copy: see docs/operating/DEPLOYMENT.md."),
     required("code", "Directory of the contract modules, <code hash>.wasm."),
     required("keys", "Directory of identity.key, network.key, attestation.key and lookup.key, mode 0600."),
     required("p2p", "Address and port on which to listen for peers."),
@@ -43,7 +43,7 @@ pub const SETTINGS: &[Setting] = &[
     with_default("tls.certificate", "\"\"", "PEM file with the API's certificate, followed by any intermediate certificates; empty for plain HTTP.\nThe node reloads this file and the key when they change."),
     with_default("tls.key", "\"\"", "PEM file with the certificate's private key, not encrypted."),
     with_default("outbound.ca_file", "\"\"", "PEM file with CA certificates that the node trusts in addition to the system's, when it connects to\nthe identity provider, webhooks and witnesses."),
-    with_default("sso.issuer", "\"\"", "Issuer URL of the OpenID Connect provider (docs/SSO.md); empty for no single sign-on."),
+    with_default("sso.issuer", "\"\"", "Issuer URL of the OpenID Connect provider (docs/operating/SSO.md); empty for no single sign-on."),
     with_default("sso.client_id", "\"\"", "Client id under which the node is registered at the provider."),
     with_default("sso.client_secret_file", "\"\"", "File with the client secret; empty for a public client."),
     with_default("sso.name", "\"Single sign-on\"", "Name of the provider on the explorer's login page."),
@@ -160,7 +160,7 @@ fn render(line: impl Fn(&Setting) -> Option<String>) -> String {
     text.trim_start().to_owned()
 }
 
-/// The reference, as docs/CONFIGURATION.md shows it.
+/// The reference, as docs/operating/CONFIGURATION.md shows it.
 pub fn reference() -> String {
     let mut text = String::from(
         "# Node configuration\n\n\
@@ -200,7 +200,8 @@ mod tests {
 
     use super::*;
 
-    const DOCUMENT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/CONFIGURATION.md");
+    const DOCUMENT: &str =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operating/CONFIGURATION.md");
 
     #[test]
     fn settings_are_unique_commented_and_in_one_piece_per_table() {

@@ -73,7 +73,7 @@ def test_the_first_run_leaves_a_private_login_for_each_member_and_role(first_run
 
 
 def test_the_contract_guide(tmp_path):
-    page = (ROOT / "docs/CONTRACTS.md").read_text()
+    page = (ROOT / "docs/internals/CONTRACTS.md").read_text()
     program, printed = re.findall(r"^```(?:python|text)\n(.*?)^```", page, re.DOTALL | re.MULTILINE)
     with terminal_in(tmp_path) as terminal:
         for command, shown in commands(page):

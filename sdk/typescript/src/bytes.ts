@@ -50,7 +50,7 @@ export function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
   return equal(bytes.subarray(0, prefix.length), prefix);
 }
 
-/** The ledger's hash with a tag that says of what (docs/FORMATS.md). */
+/** The ledger's hash with a tag that says of what (docs/assurance/FORMATS.md). */
 export function tagged(tag: string, ...parts: Uint8Array[]): Uint8Array {
   return sha256(concat([uint(tag.length, 1), utf8ToBytes(tag), ...parts]));
 }

@@ -1,4 +1,4 @@
-/** Exported records: the document must be, field by field, what its owner notarized (docs/FORMATS.md). */
+/** Exported records: the document must be, field by field, what its owner notarized (docs/assurance/FORMATS.md). */
 import { type Proven, verify } from "./bundle.js";
 import { equal, fromHex } from "./bytes.js";
 import type { Scalar } from "./cbor.js";

@@ -1,5 +1,5 @@
 /**
- * An independent offline verifier of Precinto's proof bundles, written from docs/FORMATS.md.
+ * An independent offline verifier of Precinto's proof bundles, written from docs/assurance/FORMATS.md.
  *
  * `readTrust` reads whom to believe, `verify` checks a bundle and gives what it proves. Both throw `Refused` for
  * bad input and nothing else. 64-bit numbers are `bigint`, times milliseconds since 1970 in UTC.

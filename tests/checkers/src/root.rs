@@ -1,5 +1,5 @@
 //! A naive state tree: sorts the keys and divides them at the first bit in which they differ. It
-//! follows docs/FORMATS.md ("State tree") and shares no code with the tree of the nodes.
+//! follows docs/assurance/FORMATS.md ("State tree") and shares no code with the tree of the nodes.
 
 use std::collections::BTreeMap;
 

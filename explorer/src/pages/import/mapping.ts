@@ -1,4 +1,4 @@
-/** The mapping of an import, and its TOML file, which the command line takes as `--mapping` (docs/IMPORT.md). */
+/** The mapping of an import, and its TOML file, which the command line takes as `--mapping` (docs/using/IMPORT.md). */
 import { isObject } from "../controls/json";
 
 /** A column or a constant, and the steps that convert its values. */

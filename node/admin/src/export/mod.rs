@@ -1,7 +1,7 @@
 //! `precinto node export`: a member's own records and files in plaintext, from a stopped node or a backup.
 //!
 //! `source` opens each channel's vault and ledger read-only, `selection` determines the status of each document, and `output`
-//! writes one document or chunk at a time. Only a ledger shows which documents are current. docs/RECOVERY.md has the layout.
+//! writes one document or chunk at a time. Only a ledger shows which documents are current. docs/operating/RECOVERY.md has the layout.
 
 mod output;
 mod selection;

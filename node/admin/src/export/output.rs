@@ -30,7 +30,7 @@ const INDEX: &str = "index.jsonl";
 const TABLES: &str = "tables.jsonl";
 const PROBLEMS: &str = "problems.txt";
 
-/// Status of a line of the index; docs/RECOVERY.md defines each.
+/// Status of a line of the index; docs/operating/RECOVERY.md defines each.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Status {
     Current,

@@ -36,7 +36,7 @@ pub(crate) struct CopyParams {
 
 /// Returns the channel's genesis.
 ///
-/// The encoding is CBOR (docs/FORMATS.md). Requires the role `auditor`.
+/// The encoding is CBOR (docs/assurance/FORMATS.md). Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/ledger/genesis", operation_id = "copy_genesis", tag = "ledger",
     responses(
@@ -77,7 +77,7 @@ pub(crate) async fn module(
 
 /// Returns complete blocks as their leaders signed them, starting at a height.
 ///
-/// The encoding is CBOR (docs/FORMATS.md). A response has up to 4 MiB; continue after the last block
+/// The encoding is CBOR (docs/assurance/FORMATS.md). A response has up to 4 MiB; continue after the last block
 /// returned. A node that was restored from a snapshot responds with `history-not-held` for older
 /// blocks. Requires the role `auditor`.
 #[utoipa::path(

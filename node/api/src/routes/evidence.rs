@@ -89,7 +89,7 @@ pub(crate) async fn list(
     get, path = "/v1/evidence/{number}", operation_id = "download_evidence", tag = "network",
     params(("number" = u64, Path, description = "Number of the evidence entry at this node, as listed by /v1/evidence")),
     responses(
-        (status = 200, description = "The evidence file (docs/FORMATS.md)", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
+        (status = 200, description = "The evidence file (docs/assurance/FORMATS.md)", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
         (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]

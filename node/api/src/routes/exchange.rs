@@ -208,7 +208,7 @@ pub(crate) struct ToldAnswer {
     reads: Vec<ToldReadsAnswer>,
     /// The root hash that the transaction notarized.
     root: String,
-    /// The list of reads as the node delivered it, in hexadecimal. docs/FORMATS.md explains how `root`
+    /// The list of reads as the node delivered it, in hexadecimal. docs/assurance/FORMATS.md explains how `root`
     /// and `proof` relate to the list.
     list: String,
     /// The proof that links `list` to `root`.

@@ -10,7 +10,7 @@ fn reference() -> String {
          Generated from `node/api/src/codes.rs` by `{REGENERATE}`.\n\n\
          The table lists the codes that a node's [HTTP API](API.md#errors) returns, with their default hints. Codes are stable; \
          titles and hints\nmay change. A contract can reject a call with a code of its own, which has status 422. \
-         [RECORDS.md](RECORDS.md) lists the validation\nerrors of records, and [CLI.md](CLI.md) the exit codes of commands.\n\n\
+         [RECORDS.md](../using/RECORDS.md) lists the validation\nerrors of records, and [CLI.md](../using/CLI.md) the exit codes of commands.\n\n\
          | Code | Status | Title | Hint |\n|---|---|---|---|\n"
     );
     let mut known: Vec<_> = codes::all().collect();
@@ -23,10 +23,13 @@ fn reference() -> String {
 
 #[test]
 fn the_error_reference_lists_the_codes() {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/ERRORS.md");
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/integrating/ERRORS.md");
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(&path, reference()).unwrap();
     }
     let committed = fs::read_to_string(&path).unwrap_or_default();
-    assert!(committed == reference(), "docs/ERRORS.md is out of date: run {REGENERATE}");
+    assert!(
+        committed == reference(),
+        "docs/integrating/ERRORS.md is out of date: run {REGENERATE}"
+    );
 }

@@ -28,7 +28,7 @@ use crate::reading::{self, Reading};
 use apply::Import;
 use report::Report;
 
-/// The format of a list, for `--help` and docs/CLI.md.
+/// The format of a list, for `--help` and docs/using/CLI.md.
 pub const HELP: &str = "\
 An import file is a table with the columns below in any order: CSV or TSV with any usual separator and encoding, XLSX,
 XLS, ODS, JSON or JSON Lines. Headings and coded values match regardless of case, spaces and accents. Other columns are

@@ -21,7 +21,7 @@ const INDEXED_WITHIN: Duration = Duration::from_secs(60);
 
 const POLL: Duration = Duration::from_millis(250);
 
-/// The X-ray library of your administration and its partners (docs/XRAY.md).
+/// The X-ray library of your administration and its partners (docs/using/XRAY.md).
 #[derive(Debug, Subcommand)]
 pub enum LibraryCommand {
     /// Count the images by threat, member, scanner, nature and review state, and show annotator agreement and the

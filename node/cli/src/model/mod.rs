@@ -24,7 +24,7 @@ use precinto_client::Client;
 
 use super::{exit::Failure, input};
 
-/// Risk models (docs/ANALYTICS.md) and image classifiers (docs/XRAY.md) of your administration.
+/// Risk models (docs/using/ANALYTICS.md) and image classifiers (docs/using/XRAY.md) of your administration.
 #[derive(Debug, Subcommand)]
 pub enum ModelCommand {
     /// Train a model on your own and your partners' control results, and register it as a candidate.
@@ -97,7 +97,7 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
 pub(super) fn read_model(path: &Path) -> anyhow::Result<(Vec<u8>, Model)> {
     let file = input::whole(path, MAX_MODEL_BYTES)?;
     let model = Model::read(&file).map_err(|error| {
-        let hint = "docs/ANALYTICS.md describes the model file";
+        let hint = "docs/using/ANALYTICS.md describes the model file";
         Failure::failed("invalid-model", format!("{}: {error}", path.display()), hint)
     })?;
     Ok((file, model))

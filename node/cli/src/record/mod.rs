@@ -36,7 +36,7 @@ use super::{
 };
 
 /// Control results, reference data, reference tables, what documents say, and who authorized operators are. They stay at the
-/// own administration's node; the ledger has their commitments. docs/RECORDS.md says what is in them.
+/// own administration's node; the ledger has their commitments. docs/using/RECORDS.md says what is in them.
 #[derive(Debug, Subcommand)]
 pub enum RecordCommand {
     /// Print an example record to use as a template, or the schema that defines its fields; needs no node

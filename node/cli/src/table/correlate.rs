@@ -92,6 +92,7 @@ fn explained(error: anyhow::Error, (owner, name): &(String, String)) -> anyhow::
         return error;
     }
     let message = format!("the correlation table {owner}/{name} has not been published");
-    let hint = "publish the table (see docs/RECORDS.md), or specify another table with --table";
+    let hint =
+        "publish the table (see docs/using/RECORDS.md), or specify another table with --table";
     Failure::failed("unknown-table", message, hint).into()
 }

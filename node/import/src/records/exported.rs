@@ -1,4 +1,4 @@
-//! Whole records as a table that imports as the same documents. docs/EXPORT.md defines the layout.
+//! Whole records as a table that imports as the same documents. docs/using/EXPORT.md defines the layout.
 
 use std::collections::BTreeMap;
 

@@ -134,9 +134,9 @@ fn rows_of_a_reference_that_disagree_or_are_apart_are_refused_with_both_lines() 
 const NATIONAL: &str = "Nro acta;Fecha;Aduana;NCM;Origen;Peso neto;Resultado;Notas\n\
                         2026-17;04/03/2026;1;0803.90.00;ec;1.250,50;CONFORME;x\n";
 
-/// Returns the example of docs/IMPORT.md.
+/// Returns the example of docs/using/IMPORT.md.
 fn documented_mapping() -> &'static str {
-    let page = include_str!("../../../../docs/IMPORT.md");
+    let page = include_str!("../../../../docs/using/IMPORT.md");
     page.split_once("```toml").unwrap().1.split_once("```").unwrap().0
 }
 

@@ -106,7 +106,7 @@ fn a_schema_is_found_by_its_hash() {
 
 #[test]
 fn the_documentation_has_every_field_and_code() {
-    let text = include_str!("../../../../docs/RECORDS.md");
+    let text = include_str!("../../../../docs/using/RECORDS.md");
     let fields = schemas().flat_map(|(_, schema)| {
         let fields = schema["properties"].as_object().unwrap().clone();
         fields.into_iter().map(|(name, _)| name)
@@ -114,7 +114,7 @@ fn the_documentation_has_every_field_and_code() {
     let codes = Fault::ALL.iter().map(|fault| fault.code().to_string());
     let silent: Vec<String> =
         fields.chain(codes).filter(|it| !text.contains(&format!("`{it}`"))).collect();
-    assert!(silent.is_empty(), "docs/RECORDS.md says nothing of {silent:?}");
+    assert!(silent.is_empty(), "docs/using/RECORDS.md says nothing of {silent:?}");
 }
 
 /// Of a member's tables only those count that are there.

@@ -29,7 +29,7 @@ const DIVERGED_FOR: Duration = Duration::from_secs(15);
 const LOST_BLOCKS: &str = "this node holds acknowledged blocks that a majority of the members has lost, probably because \
     a voter was restored from a disk copy. Leave this node running, so that it hands over its evidence, and keep its data \
     directory. Inform the other members, submit the lost transactions again at their nodes, then replace this node and the \
-    restored one (docs/OPERATIONS.md, \"Lost blocks\")";
+    restored one (docs/operating/OPERATIONS.md, \"Lost blocks\")";
 
 /// Set once, kept on disk: a restart must not make a node forget that it was wrong.
 #[derive(Clone)]

@@ -1,4 +1,4 @@
-//! Figures of the node for Prometheus. `docs/METRICS.md` says of each what it means, what is healthy
+//! Figures of the node for Prometheus. `docs/operating/METRICS.md` says of each what it means, what is healthy
 //! and what to do; a test compares that table with the names here.
 
 mod clock;

@@ -40,7 +40,7 @@ impl Severity {
             Severity::Notice => "no action is needed: the node handles this automatically",
             Severity::Vault => {
                 "a running node fetches the copies that partners hold; for the rest, restore the vault from a backup, or \
-                 file the records and attach the files again (docs/RECOVERY.md, \"A damaged vault\")"
+                 file the records and attach the files again (docs/operating/RECOVERY.md, \"A damaged vault\")"
             }
             Severity::Derived => "run `precinto fsck --repair` to recompute the data",
             Severity::Ledger => {

@@ -1,4 +1,4 @@
-//! Eligibility for MRA benefits, decided from the listings of a verified proof (docs/FORMATS.md).
+//! Eligibility for MRA benefits, decided from the listings of a verified proof (docs/assurance/FORMATS.md).
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! The chain of signer sets, built from the seals of a trust file and of the verified file (docs/FORMATS.md).
+//! The chain of signer sets, built from the seals of a trust file and of the verified file (docs/assurance/FORMATS.md).
 
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 

@@ -1,4 +1,4 @@
-//! The effect of a member's removal on what it issued, for nodes and verifiers (docs/FORMATS.md).
+//! The effect of a member's removal on what it issued, for nodes and verifiers (docs/assurance/FORMATS.md).
 
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
 

@@ -65,7 +65,7 @@ fn bad() -> Vec<Value> {
     forgeries().into_iter().map(vector).collect()
 }
 
-/// A trust file: docs/FORMATS.md.
+/// A trust file: docs/assurance/FORMATS.md.
 pub(crate) fn trusted(trust: &Trust) -> Value {
     let signer = |signer: &precinto_protocol::registry::Signer| json!({ "node": signer.node, "member": signer.member, "key": hex::encode(signer.key) });
     json!({

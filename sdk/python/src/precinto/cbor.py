@@ -1,4 +1,4 @@
-"""Deterministic CBOR (RFC 8949, section 4.2.1), as docs/FORMATS.md of Precinto demands it.
+"""Deterministic CBOR (RFC 8949, section 4.2.1), as docs/assurance/FORMATS.md of Precinto demands it.
 
 Structures are lists in the order of their fields, enumerations their numbers, absent trailing
 fields are left out.

@@ -1,4 +1,4 @@
-"""Signing transactions with a key of one's own, as docs/FORMATS.md of Precinto says."""
+"""Signing transactions with a key of one's own, as docs/assurance/FORMATS.md of Precinto says."""
 
 from __future__ import annotations
 

@@ -18,9 +18,9 @@ fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
 }
 
-/// Names in docs/METRICS.md.
+/// Names in docs/operating/METRICS.md.
 fn documented() -> BTreeSet<String> {
-    let text = read("docs/METRICS.md");
+    let text = read("docs/operating/METRICS.md");
     let rows = text.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
     rows.map(str::to_owned).collect()
 }
@@ -45,7 +45,10 @@ fn assert_documented(place: &str, samples: &BTreeSet<String>) {
         .iter()
         .filter(|sample| !documented.contains(*sample) && !documented.contains(family(sample)))
         .collect();
-    assert!(unknown.is_empty(), "{place} asks for metrics that docs/METRICS.md lacks: {unknown:?}");
+    assert!(
+        unknown.is_empty(),
+        "{place} asks for metrics that docs/operating/METRICS.md lacks: {unknown:?}"
+    );
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! The table "What becomes of an item" of docs/FORMATS.md, written down once more.
+//! The table "What becomes of an item" of docs/assurance/FORMATS.md, written down once more.
 
 use precinto_protocol::{
     call::Signer,

@@ -1,5 +1,5 @@
 //! A naive model of what the ledger must come to: maps instead of a state tree, the table of
-//! docs/FORMATS.md ("What becomes of an item") written down once more, and the contract `probe`.
+//! docs/assurance/FORMATS.md ("What becomes of an item") written down once more, and the contract `probe`.
 //!
 //! What the model does not know of (whether another contract accepts a call) it takes from the node;
 //! everything that it does know, the node must have decided the same.

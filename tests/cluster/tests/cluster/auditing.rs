@@ -268,7 +268,7 @@ async fn a_stopped_nodes_directory_is_audited_and_damage_is_named() {
     let whole = summary(&audited);
     assert_eq!((audited.status.code(), &whole["verdict"]), (Some(0), &"clean".into()), "{whole}");
 
-    // The ledger archive of docs/RECOVERY.md, which has no keys.
+    // The ledger archive of docs/operating/RECOVERY.md, which has no keys.
     let archive = network.root().join("archive");
     let copy = archive.join(format!("nodes/{LEARNER}"));
     std::fs::create_dir_all(&copy).unwrap();

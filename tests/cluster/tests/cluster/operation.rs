@@ -104,9 +104,9 @@ async fn logs_are_structured_and_hold_no_secret() {
     assert!(!text.contains('\u{1b}'), "colours are for terminals: {text}");
 }
 
-/// Names of the families in docs/METRICS.md.
+/// Names of the families in docs/operating/METRICS.md.
 fn documented() -> BTreeSet<String> {
-    let table = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/METRICS.md");
+    let table = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/operating/METRICS.md");
     let text = fs::read_to_string(table).unwrap();
     let rows = text.lines().filter_map(|line| line.strip_prefix("| `")?.split('`').next());
     rows.map(str::to_owned).collect()
@@ -131,7 +131,7 @@ async fn nodes_export_what_the_table_of_metrics_says_and_nothing_else() {
             exported.extend(network.node(id).metrics().await.families());
         }
         let surplus: Vec<_> = exported.difference(&documented).collect();
-        assert!(surplus.is_empty(), "not in docs/METRICS.md: {surplus:?}");
+        assert!(surplus.is_empty(), "not in docs/operating/METRICS.md: {surplus:?}");
         (exported == documented).then_some(())
     })
     .await;

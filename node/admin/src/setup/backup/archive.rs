@@ -1,4 +1,4 @@
-//! Format 2: a streamed tar archive, optionally encrypted with age. See docs/FORMATS.md.
+//! Format 2: a streamed tar archive, optionally encrypted with age. See docs/assurance/FORMATS.md.
 
 use std::{
     fs::File,

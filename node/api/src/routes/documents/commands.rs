@@ -61,7 +61,7 @@ pub(crate) struct IssueForm {
 pub(crate) struct HolderForm {
     /// Ed25519 public key, 64 hexadecimal characters.
     key: String,
-    /// The holder's signature over transfer number 0 (docs/FORMATS.md), 128 hexadecimal characters.
+    /// The holder's signature over transfer number 0 (docs/assurance/FORMATS.md), 128 hexadecimal characters.
     acceptance: String,
 }
 
@@ -147,7 +147,7 @@ pub(crate) struct TransferForm {
     to: Option<String>,
     /// Transfer number: the title's current number plus one.
     number: u32,
-    /// The current holder's signature (docs/FORMATS.md), 128 hexadecimal characters.
+    /// The current holder's signature (docs/assurance/FORMATS.md), 128 hexadecimal characters.
     signature: String,
     /// The next holder's signature over the same data. Required with `to`, and not allowed without
     /// `to`.

@@ -46,7 +46,7 @@ pub(crate) struct ImportForm {
     /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, XLS, ODS, JSON or JSON Lines.
     #[schema(example = "Y29kZQpVWU1WRAo=")]
     file: String,
-    /// Reading options and the source of each field, with the keys of a mapping file (docs/IMPORT.md).
+    /// Reading options and the source of each field, with the keys of a mapping file (docs/using/IMPORT.md).
     /// A reference table takes only `sheet`, `heading_row`, `encoding` and `separator`.
     #[schema(value_type = Option<Object>)]
     #[serde(default, deserialize_with = "bounded_mapping")]

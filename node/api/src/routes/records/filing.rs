@@ -49,7 +49,7 @@ pub(crate) struct FileParams {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct RecordsForm {
-    /// 1 to 1000 documents, each valid under the newest schema of its type (docs/RECORDS.md).
+    /// 1 to 1000 documents, each valid under the newest schema of its type (docs/using/RECORDS.md).
     #[schema(value_type = Vec<Object>)]
     records: Vec<Box<RawValue>>,
     /// Handling of invalid documents. Default: `strict`.

@@ -42,7 +42,7 @@ use crate::{
 pub(super) const HELP: &str = "\
 Each row is a record, and each heading is the place of a field in the document: reference, selection/reason, lines/0/hs.
 Adjacent rows with the same reference become one record with several lines. The file may be CSV, XLSX, XLS, ODS, JSON or
-JSON Lines. A table with other headings or national codes needs a mapping file: see docs/IMPORT.md.
+JSON Lines. A table with other headings or national codes needs a mapping file: see docs/using/IMPORT.md.
 
 The node checks every row before it files any. A row whose reference is already on record with other values files a
 correction, unless it repeats an earlier version: such a row is refused, and the other rows are filed. Importing the same

@@ -1,5 +1,5 @@
 //! The fields of a table of declarations, and the headings and words that name them in English, Spanish, Portuguese and
-//! French. docs/IMPORT.md lists the main ones.
+//! French. docs/using/IMPORT.md lists the main ones.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 

@@ -65,7 +65,7 @@ impl Plan {
         {
             let name = field(key).ok_or_else(|| {
                 let message = format!("the default {key:?} names no field of a declaration");
-                Error::new("bad-option", message, "docs/IMPORT.md lists the fields")
+                Error::new("bad-option", message, "docs/using/IMPORT.md lists the fields")
             })?;
             if names.insert(name.clone()) {
                 plan.set_default(name, key, value);

@@ -40,7 +40,7 @@ impl Shared {
             match error.downcast_ref().is_some_and(VaultError::is_damage) {
                 true => error.context(format!(
                     "the vault {place} is damaged: run `precinto fsck` on this node, then restore the vault \
-                     from a backup or repair it (docs/RECOVERY.md, \"A damaged vault\")"
+                     from a backup or repair it (docs/operating/RECOVERY.md, \"A damaged vault\")"
                 )),
                 false => error.context(format!("cannot open the vault {place}")),
             }

@@ -2,7 +2,7 @@
 
 A scan is one reference data record, and its images are the views. `Client.library` lists, annotates and
 adjudicates scans. `python -m precinto.library file` files a directory of images, and `build` writes a
-training set (docs/XRAY.md).
+training set (docs/using/XRAY.md).
 """
 
 from precinto.library.client import Library

@@ -59,7 +59,7 @@ def _parser() -> argparse.ArgumentParser:
         help="write or update a training set",
         description="Write a training set of all own and partners' X-ray images that agreements and"
         " licences allow for training, with their consensus annotations. Run the command again to resume"
-        " or update the set. The copies are outside the node's erasure (docs/XRAY.md).",
+        " or update the set. The copies are outside the node's erasure (docs/using/XRAY.md).",
     )
     add = command.add_argument
     add("directory", type=Path, metavar="DIR", help="a new or empty directory, or an earlier set")

@@ -1,4 +1,4 @@
-"""An administration's own records (docs/RECORDS.md).
+"""An administration's own records (docs/using/RECORDS.md).
 
 `Client.control_results`, `Client.reference_data`, and `records` of `Client.documents`, `Client.tables`
 and `Client.aeo` file, find and show them; `read_table` makes documents of a table's rows, and

@@ -181,7 +181,7 @@ class Records(Generic[R]):
             yield self._transport.ask_bytes(*self._path, "proof", form={"records": some})
 
     def preview(self, content: bytes, *, mapping: Mapping[str, Any] | None = None) -> Preview:
-        """Has the node read and validate a table of up to 32 MiB, without filing it (docs/IMPORT.md).
+        """Has the node read and validate a table of up to 32 MiB, without filing it (docs/using/IMPORT.md).
 
         `mapping` has the keys of a mapping file. File the documents of control results with
         `file_each(..., complete=True)`.

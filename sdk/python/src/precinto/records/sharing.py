@@ -124,6 +124,6 @@ class AccessReport:
     root: bytes
     """The root that the partner notarized."""
     list: bytes
-    """The encoded report (docs/FORMATS.md)."""
+    """The encoded report (docs/assurance/FORMATS.md)."""
     proof: bytes
     """Inclusion proof of `list` under `root`."""

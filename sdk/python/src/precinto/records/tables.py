@@ -48,7 +48,7 @@ _MAX_NAMES = 16
 _MAX_DECIMALS = 9
 """Of numbers in records."""
 EXPORT_COLUMN = "precinto_export"
-"""The column that marks an export of whole records (docs/EXPORT.md)."""
+"""The column that marks an export of whole records (docs/using/EXPORT.md)."""
 _MAX_DIGITS = 16
 """Of integers that JSON carries without loss."""
 

@@ -1,4 +1,4 @@
-"""Whole records as a table that imports again. docs/EXPORT.md defines the layout."""
+"""Whole records as a table that imports again. docs/using/EXPORT.md defines the layout."""
 
 from __future__ import annotations
 
