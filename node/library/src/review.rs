@@ -1,4 +1,6 @@
 //! The review of a scan: which annotations hold, and which objects are still open.
+//!
+//! The Python converters apply the same rule offline; `schemas/vectors/consensus.json` holds both to it.
 
 use std::collections::BTreeSet;
 

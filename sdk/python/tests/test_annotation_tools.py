@@ -157,7 +157,7 @@ def test_a_file_of_several_authors_exports_each_object_once():
     both = drawn(("gun", here), ("pallet", there), ("drill", here), ("pallet", there), ("pen", alone))
     authors = zip(both.annotations, [ANA, ANA, LUIS, LUIS, LUIS], strict=True)
     both = replace(both, annotations=tuple(replace(it, author=who) for it, who in authors))
-    assert [it.label for it in standing(to_json(both)).annotations] == ["pallet", "pen"]
+    assert [it.label for it in standing(to_json(both)).annotations] == ["pallet"]
     assert standing(to_json(both, consensus=True)) == both
 
 

@@ -2,4 +2,5 @@
 
 mod annotating;
 mod catalogue;
+mod consensus;
 mod previews;

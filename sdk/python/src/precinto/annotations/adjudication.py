@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from datetime import datetime
 from fractions import Fraction
 
-from precinto.annotations.agreement import HALF, Finding, compare
+from precinto.annotations._consensus import ScanObject, objects_of
+from precinto.annotations.agreement import HALF
 from precinto.annotations.reading import LOG, AnnotationError, read_json
-from precinto.annotations.records import Annotation, AnnotationSet, Review, from_json
+from precinto.annotations.records import AnnotationSet, Review, from_json
 
 ROLES = ("annotator", "inspector", "officer", "supervisor")
 """In which one may decide."""
@@ -39,19 +40,19 @@ def adjudicate(
     agree on stays as it is. `AnnotationError` names each place that is left, with the ids that stand there.
     """
     root, drawn = read_json(record), from_json(record)
-    findings = compare(_annotators(drawn, root["agreement"]["annotators"].value), least).findings
-    contested = [it for it in findings if it.is_contested]
+    findings = objects_of(root, drawn, least)
+    contested = [it for it in findings if not it.is_unanimous]
     problems = [*_unknown(drawn, {*holds, *nothing}), *_own(contested, adjudicator.pseudonym)]
-    chosen = [it.proposed for it in findings if not it.is_contested]
-    reviews = {it.id: Review.ACCEPTED for finding in findings for it in _drawn(finding)}
+    chosen = [it.majority for it in findings if it.is_unanimous]
+    reviews = {it.id: Review.ACCEPTED for finding in findings for it in finding.members}
     for finding in contested:
-        ids = [it.id for it in _drawn(finding)]
-        decided = [it for it in _drawn(finding) if it.id in holds]
+        ids = [it.id for it in finding.members]
+        decided = [it for it in finding.members if it.id in holds]
         if len(decided) + any(it in nothing for it in ids) != 1:
-            said = ", ".join(f"{it.id} ({it.label})" for it in _drawn(finding))
+            said = ", ".join(f"{it.id} ({it.label})" for it in finding.members)
             problems.append(f"accept exactly one of these (--holds) or reject all (--nothing): {said}")
         label = decided[0].label if decided else None
-        rejected = [it.id for it in _drawn(finding) if it.label != label]
+        rejected = [it.id for it in finding.members if it.label != label]
         reviews.update(dict.fromkeys(rejected, Review.REJECTED))
         chosen += decided
     if not contested:
@@ -65,7 +66,7 @@ def adjudicate(
         "by": adjudicator.pseudonym,
         "role": adjudicator.role,
         "decided": adjudicator.decided.isoformat(timespec="seconds"),
-        "contested": [it.id for finding in contested for it in _drawn(finding)],
+        "contested": [it.id for finding in contested for it in finding.members],
         "reason": adjudicator.reason,
     }
     document["adjudication"] = {name: it for name, it in decision.items() if it is not None}
@@ -76,52 +77,42 @@ def adjudicate(
 def standing(text: str | bytes) -> AnnotationSet:
     """What a model should learn of a record (JSON), or of a file of annotations.
 
-    Each object is returned once. If the file has a consensus, only the consensus is returned. Otherwise,
-    shapes of several authors on one object count as one if most of them have the same label. Rejected
-    annotations are omitted; so are contested objects, which are logged. `AnnotationError` names all that
-    is wrong.
+    The node's rule decides: the listed consensus, or else the accepted annotations, or else the label of
+    more than half of all annotators. Omitted objects are logged, unless a reviewer rejected them. The
+    unreviewed work of a single annotator is returned too, although the node does not count it yet.
+    `AnnotationError` names all that is wrong.
     """
-    drawn, consensus = from_json(text), read_json(text)["consensus"].value
-    drawn = replace(
-        drawn, annotations=tuple(it for it in drawn.annotations if it.review is not Review.REJECTED)
-    )
-    agreed = {str(it) for it in consensus} if isinstance(consensus, list) else None
+    root, drawn = read_json(text), from_json(text)
+    consensus = root["consensus"].value
+    stated = {str(it) for it in consensus} if isinstance(consensus, list) else None
+    is_record = any(it["sha256"].value for it in root["images"].items())
     kept: set[str] = set()
-    contested = 0
-    for finding in compare(_annotators(drawn, 2)).findings:
-        said = _drawn(finding)
-        chosen = _majority(said) if agreed is None else [it for it in said if it.id in agreed]
-        kept.update(it.id for it in chosen)
-        if not chosen:
+    contested = unreviewed = 0
+    for found in objects_of(root, drawn):
+        holding = found.holding(stated)
+        said = [it for it in found.members if it.review is not Review.REJECTED]
+        if stated is not None and not is_record:
+            # A file of `compare` has only the agreed shapes, so two of them are two objects.
+            holding = [it for it in said if it.id in stated] or holding
+        elif holding is None and stated is None and found.annotators == 1:
+            holding = said
+            unreviewed += 1
+        kept.update(it.id for it in holding or [])
+        if holding or not said:
+            continue
+        image, listed = drawn.images[said[0].image].name, ", ".join(f"{it.id} ({it.label})" for it in said)
+        if holding is None:
             contested += 1
-            listed = ", ".join(f"{it.id} ({it.label})" for it in said)
-            LOG.warning("%s: no consensus on %s", drawn.images[said[0].image].name, listed)
+            LOG.warning("%s: no consensus on %s", image, listed)
+        else:
+            LOG.warning(
+                "%s: left out %s: most of %d annotators saw nothing", image, listed, found.annotators
+            )
     if contested:
         LOG.warning("contested objects left out: %d; run `adjudicate` to decide them", contested)
+    if unreviewed and is_record:
+        LOG.warning("objects that no second person has reviewed are included: %d", unreviewed)
     return replace(drawn, annotations=tuple(it for it in drawn.annotations if it.id in kept))
-
-
-def _majority(said: list[Annotation]) -> list[Annotation]:
-    """Returns one annotation with the majority's label, or none; accepted annotations take precedence."""
-    said = [it for it in said if it.review is Review.ACCEPTED] or said
-    return [it for it in said if 2 * sum(it.label == other.label for other in said) > len(said)][:1]
-
-
-def _annotators(drawn: AnnotationSet, count: object) -> Sequence[AnnotationSet]:
-    """Returns each annotator's work in filing order, by which the node chooses between equally good shapes.
-
-    A record states the number of annotators, but does not name those who drew nothing.
-    """
-    position = {it.id: at for at, it in enumerate(drawn.annotations)}
-    sets = sorted(
-        drawn.by_author(), key=lambda it: min((position[one.id] for one in it.annotations), default=0)
-    )
-    silent = count - len(sets) if isinstance(count, int) else 0
-    return [*sets, *[replace(drawn, annotations=())] * silent]
-
-
-def _drawn(finding: Finding) -> list[Annotation]:
-    return [it for it in finding.said if it]
 
 
 def _unknown(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:
@@ -129,7 +120,7 @@ def _unknown(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:
     return [f"{it}: the record has no such annotation" for it in sorted(set(ids) - known)]
 
 
-def _own(contested: Iterable[Finding], pseudonym: str) -> list[str]:
+def _own(contested: Iterable[ScanObject], pseudonym: str) -> list[str]:
     """Nobody is judge in his own case."""
-    own = [it.id for finding in contested for it in _drawn(finding) if it.author == pseudonym]
+    own = [it.id for finding in contested for it in finding.members if it.author == pseudonym]
     return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own]

@@ -155,6 +155,17 @@ def _findings(
     image: int, drawn: Sequence[tuple[int, Annotation]], annotators: int, least: Fraction
 ) -> list[Finding]:
     """The findings of an image; `drawn` has each annotation with its annotator."""
+    groups, overlaps = match_shapes(drawn, least)
+    return [_finding(image, drawn, it, annotators, overlaps) for it in groups]
+
+
+def match_shapes(
+    drawn: Sequence[tuple[object, Annotation]], least: Fraction
+) -> tuple[list[list[int]], dict[tuple[int, int], Fraction]]:
+    """Groups an image's annotations, each with its annotator, into objects.
+
+    Returns the positions in `drawn` of each object's annotations, and the IoU of each matching pair.
+    """
     overlaps = {}
     for pair in combinations(range(len(drawn)), 2):
         (one, first), (other, second) = (drawn[it] for it in pair)
@@ -167,7 +178,23 @@ def _findings(
         if all((min(pair), max(pair)) in overlaps for pair in product(one_group, other_group)):
             one_group += other_group
             groups.remove(other_group)
-    return [_finding(image, drawn, sorted(it), annotators, overlaps) for it in groups]
+    return [sorted(it) for it in groups], overlaps
+
+
+def majority(
+    drawn: Sequence[tuple[object, Annotation]],
+    group: Sequence[int],
+    annotators: int,
+    overlaps: Mapping[tuple[int, int], Fraction],
+) -> Annotation | None:
+    """Returns the annotation of an object with the majority's label that overlaps the others best."""
+    label, times = Counter(drawn[it][1].label for it in group).most_common(1)[0]
+
+    def closeness(place: int) -> Fraction:
+        return sum((overlaps[pair] for pair in combinations(group, 2) if place in pair), Fraction(0))
+
+    with_label = [it for it in group if drawn[it][1].label == label]
+    return drawn[max(with_label, key=closeness)][1] if times * 2 > annotators else None
 
 
 def _finding(
@@ -178,16 +205,9 @@ def _finding(
     overlaps: Mapping[tuple[int, int], Fraction],
 ) -> Finding:
     said = dict(drawn[it] for it in group)
-    label, times = Counter(it.label for it in said.values()).most_common(1)[0]
-    within = {pair: overlaps[pair] for pair in combinations(group, 2)}
-
-    def closeness(place: int) -> Fraction:
-        return sum((overlap for pair, overlap in within.items() if place in pair), Fraction(0))
-
-    with_label = [it for it in group if drawn[it][1].label == label]
     return Finding(
         image,
         tuple(said.get(it) for it in range(annotators)),
-        sum(within.values(), Fraction(0)) / comb(annotators, 2),
-        drawn[max(with_label, key=closeness)][1] if times * 2 > annotators else None,
+        sum((overlaps[pair] for pair in combinations(group, 2)), Fraction(0)) / comb(annotators, 2),
+        majority(drawn, group, annotators, overlaps),
     )

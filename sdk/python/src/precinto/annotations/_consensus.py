@@ -1,0 +1,65 @@
+"""The node's consensus rule, for the offline converters.
+
+`schemas/vectors/consensus.json` holds this module and `node/library` to the same results.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+from fractions import Fraction
+
+from precinto.annotations.agreement import HALF, majority, match_shapes
+from precinto.annotations.reading import Value
+from precinto.annotations.records import Annotation, AnnotationSet, Review
+
+
+@dataclass(frozen=True, slots=True)
+class ScanObject:
+    """The annotations of one object, at most one by each annotator, in filing order."""
+
+    members: tuple[Annotation, ...]
+    annotators: int
+    """Number of the scan's annotators, including those who drew nothing."""
+    majority: Annotation | None
+
+    @property
+    def is_unanimous(self) -> bool:
+        """Whether all annotators drew the object with one label."""
+        return len(self.members) >= self.annotators and len({it.label for it in self.members}) == 1
+
+    def holding(self, stated: Collection[str] | None) -> list[Annotation] | None:
+        """Returns the annotations that hold, one for each label; `None` if the object is open.
+
+        The consensus that the record has `stated` comes first, then the reviews, then the majority.
+        """
+        most_saw_nothing = 2 * len(self.members) < self.annotators
+        members = [it for it in self.members if it.review is not Review.REJECTED]
+        if not members:
+            return []
+        if stated is not None:
+            by_label = {it.label: it for it in reversed(members) if it.id in stated}
+            listed = [it for it in members if it in by_label.values()]
+            return listed if listed or most_saw_nothing else None
+        if accepted := [it for it in members if it.review is Review.ACCEPTED]:
+            labels = [it.label for it in accepted]
+            return [it for it in accepted if 2 * labels.count(it.label) > len(labels)][:1] or None
+        if self.annotators > 1 and self.majority is not None and self.majority in members:
+            return [self.majority]
+        return [] if most_saw_nothing else None
+
+
+def objects_of(root: Value, drawn: AnnotationSet, least: Fraction = HALF) -> list[ScanObject]:
+    """Groups the annotations that were `drawn` in the document `root` into objects, image by image."""
+    agreement = root["agreement"].value
+    stated = agreement.get("annotators") if isinstance(agreement, dict) else None
+    annotators = max(len(drawn.by_author()), stated if isinstance(stated, int) else 0)
+    found = []
+    for image in drawn.by_image():
+        # An agreement may have withheld the authors, and any two shapes may then be of two annotators.
+        owned = [(annotators > 1 and (it.author or at), it) for at, it in enumerate(image)]
+        groups, overlaps = match_shapes(owned, least)
+        for group in sorted(groups):
+            members = tuple(image[at] for at in group)
+            found.append(ScanObject(members, annotators, majority(owned, group, annotators, overlaps)))
+    return found
