@@ -1,4 +1,4 @@
-"""Three members follow docs/operating/DEPLOYMENT.md; one loses its disk and restores its node. run.sh starts this program."""
+"""Three members follow docs/operating/DEPLOYMENT.md; one restores a lost disk. run.sh starts this program."""
 
 import json
 import shutil

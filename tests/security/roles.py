@@ -64,7 +64,7 @@ def main() -> None:
         PAGE.write_text(observed)
     elif observed != committed:
         print(*difflib.unified_diff(committed.splitlines(), observed.splitlines(), n=0), sep="\n")
-        sys.exit("docs/assurance/ROLES.md differs from the node. If intended: UPDATE_DOCS=1 tests/security/schemathesis.sh")
+        sys.exit("ROLES.md differs from the node. If intended: UPDATE_DOCS=1 tests/security/schemathesis.sh")
     print("roles: docs/assurance/ROLES.md matches the node")
 
 

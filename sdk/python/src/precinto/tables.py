@@ -263,7 +263,7 @@ class Tables:
 
         Of the node's member (role `officer`), or `common` to all (role `supervisor`, and another member
         agrees). The node first checks a file of up to 32 MiB as `precinto table publish` does (`bad-file`,
-        `bad-rows`, `bad-codes`). A larger file, or any file at a node of release 8103445, is not checked
+        `bad-rows`, `bad-codes`). A larger file, or any file at a node of release 0.1, is not checked
         and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the

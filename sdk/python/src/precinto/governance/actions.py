@@ -16,7 +16,7 @@ class Add:
 
     kind: ClassVar[str] = "add"
     action: bytes
-    """CBOR of the action `add-member` or `add-node`, which the newcomer signed (docs/assurance/FORMATS.md)."""
+    """CBOR of the newcomer's signed action `add-member` or `add-node` (docs/assurance/FORMATS.md)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -22,7 +22,7 @@ def write_export(frame: pd.DataFrame, path: str | Path) -> None:
     """Writes a data frame as Parquet, XLSX or CSV, by the suffix. A failure leaves the file unchanged.
 
     In CSV, text that a spreadsheet would run as a formula gets an apostrophe, which `read_export` removes.
-    In XLSX (extra `precinto[xlsx]`), codes and times are text, and amounts are numbers (docs/using/EXPORT.md).
+    In XLSX (extra `precinto[xlsx]`), codes and times are text, amounts are numbers (docs/using/EXPORT.md).
     """
     path = Path(path)
     if path.suffix.lower() not in SUFFIXES:

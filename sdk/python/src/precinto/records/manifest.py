@@ -39,7 +39,7 @@ class Exported:
     rows: int
     """Number of the table's rows that belong to the result."""
     disclosure: bytes | None
-    """The exported fields (docs/assurance/FORMATS.md); `None` for a partner's result, or one without a document."""
+    """The exported fields (docs/assurance/FORMATS.md); `None` for a partner's or absent document."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -77,8 +77,8 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
         "File each row of a table as a record, if all rows are valid. A column's name is the field's"
-        " path in the record: reference, result, lines/0/hs (docs/using/IMPORT.md). The import is idempotent:"
-        " rows that are already filed change nothing, so you can repeat an interrupted import."
+        " path in the record: reference, result, lines/0/hs (docs/using/IMPORT.md). The import is"
+        " idempotent: rows that are already filed change nothing, so you can repeat an interrupted import."
     )
     parser.add_argument("type", choices=TYPES, help="record type of the rows")
     parser.add_argument(

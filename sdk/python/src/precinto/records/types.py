@@ -156,7 +156,7 @@ class Record:
     endorsed_by: tuple[str, ...]
     """Other members whose people signed it."""
     document: dict[str, Any] | None = field(metadata={"json": "record"})
-    """As its author wrote it (docs/using/RECORDS.md), decimals as text; `None` if the node does not have it."""
+    """As its author wrote it (docs/using/RECORDS.md), decimals as text; `None` if the node lacks it."""
     partial: bool = False
     """Whether the document has only the fields that its owner shares."""
     lost: bool = False

@@ -4,8 +4,8 @@ Mental model: a bundle shows what the ledger contains, with hashes that lead up 
 majority of the administrations signed that checkpoint. `verify` needs nothing but the bundle and a
 `Trust`: which channel, and who signs for it. It gives a `Proof`, or it raises `ProofError`.
 
-This is written from docs/assurance/FORMATS.md of Precinto alone and shares no code with the ledger, so that one
-of them finds the mistakes of the other. `python -m precinto.verify --help` is the same as a command.
+This is written from docs/assurance/FORMATS.md alone and shares no code with the ledger, so that
+each finds the mistakes of the other. `python -m precinto.verify --help` is the same as a command.
 """
 
 from precinto.verify.authorizations import ProvenAuthorization

@@ -1,4 +1,4 @@
-"""Fields of records: what stands where in a JSON document, as docs/assurance/FORMATS.md of Precinto defines it."""
+"""Fields of records: what stands where in a JSON document, as docs/assurance/FORMATS.md defines it."""
 
 from __future__ import annotations
 
