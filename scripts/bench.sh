@@ -23,9 +23,6 @@ scripts/build-explorer.sh
 # Of the whole workspace, here and below: with some of its packages, dependencies have other features and
 # are compiled again.
 cargo build --release --workspace --bin precinto --bin precinto-load --bin precinto-news --bin precinto-bench-report
-baseline="$CARGO_TARGET_DIR/baseline"
-# A smoke test uses the baseline only if it is already built.
-if [ ${#quick[@]} -eq 0 ]; then scripts/bench-baseline.sh || echo "bench: the baseline was NOT built" >&2; fi
 
 # Figures of an earlier run must not stand beside those of this one.
 rm -rf "$results" "$bench/tmp" "$criterion"
@@ -41,11 +38,6 @@ if [ -d benches/steps ]; then
   cargo bench --workspace --bench '*' -- "${quick[@]}"
 fi
 load network "${quick[@]}" --out "$results/network.json"
-if [ -x "$baseline/precinto" ]; then
-  load compare --baseline "$baseline" "${quick[@]}" --out "$results/compare.json"
-else
-  echo "bench: the ratios to the baseline were NOT measured: run scripts/bench-baseline.sh first" >&2
-fi
 load overload "${quick[@]}" --out "$results/overload.json"
 load members "${quick[@]}" --out "$results/members.json"
 # This measurement needs etcd. The other tables do not depend on it.

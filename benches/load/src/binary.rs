@@ -3,7 +3,6 @@
 use std::{
     io,
     path::{Path, PathBuf},
-    process::Command,
 };
 
 use anyhow::Context;
@@ -25,15 +24,6 @@ pub(crate) struct BuildArgs {
 }
 
 impl BuildArgs {
-    /// Returns the build in `directory`, which has the layout of scripts/bench-baseline.sh.
-    pub(crate) fn of_directory(directory: &Path) -> BuildArgs {
-        BuildArgs {
-            binary: Some(directory.join("precinto")),
-            contracts: Some(directory.join("contracts")),
-            network_configs: Some(directory.join("network-configs")),
-        }
-    }
-
     /// Selects this build for all networks that this process creates.
     pub(crate) fn choose(&self) -> anyhow::Result<()> {
         let or_beside = |given: Option<&PathBuf>, name: &str| {
@@ -44,21 +34,6 @@ impl BuildArgs {
         select(or_beside(self.contracts.as_ref(), "contracts"), Program::choose_contracts)?;
         let network_configs = or_beside(self.network_configs.as_ref(), "network-configs");
         select(network_configs, Program::choose_network_configs)
-    }
-
-    /// Returns a command that starts this program again, for this build.
-    pub(crate) fn child(&self) -> io::Result<Command> {
-        let mut command = Command::new(std::env::current_exe()?);
-        for (flag, path) in [
-            ("--binary", &self.binary),
-            ("--contracts", &self.contracts),
-            ("--network-configs", &self.network_configs),
-        ] {
-            if let Some(path) = path {
-                command.arg(flag).arg(path);
-            }
-        }
-        Ok(command)
     }
 }
 

@@ -8,11 +8,8 @@ use std::{
     time::Instant,
 };
 
-use anyhow::{Context, bail, ensure};
-use precinto_bench_report::{
-    compare::Records,
-    results::{Lists, News},
-};
+use anyhow::{Context, bail};
+use precinto_bench_report::results::{Lists, News};
 use precinto_cluster_tests::{Network, VOTERS, built};
 use tokio::task::spawn_blocking;
 
@@ -54,32 +51,10 @@ pub(crate) async fn records(bench: &Bench, rows: usize) -> anyhow::Result<Lists>
     Ok(Lists { rows, first_import_s, second_import_s, export_s: seconds(export).await? })
 }
 
-/// Files the control results of a JSON Lines file once, and checks that the export has all of them.
-pub(crate) async fn file_and_export(bench: &Bench, results: &Path) -> anyhow::Result<Records> {
-    let lines = |file: &Path| fs::read_to_string(file).map(|text| text.lines().count());
-    let count = lines(results)?;
-    let filed_s = seconds(command(&bench.network, &FILE, Some(results))).await?;
-    let exported = bench.network.root().join("exported.jsonl");
-    let mut export = command(&bench.network, &EXPORT, None);
-    export.stdout(fs::File::create(&exported)?);
-    let exported_s = seconds(export).await?;
-    let exported = lines(&exported)?;
-    ensure!(exported == count, "{exported} of {count} control results were exported");
-    Ok(Records { count, filed_s, exported_s })
-}
-
 /// Makes up so many control results; the file that has them.
 pub(crate) async fn sample(network: &Network, count: usize) -> anyhow::Result<PathBuf> {
-    sample_with(network.program().command::<&str>([]), network.root(), count).await
-}
-
-/// Like [`sample`], below `directory`. `sample` is a command of the binary, without arguments.
-pub(crate) async fn sample_with(
-    mut sample: Command,
-    directory: &Path,
-    count: usize,
-) -> anyhow::Result<PathBuf> {
-    let folder = directory.join("sample");
+    let mut sample = network.program().command::<&str>([]);
+    let folder = network.root().join("sample");
     let count = count.to_string();
     sample.args(["sample", "--images", "0"]);
     sample.args(["--control-results", &count, "--declarations", &count]).arg(&folder);

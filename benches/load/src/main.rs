@@ -18,7 +18,6 @@
 
 mod analytics;
 mod binary;
-mod compare;
 mod drive;
 mod etcd;
 mod exchange;
@@ -80,18 +79,13 @@ enum Command {
         /// Records
         #[arg(long)]
         records: u64,
-        /// Measure only the fill, and the disk use and memory afterwards; name the result fill-RECORDS.json
+        /// Measure only the fill, and the disk use and memory afterwards; the page's tables need a full run
         #[arg(long)]
         fill_only: bool,
         /// Only show that it works
         #[arg(long)]
         quick: bool,
     },
-    /// Run a baseline build and this build alternately, and compare their medians
-    Compare(compare::CompareArgs),
-    /// Measure one run of `compare`
-    #[command(hide = true)]
-    CompareRun(compare::RunArgs),
     /// Offer three times the peak load without retries
     Overload {
         /// Run a short smoke test
@@ -104,7 +98,7 @@ enum Command {
         #[arg(long)]
         quick: bool,
     },
-    /// Measure networks of 3, 5 and 8 members
+    /// Measure networks of 5 and 8 members
     Members {
         /// Run a short smoke test
         #[arg(long)]
@@ -233,8 +227,6 @@ async fn main() -> anyhow::Result<()> {
             let seconds = Extent::new(*quick).seconds;
             serde_json::to_value(growth::measure(*records, seconds).await?)?
         }
-        Command::Compare(args) => serde_json::to_value(compare::measure(args, &cli.build).await?)?,
-        Command::CompareRun(args) => serde_json::to_value(compare::run(args).await?)?,
         Command::Overload { quick } => serde_json::to_value(overload::measure(*quick).await?)?,
         Command::Etcd { quick } => serde_json::to_value(etcd::measure(*quick).await?)?,
         Command::Members { quick } => serde_json::to_value(members::measure(*quick).await?)?,
@@ -322,17 +314,10 @@ mod tests {
 
     #[test]
     fn the_binary_can_be_named_before_or_after_any_command() {
-        for line in [
-            "load links --binary old",
-            "load --binary old point --endorse",
-            "load --binary old compare --baseline base --only single batches --runs 1",
-            "load --binary old compare-run --out run.json --quick --only fill --only records",
-        ] {
+        for line in ["load links --binary old", "load --binary old point --endorse"] {
             let cli = Cli::try_parse_from(line.split(' ')).unwrap();
             assert_eq!(cli.build.binary, Some(PathBuf::from("old")), "{line}");
         }
-        for line in ["load point --endorse --unsigned", "load compare --baseline base --runs 0"] {
-            assert!(Cli::try_parse_from(line.split(' ')).is_err(), "{line}");
-        }
+        assert!(Cli::try_parse_from(["load", "point", "--endorse", "--unsigned"]).is_err());
     }
 }

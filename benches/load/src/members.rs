@@ -1,4 +1,4 @@
-//! Networks of 3, 5 and 8 members with one node each: speed, traffic and disk use.
+//! Networks of 5 and 8 members with one node each: speed, traffic and disk use.
 
 use std::time::Duration;
 
@@ -21,7 +21,8 @@ use crate::{
 /// The shipped network of eight members. Its first five nodes are voters, and the others are learners.
 const TEMPLATE: &str = include_str!("../../../network-configs/cadena.toml");
 
-const SIZES: [usize; 3] = [3, 5, 8];
+/// Numbers of members. [`crate::suite`] measures three members.
+const SIZES: [usize; 2] = [5, 8];
 
 const PEER_BYTES: &str = "precinto_peer_bytes_total";
 

@@ -27,7 +27,7 @@ pub(crate) struct Extent {
     /// Rows of a list.
     rows: usize,
     /// Control results filed at once.
-    pub(crate) filed: usize,
+    filed: usize,
     suspensions: usize,
 }
 
@@ -49,7 +49,7 @@ impl Extent {
     }
 
     /// Returns a closed loop of single requests.
-    pub(crate) fn closed(self, kind: Kind, clients: usize, at: At) -> Workload {
+    fn closed(self, kind: Kind, clients: usize, at: At) -> Workload {
         Workload {
             arrival: Arrival::Closed,
             clients,

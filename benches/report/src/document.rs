@@ -30,7 +30,7 @@ pub fn renew(document: &str, render: impl Fn(&str) -> Option<String>) -> anyhow:
         let table = render(name).with_context(|| format!("there is no table {name:?}"))?;
         let table = table.trim();
         renewed += before;
-        renewed += &format!("{BEGIN}{name}{END}\n\n{table}\n\n{close}");
+        renewed += &format!("{BEGIN}{name}{END}\n{table}\n{close}");
         rest = &marked[after + close.len()..];
     }
     Ok(renewed + rest)
@@ -62,8 +62,8 @@ mod tests {
     #[test]
     fn what_stands_between_markers_is_replaced_and_nothing_else() {
         let renewed = renew(DOCUMENT, |name| Some(format!("table {name}\n"))).unwrap();
-        let expected = "a\n<!-- bench:x -->\n\ntable x\n\n<!-- /bench:x -->\nb\n<!-- bench:y -->\n\n\
-                        table y\n\n<!-- /bench:y -->\nc\n";
+        let expected = "a\n<!-- bench:x -->\ntable x\n<!-- /bench:x -->\nb\n<!-- bench:y -->\n\
+                        table y\n<!-- /bench:y -->\nc\n";
         assert_eq!(renewed, expected);
         let again = renew(&renewed, |name| Some(format!("table {name}"))).unwrap();
         assert_eq!(again, renewed);
@@ -72,8 +72,8 @@ mod tests {
     #[test]
     fn renewing_one_table_leaves_the_others() {
         let renewed = |name| renew_one(DOCUMENT, name, |_| Some("new".into()));
-        assert_eq!(renewed("x").unwrap(), DOCUMENT.replace("old", "\nnew\n"));
-        assert_eq!(renewed("y").unwrap(), DOCUMENT.replace("--><!--", "-->\n\nnew\n\n<!--"));
+        assert_eq!(renewed("x").unwrap(), DOCUMENT.replace("old", "new"));
+        assert_eq!(renewed("y").unwrap(), DOCUMENT.replace("--><!--", "-->\nnew\n<!--"));
         assert!(renewed("z").is_err());
     }
 

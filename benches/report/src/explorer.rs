@@ -1,10 +1,11 @@
 //! Response times of the explorer's searches and lists, with their target.
 
-use std::fmt::Write;
-
 use serde::{Deserialize, Serialize};
 
-use crate::targets::whole;
+use crate::{
+    tables::Table,
+    targets::{mark, whole},
+};
 
 /// Target for the 95th percentile of every request, in milliseconds.
 const TARGET_MS: f64 = 100.0;
@@ -32,19 +33,25 @@ pub struct Timed {
 }
 
 impl Explorer {
-    /// Returns the figures beside their target, as a Markdown table.
+    /// Returns the slowest search and the slowest other request beside their target, as a Markdown table.
     pub fn table(&self) -> String {
         let build = if self.optimized { "release" } else { "development" };
-        let mut table = format!(
-            "| {} records of each kind, {build} build | p50 ms | p95 ms | p95 under {TARGET_MS} ms |\n\
-             | --- | --- | --- | --- |\n",
-            whole(self.records as f64)
-        );
-        for Timed { what, p50_ms, p95_ms } in &self.requests {
-            let verdict = if *p95_ms < TARGET_MS { "reached" } else { "**not reached**" };
-            writeln!(table, "| {what} | {p50_ms:.1} | {p95_ms:.1} | {verdict} |")
-                .expect("writing to a string succeeds");
+        let title = format!("{} records of each kind, {build} build", whole(self.records as f64));
+        let target = format!("p95 under {TARGET_MS} ms");
+        let mut table = Table::new(&[title.as_str(), "p50 ms", "p95 ms", target.as_str()]);
+        let (searches, others): (Vec<&Timed>, Vec<&Timed>) =
+            self.requests.iter().partition(|it| it.what.starts_with("search"));
+        for (name, group) in [("searches", searches), ("other requests", others)] {
+            let Some(slowest) = group.iter().max_by(|a, b| a.p95_ms.total_cmp(&b.p95_ms)) else {
+                continue;
+            };
+            table.row([
+                format!("slowest of {} {name} ({})", group.len(), slowest.what),
+                format!("{:.1}", slowest.p50_ms),
+                format!("{:.1}", slowest.p95_ms),
+                mark(slowest.p95_ms < TARGET_MS).to_owned(),
+            ]);
         }
-        table
+        table.finish()
     }
 }

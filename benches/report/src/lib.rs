@@ -4,23 +4,25 @@
 //! `precinto-load` measures and writes [`results`] as JSON, one file per run; criterion keeps those of
 //! the single steps in its own directory ([`steps`]). [`tables`] makes Markdown of them, and
 //! [`document`] puts each table between its markers in docs/assurance/BENCHMARKS.md, so that no figure there is
-//! typed by hand. [`targets`] holds the absolute targets, and [`compare`] those that are ratios.
+//! typed by hand. Each table shows the targets of its own figures.
 //!
 //! # Invariants
 //! * A figure that was not measured is shown as missing, never as the one of an earlier run.
 //! * What misses its target is marked.
+//! * A figure appears in one table only, and the number of lines does not depend on the results.
 #![forbid(unsafe_code)]
 
 pub mod analytics;
-pub mod compare;
 pub mod document;
 pub mod etcd;
 pub mod explorer;
+mod growth;
 pub mod import;
 pub mod library;
 pub mod links;
 pub mod members;
 pub mod overload;
+mod points;
 pub mod results;
 pub mod steps;
 pub mod tables;

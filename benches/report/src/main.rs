@@ -55,7 +55,6 @@ fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
             "network.json" => results.network = Some(parse(&path)?),
             "failover.json" => results.failover = Some(parse(&path)?),
             "links.json" => results.links = Some(parse(&path)?),
-            "compare.json" => results.comparison = Some(parse(&path)?),
             "overload.json" => results.overload = Some(parse(&path)?),
             "etcd.json" => results.etcd = Some(parse(&path)?),
             "members.json" => results.members = Some(parse(&path)?),
@@ -65,7 +64,6 @@ fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
             "explorer.json" => results.explorer = Some(parse(&path)?),
             "training-set.json" => results.training_sets = Some(parse(&path)?),
             name if name.starts_with("growth-") => results.growth.push(parse(&path)?),
-            name if name.starts_with("fill-") => results.fills.push(parse(&path)?),
             _ => {}
         }
     }

@@ -62,6 +62,10 @@ impl Load {
         format!("{:.1} / {:.1}", self.done.latency.p50, self.done.latency.p99)
     }
 
+    fn speed(&self) -> String {
+        format!("{}/s, {} ms", whole(self.done.per_second), self.latency())
+    }
+
     fn cpu(&self) -> String {
         let us = |leader| whole(self.largest(leader, |cost, _| cost.cpu_us));
         format!("{} / {}", us(true), us(false))
@@ -80,33 +84,22 @@ fn gigabytes(bytes_per_record: f64) -> String {
 }
 
 impl Members {
-    /// Returns rate, latency and CPU time as a Markdown table.
+    /// Returns speed, traffic and disk use as a Markdown table. Batches cause almost the same traffic as
+    /// single requests, so the table shows only the latter.
     pub fn table(&self) -> String {
-        let cpu = "CPU us per transaction, leader / busiest follower";
+        let cpu = "CPU us, leader / busiest follower";
+        let traffic = "GB per million, sent / received";
+        let disk = |it: &Size| gigabytes(it.ledger_bytes as f64 / it.records as f64);
         [
             self.head("members"),
             self.row("1 client: p50 / p99 ms", |it| it.one.latency()),
-            self.row("256 clients: transactions/s", |it| whole(it.singles.done.per_second)),
-            self.row("256 clients: p50 / p99 ms", |it| it.singles.latency()),
+            self.row("256 clients", |it| it.singles.speed()),
             self.row(&format!("256 clients: {cpu}"), |it| it.singles.cpu()),
-            self.row("8 x 500: transactions/s", |it| whole(it.batches.done.per_second)),
-            self.row("8 x 500: p50 / p99 ms", |it| it.batches.latency()),
+            self.row("8 x 500", |it| it.batches.speed()),
             self.row(&format!("8 x 500: {cpu}"), |it| it.batches.cpu()),
-        ]
-        .concat()
-    }
-
-    /// Returns traffic and disk use in GB per million records, as a Markdown table.
-    pub fn sizing(&self) -> String {
-        let (leader, follower) = ("leader, sent / received", "busiest follower, sent / received");
-        let disk = |it: &Size| gigabytes(it.ledger_bytes as f64 / it.records as f64);
-        [
-            self.head("GB per million records, by members"),
-            self.row(&format!("256 clients: {leader}"), |it| it.singles.traffic(true)),
-            self.row(&format!("256 clients: {follower}"), |it| it.singles.traffic(false)),
-            self.row(&format!("8 x 500: {leader}"), |it| it.batches.traffic(true)),
-            self.row(&format!("8 x 500: {follower}"), |it| it.batches.traffic(false)),
-            self.row("ledger on each node's disk (records measured)", |it| {
+            self.row(&format!("leader: {traffic}"), |it| it.singles.traffic(true)),
+            self.row(&format!("busiest follower: {traffic}"), |it| it.singles.traffic(false)),
+            self.row("ledger on disk: GB per million (records measured)", |it| {
                 format!("{} ({})", disk(it), whole(it.records as f64))
             }),
         ]

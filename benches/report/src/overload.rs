@@ -6,18 +6,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     results::Latency,
-    tables::{Table, failed, ms},
-    targets::whole,
+    tables::{Table, failed, percentiles},
+    targets::{mark, whole},
 };
 
 /// Scheduled load, as a multiple of the peak.
 pub const FACTOR: f64 = 3.0;
 
 /// Target: share of the peak that is still committed.
-pub(crate) const MIN_SHARE: f64 = 0.9;
+const MIN_SHARE: f64 = 0.9;
 
 /// Target: 99th percentile of the time until a refusal, in milliseconds.
-pub(crate) const MAX_REFUSAL_MS: f64 = 1_000.0;
+const MAX_REFUSAL_MS: f64 = 1_000.0;
 
 /// Share of the scheduled load that the generator must send for a valid measurement.
 const MIN_OFFERED: f64 = 0.95;
@@ -55,55 +55,87 @@ pub struct OverloadRun {
 }
 
 impl OverloadRun {
-    pub(crate) fn offered_factor(&self) -> f64 {
+    fn offered_factor(&self) -> f64 {
         self.offered_per_second / self.peak_per_second
     }
 
-    pub(crate) fn was_offered(&self) -> bool {
+    fn was_offered(&self) -> bool {
         self.offered_factor() >= FACTOR * MIN_OFFERED
     }
 
-    pub(crate) fn share(&self) -> f64 {
+    fn share(&self) -> f64 {
         self.committed_per_second / self.peak_per_second
     }
 
-    pub(crate) fn refused_count(&self) -> u64 {
-        self.refused.values().sum()
+    fn keeps_committing(&self) -> bool {
+        self.was_offered() && self.share() >= MIN_SHARE
+    }
+
+    fn refuses_the_excess(&self) -> bool {
+        let refused: u64 = self.refused.values().sum();
+        let all_retryable = refused > 0 && self.with_retry_after == refused;
+        let finished = self.unfinished.values().sum::<u64>() == 0;
+        all_retryable && finished && self.refusal_latency.p99 <= MAX_REFUSAL_MS
     }
 }
 
 impl Overload {
-    /// Returns the results as a Markdown table, with a column for each request size.
+    /// Returns the results as a Markdown table, with a row for each request size.
     pub fn table(&self) -> String {
-        let sizes: Vec<String> = self.rows.iter().map(|run| run.batch.to_string()).collect();
-        let heads = ["transactions per request"].into_iter();
-        let heads: Vec<&str> = heads.chain(sizes.iter().map(String::as_str)).collect();
-        let mut table = Table::new(&heads);
-        let mut row = |name: &str, of: fn(&OverloadRun) -> String| {
-            table.row([name.to_owned()].into_iter().chain(self.rows.iter().map(of)));
-        };
-        row("peak, transactions/s", |run| whole(run.peak_per_second));
-        row("offered, transactions/s", |run| {
+        let mut table = Table::new(&[
+            "transactions per request",
+            "offered per second",
+            "committed per second",
+            "commits, p50 / p99 ms",
+            "refused",
+            "refusals, p50 / p99 ms",
+            "unfinished",
+            "commit target",
+            "refusal target",
+        ]);
+        for run in &self.rows {
             let short = if run.was_offered() { "" } else { "; **the generator fell behind**" };
-            let rate = whole(run.offered_per_second);
-            format!("{rate} ({:.1} times the peak{short})", run.offered_factor())
-        });
-        row("generator's lag, p50 / p99 ms", |run| percentiles(run.lag));
-        row("committed, transactions/s", |run| {
-            format!("{} ({:.0} % of the peak)", whole(run.committed_per_second), run.share() * 1e2)
-        });
-        row("commits, p50 / p99 ms", |run| percentiles(run.commit_latency));
-        row("refused", |run| failed(run.refused.iter()));
-        row("refusals, p50 / p99 ms", |run| percentiles(run.refusal_latency));
-        row("retryable with `Retry-After`", |run| match run.refused_count() {
-            0 => "no refusals".to_owned(),
-            all => format!("{:.1} %", run.with_retry_after as f64 * 1e2 / all as f64),
-        });
-        row("neither committed nor refused", |run| failed(run.unfinished.iter()));
+            let (offered, factor) = (whole(run.offered_per_second), run.offered_factor());
+            let (committed, percent) = (whole(run.committed_per_second), run.share() * 1e2);
+            table.row([
+                run.batch.to_string(),
+                format!("{offered} ({factor:.1} times the peak{short})"),
+                format!("{committed} ({percent:.0} % of the peak)"),
+                percentiles(run.commit_latency),
+                failed(run.refused.iter()),
+                percentiles(run.refusal_latency),
+                failed(run.unfinished.iter()),
+                mark(run.keeps_committing()).to_owned(),
+                mark(run.refuses_the_excess()).to_owned(),
+            ]);
+        }
         table.finish()
     }
 }
 
-fn percentiles(latency: Latency) -> String {
-    format!("{} / {}", ms(latency.p50), ms(latency.p99))
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn overload_counts_only_if_it_was_offered_and_every_refusal_invites_a_retry() {
+        let good = OverloadRun {
+            batch: 1,
+            peak_per_second: 1_000.0,
+            offered_per_second: 3_000.0,
+            lag: Latency::default(),
+            committed_per_second: 900.0,
+            commit_latency: Latency::default(),
+            refused: [("overloaded".to_owned(), 10)].into(),
+            with_retry_after: 10,
+            refusal_latency: Latency::default(),
+            unfinished: BTreeMap::new(),
+        };
+        assert!(good.keeps_committing() && good.refuses_the_excess());
+        assert!(!OverloadRun { offered_per_second: 2_000.0, ..good.clone() }.keeps_committing());
+        assert!(!OverloadRun { committed_per_second: 899.0, ..good.clone() }.keeps_committing());
+        assert!(!OverloadRun { with_retry_after: 9, ..good.clone() }.refuses_the_excess());
+        let unfinished = [("pending".to_owned(), 1)].into();
+        assert!(!OverloadRun { unfinished, ..good }.refuses_the_excess());
+    }
 }

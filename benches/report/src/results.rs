@@ -373,13 +373,6 @@ pub struct Filled {
     pub idle_rss_bytes: u64,
 }
 
-impl From<&GrowthRun> for Filled {
-    fn from(run: &GrowthRun) -> Filled {
-        let GrowthRun { records, fill_per_second, disk, idle_rss_bytes, .. } = *run;
-        Filled { records, fill_per_second, disk, idle_rss_bytes }
-    }
-}
-
 /// A network with so many records.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct GrowthRun {

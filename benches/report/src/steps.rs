@@ -8,6 +8,14 @@ use std::{
 use anyhow::Context;
 use serde::Deserialize;
 
+use crate::tables::{MISSING, Table};
+
+/// Separator between a step's name and its budget.
+const BUDGET: &str = "/budget ";
+
+/// Prefixes of the steps that have their own row. The others appear only if they exceed their budget.
+const SHOWN: [&str; 3] = ["execution/", "proofs/", "signatures/verify"];
+
 /// A step.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Step {
@@ -15,6 +23,50 @@ pub struct Step {
     pub name: String,
     /// Median time, nanoseconds.
     pub median_ns: f64,
+}
+
+impl Step {
+    /// Returns the name without the budget, and the budget, such as `20 us`.
+    fn name_and_budget(&self) -> (&str, &str) {
+        self.name.split_once(BUDGET).unwrap_or((&self.name, ""))
+    }
+
+    /// Returns whether the step kept its budget. A step without a readable budget did not.
+    fn is_within_budget(&self) -> bool {
+        let (number, unit_ns) = match self.name_and_budget().1.split_once(' ') {
+            Some((number, "us")) => (number, 1e3),
+            Some((number, "ms")) => (number, 1e6),
+            _ => return false,
+        };
+        number.parse::<f64>().is_ok_and(|budget| self.median_ns <= budget * unit_ns)
+    }
+}
+
+/// Returns the main steps as a Markdown table. The last row names the other steps that exceed their budget.
+pub(crate) fn table(steps: &[Step]) -> String {
+    if steps.is_empty() {
+        return MISSING.into();
+    }
+    let (shown, others): (Vec<&Step>, Vec<&Step>) =
+        steps.iter().partition(|step| SHOWN.iter().any(|prefix| step.name.starts_with(*prefix)));
+    let median = |step: &Step| format!("{:.2}", step.median_ns / 1e3);
+    let mut table = Table::new(&["step", "median, us", "budget"]);
+    for step in shown {
+        let (name, budget) = step.name_and_budget();
+        let mark = if step.is_within_budget() { "" } else { ": **exceeded**" };
+        table.row([name.to_owned(), median(step), format!("{budget}{mark}")]);
+    }
+    let mut exceeded = Vec::new();
+    for step in others.iter().copied().filter(|step| !step.is_within_budget()) {
+        let (name, budget) = step.name_and_budget();
+        exceeded.push(format!("{name}: {} (budget {budget})", median(step)));
+    }
+    let budgets = match exceeded.len() {
+        0 => "all kept".to_owned(),
+        count => format!("{count} **exceeded**"),
+    };
+    table.row([format!("{} other steps", others.len()), exceeded.join("; "), budgets]);
+    table.finish()
 }
 
 /// `benchmark.json` of criterion, the part that is used.
@@ -77,6 +129,25 @@ fn folders(folder: &Path) -> io::Result<Vec<PathBuf>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_step_beyond_its_budget_is_named() {
+        let steps = [
+            ("log/fast/budget 2 us", 2e3),
+            ("log/slow/budget 0.5 ms", 6e5),
+            ("proofs/fast/budget 1 ms", 2e3),
+            ("proofs/slow/budget 1 us", 2e3),
+        ];
+        let text = table(&steps.map(|(name, median_ns)| Step { name: name.into(), median_ns }));
+        assert_eq!(
+            text.lines().skip(2).collect::<Vec<_>>(),
+            [
+                "| proofs/fast | 2.00 | 1 ms |",
+                "| proofs/slow | 2.00 | 1 us: **exceeded** |",
+                "| 2 other steps | log/slow: 600.00 (budget 0.5 ms) | 1 **exceeded** |",
+            ]
+        );
+    }
 
     #[test]
     fn criterions_files_are_found_and_read() {

@@ -1,27 +1,25 @@
 //! The tables.
 
-use std::{collections::BTreeSet, fmt::Display};
+use std::fmt::Display;
 
 use crate::{
     analytics::Analytics,
-    compare::{self, Comparison},
     etcd::Etcd,
     explorer::Explorer,
+    growth,
+    import::Imports,
+    library::TrainingSets,
+    links::SlowLinks,
     members::Members,
     overload::Overload,
-    results::{
-        Arrival, At, Done, Exchange, Failover, Filled, GrowthRun, Keys, Kind, Latency, Lists,
-        Machine, NetworkRun, NodeCost, Point,
-    },
-    steps::Step,
-    targets::{self, whole},
+    points,
+    results::{Exchange, Failover, GrowthRun, Latency, Machine, NetworkRun},
+    steps::{self, Step},
+    targets::{verdict, whole},
 };
 
 /// What stands where nothing was measured.
 pub(crate) const MISSING: &str = "not measured";
-
-/// What stands between a step's name and its budget.
-const BUDGET: &str = "/budget ";
 
 /// All results of one run of the benchmarks.
 #[derive(Debug, Default)]
@@ -35,9 +33,9 @@ pub struct Results {
     /// A separate failover run, which takes precedence over the one in `network`.
     pub failover: Option<Failover>,
     /// Networks with slow links.
-    pub links: Option<crate::links::SlowLinks>,
+    pub links: Option<SlowLinks>,
     /// Dry runs of large imports.
-    pub imports: Option<crate::import::Imports>,
+    pub imports: Option<Imports>,
     /// What partners are given.
     pub exchange: Option<Exchange>,
     /// Risk models.
@@ -45,13 +43,9 @@ pub struct Results {
     /// Searches and lists of the explorer.
     pub explorer: Option<Explorer>,
     /// Builds of X-ray training sets.
-    pub training_sets: Option<crate::library::TrainingSets>,
+    pub training_sets: Option<TrainingSets>,
     /// Growing networks, by their records.
     pub growth: Vec<GrowthRun>,
-    /// Separate fills, which take precedence over those in `growth`.
-    pub fills: Vec<Filled>,
-    /// This build against the baseline.
-    pub comparison: Option<Comparison>,
     /// Load beyond capacity.
     pub overload: Option<Overload>,
     /// An etcd cluster.
@@ -63,68 +57,34 @@ pub struct Results {
 impl Results {
     /// The table of that name, in Markdown; nothing if there is no such table.
     pub fn table(&self, name: &str) -> Option<String> {
-        let network = |table: fn(&NetworkRun) -> String| {
-            self.network.as_ref().map_or_else(|| MISSING.to_owned(), table)
-        };
+        let network = |table: fn(&NetworkRun) -> String| or_missing(self.network.as_ref(), table);
         Some(match name {
-            "machine" => self.machine.as_ref().map_or_else(|| MISSING.to_owned(), machine),
-            "targets" => self.targets(),
-            "ratios" => {
-                compare::ratios(self.comparison.as_ref(), &self.all_fills(), self.overload.as_ref())
-            }
-            "profile" => or_missing(self.comparison.as_ref(), Comparison::profile),
+            "machine" => or_missing(self.machine.as_ref(), machine),
+            "transactions" => network(points::transactions),
+            "threads" => network(points::threads),
+            "variants" => network(points::variants),
             "overload" => or_missing(self.overload.as_ref(), Overload::table),
             "etcd" => or_missing(self.etcd.as_ref(), Etcd::table),
             "members" => or_missing(self.members.as_ref(), Members::table),
-            "sizing" => or_missing(self.members.as_ref(), Members::sizing),
-            "steps" => steps(&self.steps),
-            "transactions" => network(|run| points(&run.points, |point| only(point, true))),
-            "queries" => network(|run| points(&run.points, |point| only(point, false))),
-            "mixed" => network(|run| points(&run.points, |point| point.done.len() > 1)),
-            "threads" => network(|run| threads(&run.points)),
-            "endorsement" => network(|run| points(&run.endorsement, |_| true)),
-            "attestation" => network(|run| points(&run.attestation, |_| true)),
+            "queries" => network(points::queries),
+            "mixed" => network(points::mixed),
+            "idle" => network(growth::idle),
+            "growth" => growth::table(&self.growth),
             "failover" => match &self.failover {
                 Some(run) => failover(run),
                 None => network(|run| failover(&run.failover)),
             },
-            "links" => self.links.as_ref().map_or_else(|| MISSING.to_owned(), |it| it.table()),
-            "import" => self.imports.as_ref().map_or_else(|| MISSING.to_owned(), |it| it.table()),
-            "lists" => network(|run| lists(&run.lists)),
-            "records" => network(|run| lists(&run.records)),
-            "exchange" => self.exchange.as_ref().map_or_else(|| MISSING.to_owned(), exchange),
-            "analytics" => {
-                self.analytics.as_ref().map_or_else(|| MISSING.to_owned(), Analytics::table)
-            }
-            "explorer" => {
-                self.explorer.as_ref().map_or_else(|| MISSING.to_owned(), Explorer::table)
-            }
-            "training-set" => {
-                self.training_sets.as_ref().map_or_else(|| MISSING.to_owned(), |it| it.table())
-            }
+            "links" => or_missing(self.links.as_ref(), SlowLinks::table),
             "news" => network(news),
-            "growth" => growth(&self.growth),
-            "growth-latency" => growth_latency(&self.growth),
+            "lists" => network(lists),
+            "import" => or_missing(self.imports.as_ref(), Imports::table),
+            "exchange" => or_missing(self.exchange.as_ref(), exchange),
+            "analytics" => or_missing(self.analytics.as_ref(), Analytics::table),
+            "explorer" => or_missing(self.explorer.as_ref(), Explorer::table),
+            "training-set" => or_missing(self.training_sets.as_ref(), TrainingSets::table),
+            "steps" => steps::table(&self.steps),
             _ => return None,
         })
-    }
-
-    fn all_fills(&self) -> Vec<Filled> {
-        self.fills.iter().copied().chain(self.growth.iter().map(Filled::from)).collect()
-    }
-
-    fn targets(&self) -> String {
-        let mut table = Table::new(&["target", "measured", ""]);
-        let (network, exchange) = (self.network.as_ref(), self.exchange.as_ref());
-        for target in targets::all(network, exchange, &self.growth, &self.all_fills()) {
-            let (figure, mark) = match target.measured {
-                None => (MISSING.to_owned(), ""),
-                Some(measured) if measured.reached => (measured.figure, "reached"),
-                Some(measured) => (measured.figure, "**not reached**"),
-            };
-            table.row([target.what.to_owned(), figure, mark.to_owned()]);
-        }
-        table.finish()
     }
 }
 
@@ -136,7 +96,7 @@ fn or_missing<T>(results: Option<&T>, table: fn(&T) -> String) -> String {
 pub(crate) struct Table(String);
 
 impl Table {
-    pub(crate) fn new(heads: &[&str]) -> Table {
+    pub(crate) fn new(heads: &[impl Display]) -> Table {
         let mut table = Table(String::new());
         table.row(heads);
         table.row(heads.iter().map(|_| "---"));
@@ -157,72 +117,19 @@ impl Table {
 }
 
 fn machine(machine: &Machine) -> String {
-    let mut table = Table::new(&["", ""]);
-    let features = machine.cpu_features.join(", ");
-    let memory = format!("{:.1} GiB", machine.memory_mib as f64 / 1024.0);
-    let sync = machine.sync;
-    let sync = format!("p50 {:.0} us, p99 {:.0} us", sync.p50_us, sync.p99_us);
-    table.row(["processor", &format!("{}; {} cores; {features}", machine.cpu, machine.cores)]);
-    table.row(["memory", &memory]);
-    table.row(["kernel", &machine.kernel]);
-    table.row(["disk of the networks", &machine.disk]);
-    table.row(["4 KiB append and fdatasync", &sync]);
-    table.row(["build", &format!("{}, commit {}", machine.profile, machine.commit)]);
-    table.row(["load average before", &format!("{:.2}", machine.load_average)]);
-    table.finish()
+    let Machine { cpu, cores, kernel, disk, profile, commit, load_average, sync, .. } = machine;
+    format!(
+        "{cpu}, {cores} cores ({}), {:.1} GiB of memory, {kernel}; {profile} build of commit {commit}.\n\
+         Disk: {disk}; a 4 KiB append with fdatasync takes {:.0} us (p50) and {:.0} us (p99). Load \
+         average before the run: {load_average:.2}.",
+        machine.cpu_features.join(", "),
+        machine.memory_mib as f64 / 1024.0,
+        sync.p50_us,
+        sync.p99_us,
+    )
 }
 
-fn steps(steps: &[Step]) -> String {
-    if steps.is_empty() {
-        return MISSING.into();
-    }
-    let mut table = Table::new(&["step", "median, us", "budget"]);
-    for step in steps {
-        let (name, budget) = step.name.split_once(BUDGET).unwrap_or((&step.name, ""));
-        table.row([name, &format!("{:.2}", step.median_ns / 1e3), budget]);
-    }
-    table.finish()
-}
-
-/// Whether a point consists of transactions alone, or of questions of one kind.
-fn only(point: &Point, transactions: bool) -> bool {
-    point.done.len() == 1 && point.workload.mix.has(Kind::Certify) == transactions
-}
-
-fn arrival(point: &Point) -> String {
-    let workload = &point.workload;
-    let clients = match workload.batch {
-        1 => workload.clients.to_string(),
-        batch if workload.mix.has(Kind::Certify) => format!("{} x {batch}", workload.clients),
-        _ => workload.clients.to_string(),
-    };
-    match workload.arrival {
-        Arrival::Closed => clients,
-        Arrival::Open { per_second } => format!("open, {} a second", whole(per_second)),
-    }
-}
-
-fn what(point: &Point, done: &Done) -> String {
-    let mut what = match done.kind {
-        Kind::Certify if point.workload.endorse => "certify, two members sign".to_owned(),
-        Kind::Certify if !point.workload.attest => "certify, no checkpoints".to_owned(),
-        kind => kind.to_string(),
-    };
-    if done.kind != Kind::Certify && point.workload.keys == Keys::Zipf {
-        what += ", Zipf";
-    }
-    what
-}
-
-fn at(point: &Point) -> &'static str {
-    match point.workload.at {
-        At::Leader => "leader",
-        At::Follower => "follower",
-        At::Spread => "all voters",
-    }
-}
-
-pub(crate) fn ms(value: f64) -> String {
+fn ms(value: f64) -> String {
     match value {
         small if small < 10.0 => format!("{small:.2}"),
         middle if middle < 100.0 => format!("{middle:.1}"),
@@ -230,52 +137,9 @@ pub(crate) fn ms(value: f64) -> String {
     }
 }
 
-fn latency(latency: &Latency) -> [String; 4] {
-    [latency.p50, latency.p99, latency.p999, latency.max].map(ms)
-}
-
-/// Highest of the nodes.
-fn largest(point: &Point, of: impl Fn(&NodeCost) -> f64) -> f64 {
-    point.nodes.iter().map(of).fold(0.0, f64::max)
-}
-
-fn points(points: &[Point], of: impl Fn(&Point) -> bool) -> String {
-    let mut table = Table::new(&[
-        "clients",
-        "at",
-        "what",
-        "per second",
-        "p50 ms",
-        "p99 ms",
-        "p99.9 ms",
-        "max ms",
-        "failed",
-        "node CPU us each",
-        "generator CPU us each",
-        "memory MB",
-        "fdatasync p50 us",
-    ]);
-    for point in points.iter().filter(|point| of(point)) {
-        for done in &point.done {
-            let [p50, p99, p999, max] = latency(&done.latency);
-            table.row([
-                arrival(point),
-                at(point).into(),
-                what(point, done),
-                whole(done.per_second),
-                p50,
-                p99,
-                p999,
-                max,
-                failed(done.failed.iter()),
-                format!("{:.0}", largest(point, |node| node.cpu_us)),
-                format!("{:.0}", point.generator_cpu_us),
-                format!("{:.0}", largest(point, |node| node.rss_bytes as f64 / 1e6)),
-                format!("{:.0}", point.sync.p50_us),
-            ]);
-        }
-    }
-    table.finish()
+/// Returns the median and the 99th percentile, in milliseconds.
+pub(crate) fn percentiles(latency: Latency) -> String {
+    format!("{} / {}", ms(latency.p50), ms(latency.p99))
 }
 
 pub(crate) fn failed<'a>(failed: impl Iterator<Item = (&'a String, &'a u64)>) -> String {
@@ -283,189 +147,121 @@ pub(crate) fn failed<'a>(failed: impl Iterator<Item = (&'a String, &'a u64)>) ->
     if failed.is_empty() { "0".into() } else { failed.join(", ") }
 }
 
-/// CPU by thread where the most transactions were committed.
-fn threads(points: &[Point]) -> String {
-    let certified = points.iter().filter(|point| only(point, true));
-    let rate = |point: &Point| point.done[0].per_second;
-    let Some(point) = certified.max_by(|one, other| rate(one).total_cmp(&rate(other))) else {
-        return MISSING.into();
-    };
-    let names: BTreeSet<&str> = point
-        .nodes
-        .iter()
-        .flat_map(|node| node.threads_us.iter().filter(|(_, us)| **us >= 0.5))
-        .map(|(name, _)| name.as_str())
-        .collect();
-    let heads = point.nodes.iter().map(|node| match node.leads {
-        true => format!("node {} (leader)", node.node),
-        false => format!("node {}", node.node),
-    });
-    let heads: Vec<String> = ["thread".to_owned()].into_iter().chain(heads).collect();
-    let mut table = Table::new(&heads.iter().map(String::as_str).collect::<Vec<_>>());
-    let us = |value: f64| format!("{value:.0}");
-    for name in names {
-        let costs = point.nodes.iter().map(|node| node.threads_us.get(name).copied());
-        let costs = costs.map(|cost| us(cost.unwrap_or(0.0)));
-        table.row([format!("`{name}`")].into_iter().chain(costs));
-    }
-    let all = point.nodes.iter().map(|node| us(node.cpu_us));
-    table.row(["all".to_owned()].into_iter().chain(all));
-    let clients = arrival(point);
-    let (rate, at) = (whole(rate(point)), at(point));
-    format!("{clients} clients at {at}, {rate} a second; us per transaction:\n\n{}", table.finish())
-}
-
-fn failover(failover: &Failover) -> String {
-    let mut table = Table::new(&["", "p50 ms", "p99 ms", "p99.9 ms", "max ms"]);
-    let mut row = |name: &str, of: &Latency| {
-        table.row([name.to_owned()].into_iter().chain(latency(of)));
-    };
-    row("before", &failover.before);
-    row("in the five seconds after", &failover.after);
+fn failover(run: &Failover) -> String {
     format!(
-        "{}\n{} clients; longest time without a commit {} ms; never committed: {}; the killed node \
-         served again {} ms after its start.",
-        table.finish(),
-        failover.clients,
-        ms(failover.longest_pause_ms),
-        failed(failover.failed.iter()),
-        ms(failover.restart_ms),
+        "With {} clients, commits paused for {} ms, and the killed node served again {} ms after its \
+         start. Never committed: {}.\nLatency (p50 / p99) was {} ms before the kill, and {} ms in the \
+         five seconds after it, with a maximum of {} ms.",
+        run.clients,
+        ms(run.longest_pause_ms),
+        ms(run.restart_ms),
+        failed(run.failed.iter()),
+        percentiles(run.before),
+        percentiles(run.after),
+        ms(run.after.max),
     )
 }
 
-fn lists(lists: &Lists) -> String {
-    let rate = |seconds: f64| whole(lists.rows as f64 / seconds);
-    let mut table = Table::new(&[&*format!("{} rows", whole(lists.rows as f64)), "s", "rows/s"]);
-    for (name, seconds) in [
-        ("first import, everything new", lists.first_import_s),
-        ("second import, nothing to do", lists.second_import_s),
-        ("export", lists.export_s),
+/// Returns the duration of `count` operations, and their rate.
+fn duration(count: usize, seconds: f64) -> String {
+    format!("{seconds:.1} s, {} a second", whole(count as f64 / seconds))
+}
+
+/// Returns the verdict on the rate of `count` operations in `seconds`. `target` is a count and its seconds.
+fn rate_verdict(count: usize, seconds: f64, target: (f64, f64)) -> String {
+    let name = format!("the rate of {} in {} s", whole(target.0), target.1);
+    verdict(&name, count as f64 / seconds >= target.0 / target.1)
+}
+
+fn lists(run: &NetworkRun) -> String {
+    let mut table = Table::new(&[
+        "rows",
+        "first import, everything new",
+        "second import, nothing to do",
+        "export",
+        "target of the first import",
+    ]);
+    for (name, it, target) in [
+        ("authorizations", &run.lists, (10_000.0, 10.0)),
+        ("control results", &run.records, (100_000.0, 120.0)),
     ] {
-        table.row([name.to_owned(), format!("{seconds:.1}"), rate(seconds)]);
+        table.row([
+            format!("{} {name}", whole(it.rows as f64)),
+            duration(it.rows, it.first_import_s),
+            duration(it.rows, it.second_import_s),
+            duration(it.rows, it.export_s),
+            rate_verdict(it.rows, it.first_import_s, target),
+        ]);
     }
     table.finish()
 }
 
 fn exchange(run: &Exchange) -> String {
-    let Exchange { records, latency: one, filed_s, copied_s, caught_up_s } = run;
-    let rate = |seconds: f64| {
-        let rate = whole(*records as f64 / seconds);
-        format!("{seconds:.1} s, {rate} a second")
-    };
-    let mut table = Table::new(&["what", "measured"]);
-    let single = format!("p50 {:.1} ms, p99 {:.1} ms", one.p50, one.p99);
-    table.row(["one record, from its filing until three partners have verified copies", &single]);
-    let records = whole(*records as f64);
-    table.row([format!("{records} filed in batches: on the ledger"), rate(*filed_s)]);
-    table.row([format!("{records}: at three partners"), rate(*copied_s)]);
-    table.row([format!("{records} at a partner whose node was away"), rate(*caught_up_s)]);
+    let Exchange { records, latency, filed_s, copied_s, caught_up_s } = *run;
+    let count = whole(records as f64);
+    let mut table = Table::new(&["what", "measured", "target"]);
+    table.row([
+        "one record, from its filing until three partners have verified copies".to_owned(),
+        format!("{} ms", percentiles(latency)),
+        verdict("under 100 / 500 ms", latency.p50 < 100.0 && latency.p99 < 500.0),
+    ]);
+    table.row([
+        format!("{count} filed in batches: on the ledger"),
+        duration(records, filed_s),
+        String::new(),
+    ]);
+    table.row([
+        format!("{count} at three partners"),
+        duration(records, copied_s),
+        verdict("1,000 a second", records as f64 / copied_s >= 1_000.0),
+    ]);
+    table.row([
+        format!("{count} at a partner that was offline, from its start"),
+        duration(records, caught_up_s),
+        rate_verdict(records, caught_up_s, (100_000.0, 180.0)),
+    ]);
     table.finish()
 }
 
 fn news(run: &NetworkRun) -> String {
     let news = &run.news;
-    let measured = news.suspensions * news.nodes;
-    let first = format!("{measured} measured at {} nodes", news.nodes);
-    let mut table = Table::new(&[&first, "p50 ms", "p99 ms", "p99.9 ms", "max ms"]);
-    for (name, of) in [("in answers", &news.in_answers), ("in event streams", &news.in_events)] {
-        table.row([name.to_owned()].into_iter().chain(latency(of)));
-    }
-    table.finish()
-}
-
-/// A row per figure, a column per size.
-fn by_size(growth: &[GrowthRun]) -> Table {
-    let sizes = growth.iter().map(|run| whole(run.records as f64));
-    let heads: Vec<String> = ["records".to_owned()].into_iter().chain(sizes).collect();
-    Table::new(&heads.iter().map(String::as_str).collect::<Vec<_>>())
-}
-
-fn growth(growth: &[GrowthRun]) -> String {
-    if growth.is_empty() {
-        return MISSING.into();
-    }
-    let mut table = by_size(growth);
-    let mut row = |name: &str, of: fn(&GrowthRun) -> String| {
-        table.row([name.to_owned()].into_iter().chain(growth.iter().map(of)));
-    };
-    row("filled, records/s", |run| whole(run.fill_per_second));
-    row("ledger on disk, bytes per record", |run| {
-        whole(run.disk.ledger_bytes as f64 / run.records as f64)
-    });
-    row("ledger on disk, MB", |run| format!("{:.0}", run.disk.ledger_bytes as f64 / 1e6));
-    row("Raft log on disk, MB", |run| format!("{:.0}", run.disk.raft_bytes as f64 / 1e6));
-    row("memory, idle, MB", |run| format!("{:.0}", run.idle_rss_bytes as f64 / 1e6));
-    row("memory after a restart, MB", |run| format!("{:.0}", run.restarted_rss_bytes as f64 / 1e6));
-    row("CPU, idle, % of a core", |run| format!("{:.1}", run.idle_cpu_us_per_second / 1e4));
-    row("restart until ready, s", |run| format!("{:.2}", run.restart_ms / 1e3));
-    row("new learner until it serves, s", |run| format!("{:.2}", run.join_ms / 1e3));
-    row("memory of the learner, MB", |run| format!("{:.0}", run.joined_rss_bytes as f64 / 1e6));
-    row("audited, records/s", |run| whole(run.audited_per_second));
-    row("fdatasync p50, us", |run| format!("{:.0}", run.sync.p50_us));
-    table.finish()
-}
-
-fn growth_latency(growth: &[GrowthRun]) -> String {
-    let Some(first) = growth.first() else { return MISSING.into() };
-    let mut table = by_size(growth);
-    for (index, point) in first.points.iter().enumerate() {
-        let name = format!("{} ({})", point.workload.mix, arrival(point));
-        let cell = |run: &GrowthRun| match run.points.get(index).and_then(|it| it.done.first()) {
-            Some(done) => {
-                let [p50, p99, ..] = latency(&done.latency);
-                format!("{}/s, {p50} / {p99} ms", whole(done.per_second))
-            }
-            None => MISSING.into(),
-        };
-        table.row([name].into_iter().chain(growth.iter().map(cell)));
-    }
-    table.finish()
+    format!(
+        "Of {} samples at {} nodes, p50 / p99 is {} ms in queries and {} ms in event streams ({}).",
+        news.suspensions * news.nodes,
+        news.nodes,
+        percentiles(news.in_answers),
+        percentiles(news.in_events),
+        verdict("p99 under 200 ms", news.in_answers.p99.max(news.in_events.p99) < 200.0),
+    )
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    const DOCUMENT: &str = include_str!("../../../docs/assurance/BENCHMARKS.md");
+
     #[test]
     fn every_table_of_the_document_exists_and_says_when_nothing_was_measured() {
-        let document = include_str!("../../../docs/assurance/BENCHMARKS.md");
-        let mut tables = 0;
         let results = Results::default();
-        let renewed = crate::document::renew(document, |name| {
-            let table = results.table(name)?;
-            assert!(table.contains(MISSING), "{name}: {table}");
-            Some(table)
-        });
-        for name in renewed.unwrap().split("<!-- bench:").skip(1) {
-            tables += 1;
-            assert!(name.contains(MISSING), "{name}");
+        let renewed = crate::document::renew(DOCUMENT, |name| results.table(name)).unwrap();
+        let tables: Vec<&str> = renewed.split("<!-- bench:").skip(1).collect();
+        for table in &tables {
+            assert_eq!(table.lines().nth(1), Some(MISSING), "{table}");
         }
-        assert_eq!(tables, 27, "a table is missing from the document");
+        assert_eq!(tables.len(), 21, "a table is missing from the document");
     }
 
     #[test]
-    fn what_misses_its_target_is_marked() {
-        let results = Results {
-            growth: vec![GrowthRun {
-                records: targets::LARGEST,
-                fill_per_second: 1.0,
-                points: Vec::new(),
-                disk: crate::results::DiskUse { ledger_bytes: 1_400_000_000, raft_bytes: 1 },
-                idle_rss_bytes: 500_000_000,
-                idle_cpu_us_per_second: 1.0,
-                restart_ms: 1.0,
-                restarted_rss_bytes: 1,
-                join_ms: 1.0,
-                joined_rss_bytes: 1,
-                audited_per_second: 4.0,
-                sync: crate::results::SyncTime::default(),
-            }],
-            ..Results::default()
-        };
-        let table = results.table("targets").unwrap();
-        let row = |name: &str| table.lines().find(|line| line.contains(name)).unwrap().to_owned();
-        assert!(row("under 400 MB").ends_with("| 500 MB | **not reached** |"), "{table}");
-        assert!(row("1.5 KB").ends_with("| 1.40 KB at 1,000,000 records | reached |"), "{table}");
-        assert!(row("3,000 committed").contains(MISSING), "{table}");
+    fn the_document_has_at_most_400_lines() {
+        let lines = DOCUMENT.lines().count();
+        assert!(lines <= 400, "BENCHMARKS.md has {lines} lines");
+    }
+
+    #[test]
+    fn a_shorter_run_is_held_to_the_rate_of_its_target() {
+        let of = |seconds| rate_verdict(500, seconds, (10_000.0, 10.0));
+        assert_eq!(of(0.5), "the rate of 10,000 in 10 s: reached");
+        assert_eq!(of(0.6), "the rate of 10,000 in 10 s: **not reached**");
     }
 }
