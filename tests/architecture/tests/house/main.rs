@@ -4,6 +4,7 @@ mod build;
 mod cargo;
 mod dependencies;
 mod determinism;
+mod links;
 mod operation;
 mod rust_api;
 mod scripts;
