@@ -1,18 +1,36 @@
 /** Builds the pages into `dist`, or into the directory of the first argument. The node's binary embeds `dist`. */
-import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { createHash } from "node:crypto";
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
+import type { Language } from "./src/text/language";
 
 const out = process.argv[2] ?? "dist";
 const ENTRY = "src/main.tsx";
 
 rmSync(out, { recursive: true, force: true });
+mkdirSync(join(out, "assets"), { recursive: true });
+
+/** Writes a file of `locales/` as an asset, and returns what the shell must know before it loads that asset. */
+function writeLocale(code: string): Language {
+  const { language, ...messages } = JSON.parse(readFileSync(`locales/${code}.json`, "utf8")) as { language: Language };
+  const json = JSON.stringify(messages);
+  const url = `/assets/locale-${code}-${createHash("sha256").update(json).digest("hex").slice(0, 8)}.json`;
+  writeFileSync(join(out, url), json);
+  // Number fields read only the digits 0 to 9, so every language shows these.
+  const locale = new Intl.Locale(language.locale, { numberingSystem: "latn" }).toString();
+  return { ...language, locale, code, url };
+}
+const codes = readdirSync("locales").flatMap((name) => (name.endsWith(".json") ? basename(name, ".json") : []));
+const languages = [...new Set(["en", ...codes.sort()])].map(writeLocale);
+
 const { metafile } = await build({
   entryPoints: [ENTRY],
   outdir: join(out, "assets"),
   publicPath: "/assets",
   entryNames: "[name]-[hash]",
+  define: { LOCALES: JSON.stringify(languages) },
   bundle: true,
   splitting: true,
   minify: true,
@@ -38,7 +56,7 @@ const gzipped = new Map<string, number>();
 for (const name of readdirSync(out, { recursive: true, encoding: "utf8" })) {
   // The entry's style sheet includes those of all pages.
   if (name.endsWith(".css") && basename(name) !== basename(cssBundle)) rmSync(join(out, name));
-  else if (/\.(html|js|css|svg)$/.test(name)) {
+  else if (/\.(html|js|json|css|svg)$/.test(name)) {
     const bytes = gzipSync(readFileSync(join(out, name)), { level: 9 });
     writeFileSync(join(out, `${name}.gz`), bytes);
     gzipped.set(basename(name), bytes.length);
@@ -55,3 +73,5 @@ const kilobytes = (names: string[]): number =>
   Math.round(names.reduce((sum, it) => sum + (gzipped.get(it) ?? 0), 0) / 1000);
 const scripts = [...gzipped.keys()].filter((name) => name.endsWith(".js"));
 console.log(`explorer: gzipped JavaScript: shell ${kilobytes([...shell])} KB, all pages ${kilobytes(scripts)} KB`);
+const sizes = languages.map(({ code, url }) => `${code} ${kilobytes([basename(url)])} KB`);
+console.log(`explorer: gzipped messages: ${sizes.join(", ")}`);

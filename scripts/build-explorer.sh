@@ -8,7 +8,7 @@ install_packages sdk/typescript
 install_packages explorer
 
 readonly STAMP=explorer/node_modules/built-from
-sources=(explorer/{build.ts,package-lock.json,public,src} sdk/typescript/{package-lock.json,page,src} schemas/{codes,declaration,records})
+sources=(explorer/{build.ts,locales,package-lock.json,public,src} sdk/typescript/{package-lock.json,page,src} schemas/{codes,declaration,records})
 wanted="$(find "${sources[@]}" -type f ! -name schema.d.ts -print0 | sort -z | xargs -0 sha256sum | sha256sum)"
 [ ! -e explorer/dist/index.html ] || [ "$(cat "$STAMP" 2>/dev/null)" != "$wanted" ] || exit 0
 npm --prefix sdk/typescript run --silent build

@@ -7,13 +7,25 @@ import { finishLogin } from "./api/sso";
 import { App } from "./shell/App";
 import { Callback } from "./shell/Callback";
 import { applyTheme } from "./shell/Preferences";
+import { loadLanguage, preferredLanguage } from "./text/language";
 
 applyTheme();
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", applyTheme);
 
 const login = finishLogin();
-createRoot(document.getElementById("root") as HTMLElement).render(
-  <QueryClientProvider client={queries}>
-    <Router base={channel ? `/c/${channel}` : ""}>{login ? <Callback login={login} /> : <App />}</Router>
-  </QueryClientProvider>,
+const language = preferredLanguage();
+const root = createRoot(document.getElementById("root") as HTMLElement);
+loadLanguage(language).then(
+  () =>
+    root.render(
+      <QueryClientProvider client={queries}>
+        <Router base={channel ? `/c/${channel}` : ""}>{login ? <Callback login={login} /> : <App />}</Router>
+      </QueryClientProvider>,
+    ),
+  () =>
+    root.render(
+      <p role="alert" lang={language.code}>
+        {language.unavailable}
+      </p>,
+    ),
 );

@@ -5,10 +5,9 @@ import { strFromU8, unzipSync } from "fflate";
 import type { Page } from "playwright-core";
 import { ordersOf, ranked } from "../src/pages/analytics/ranking";
 import type { Scored } from "../src/pages/analytics/requests";
-import { terms } from "../src/pages/analytics/terms";
-import { evaluation } from "../src/pages/analytics/text/evaluation";
 import { xlsx } from "../src/ui/xlsx";
 import { alter, cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { LOCALES } from "./locales";
 
 const as = (account: string): string[] => ["--at", "uy-dna", "--account", account];
 
@@ -52,11 +51,12 @@ test("amounts are ranked only within one currency and basis", () => {
 
 test("the translated warnings state the node's thresholds", () => {
   const source = readFileSync("../node/analytics/src/training.rs", "utf8");
-  for (const [name, texts] of [
-    ["FEW_FINDINGS", terms["warning.few-findings"]],
-    ["FEW_RANDOM_FINDINGS", [...terms["warning.few-random-controls"], ...evaluation.tooFewRandom]],
+  for (const [name, keys] of [
+    ["FEW_FINDINGS", ["warning.few-findings"]],
+    ["FEW_RANDOM_FINDINGS", ["warning.few-random-controls", "tooFewRandom"]],
   ] as const) {
     const threshold = new RegExp(`const ${name}: u64 = (\\d+);`).exec(source)?.[1];
+    const texts = Object.values(LOCALES).flatMap(({ analytics }) => keys.map((key) => analytics[key]));
     for (const text of texts) assert.match(text, new RegExp(` ${threshold}\\b`));
   }
 });

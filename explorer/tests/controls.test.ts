@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { unzipSync } from "fflate";
 import { readTrust, verify } from "precinto";
 import type { Locator, Page } from "playwright-core";
-import { messages } from "../src/pages/controls/messages";
 import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/pages/controls/schema";
 import { csv } from "../src/ui/files";
 import { fits } from "../src/ui/xlsx";
 import { alter, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { LOCALES } from "./locales";
 
 const reference = `UY-T-${unique().toUpperCase()}`;
 const word = `pallet${unique()}`;
@@ -53,7 +53,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     });
     const categories = CODE_LISTS["irregularity-types"].map((it) => `category.${it.category}`);
     assert.deepEqual(
-      [...keys, ...categories].filter((it) => !(it in messages)),
+      [...keys, ...categories].filter((it) => !(it in LOCALES.en.resultFields || it in LOCALES.en.codes)),
       [],
     );
   });

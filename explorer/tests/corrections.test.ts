@@ -4,6 +4,7 @@ import type { Locator, Page } from "playwright-core";
 import { merge } from "../src/pages/controls/merge";
 import { readNumber } from "../src/text/numbers";
 import { inspect, press, see, story, unique } from "./browser";
+import { LOCALES } from "./locales";
 
 test("a typed number has one reading, two, or none", () => {
   for (const [language, text, expected] of [
@@ -21,7 +22,7 @@ test("a typed number has one reading, two, or none", () => {
     ["en", ".5", ["0.5"]],
     ["en", "007", ["7"]],
   ] as const)
-    assert.deepEqual(readNumber(text, language), expected, `${language} ${text}`);
+    assert.deepEqual(readNumber(text, LOCALES[language].language), expected, `${language} ${text}`);
   for (const text of ["", ",", "1,", "1.25.0", "12 50", "1e3", "-1", "5 kg"])
     assert.deepEqual(readNumber(text), [], text);
 });

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
-import { methods } from "../src/pages/ledger/methods";
 import { alter, COMMITTED, inspect, login, press, see, story, unique } from "./browser";
+import { LOCALES } from "./locales";
 
 test("every method of every contract has a sentence", () => {
   const manifests = readdirSync("../contracts").filter((it) => existsSync(`../contracts/${it}/manifest.toml`));
@@ -11,7 +11,10 @@ test("every method of every contract has a sentence", () => {
     return [...manifest.matchAll(/^\[methods\.(.+)\]/gm)].map((it) => `${contract}/${it[1]}`);
   });
   // Execution handles root statements itself, so no manifest lists that method.
-  assert.deepEqual(Object.keys(methods).sort(), [...declared, "governance/root-statement", "unknownMethod"].sort());
+  assert.deepEqual(
+    Object.keys(LOCALES.en.methods).sort(),
+    [...declared, "governance/root-statement", "unknownMethod"].sort(),
+  );
 });
 
 story("a transaction is found, read and proven", async ({ open, step }) => {

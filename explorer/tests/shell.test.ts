@@ -69,3 +69,19 @@ story("logging in, languages, roles and a lost connection", async ({ open, step 
     await see(tablet, "Opérateurs économiques agréés");
   });
 });
+
+story("the browser loads only the chosen language", async ({ open }) => {
+  const page = await open("br-rfb", null, "/", { locale: "pt-BR" });
+  await page.getByLabel("Conta").fill("half typed");
+  const files = await page.evaluate(() => performance.getEntriesByType("resource").map((it) => it.name));
+  assert.deepEqual(
+    files.flatMap((it) => /locale-(\w+)/.exec(it)?.[1] ?? []),
+    ["pt"],
+  );
+
+  await page.route(/locale-es/, (route) => route.abort());
+  await page.getByLabel("Idioma").selectOption("es");
+  await see(page, "Não foi possível carregar o idioma");
+  await page.getByLabel("Idioma").selectOption("en");
+  assert.equal(await page.getByLabel("Account").inputValue(), "half typed");
+});

@@ -14,9 +14,10 @@ use std::{
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 /// Sources of the contracts and of the explorer.
-const SOURCES: [&str; 10] = [
+const SOURCES: [&str; 11] = [
     "contracts",
     "explorer/build.ts",
+    "explorer/locales",
     "explorer/package-lock.json",
     "explorer/public",
     "explorer/src",

@@ -6,14 +6,12 @@ import { encode } from "uqr";
 import { ApiError } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
-import { common } from "../text/common";
 import { ErrorNote, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Dialog } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
 import { Member, Status } from "../ui/marks";
-import { messages } from "./messages";
 import css from "./proof.module.css";
 import { Ring } from "./Ring";
 import { forgetTrust, pinnedTrust, useTrust } from "./trust";
@@ -40,7 +38,7 @@ interface SealProps {
 
 /** `load` returns the proof as an ArrayBuffer. */
 export function Seal({ queryKey, load, supports, name, limits }: SealProps): ReactElement {
-  const [t, c, format, { members }] = [useText(messages), useText(common), useFormat(), useSession()];
+  const [t, c, format, { members }] = [useText("proof"), useText("common"), useFormat(), useSession()];
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
   const fingerprints = useFingerprints(pinned?.trust);
@@ -125,7 +123,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
           <Actions>
             {data && (
               <Button kind="primary" onClick={() => download(`${name}.precinto`, data.bytes)}>
-                {t("downloadProof")}
+                {c("downloadProof")}
               </Button>
             )}
             <Button onClick={() => setOpen(false)}>{c("close")}</Button>
@@ -137,7 +135,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
 }
 
 function Refusal({ error, retry }: { error: Error; retry: () => unknown }): ReactElement {
-  const t = useText(messages);
+  const t = useText("proof");
   if (error instanceof Mismatch) return <Note tone="ended">{t("mismatch")}</Note>;
   if (!(error instanceof Refused)) return <ErrorNote error={error} retry={() => retry()} />;
   return (
@@ -159,7 +157,7 @@ function Refusal({ error, retry }: { error: Error; retry: () => unknown }): Reac
 const QR_CAPACITY = 4_296;
 
 function QrCode({ proof }: { proof: Uint8Array }): ReactElement {
-  const t = useText(messages);
+  const t = useText("proof");
   const code = useMemo(() => {
     const short = toQrText(proof).length > QR_CAPACITY;
     const text = toQrText(short ? shorten(proof) : proof);

@@ -5,12 +5,11 @@ import { useText } from "../text";
 import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Hash } from "../ui/marks";
-import { messages } from "./messages";
 import { pinnedTrust } from "./trust";
 
 /** Returns items for `Facts`. */
 export function useFingerprints(trust: Trust | undefined): [string, ReactNode][] {
-  const t = useText(messages);
+  const t = useText("proof");
   return [
     [t("fingerprint"), trust && <Hash value={toHex(trust.channel)} whole />],
     [
@@ -29,7 +28,7 @@ export function useFingerprints(trust: Trust | undefined): [string, ReactNode][]
 export function DownloadTrust(): ReactElement {
   return (
     <Button kind="link" onClick={async () => download("trust.json", (await pinnedTrust()).text)}>
-      {useText(messages)("downloadTrust")}
+      {useText("proof")("downloadTrust")}
     </Button>
   );
 }

@@ -4,12 +4,10 @@ import { type ReactElement, useState } from "react";
 import { api, channel, ok } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
-import { common } from "../text/common";
 import { announce } from "../ui/feedback";
 import { Button, Input, Select } from "../ui/fields";
 import { Dialog, Form, FormDialog } from "../ui/forms";
 import { Actions, Row } from "../ui/layout";
-import { messages } from "./messages";
 import { Preferences } from "./Preferences";
 
 async function logOut(): Promise<void> {
@@ -19,14 +17,14 @@ async function logOut(): Promise<void> {
 }
 
 export function Account({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, c, format, { account }] = [useText(messages), useText(common), useFormat(), useSession()];
+  const [t, c, format, { account }] = [useText("shell"), useText("common"), useFormat(), useSession()];
   const [changing, setChanging] = useState(false);
   const { data } = useQuery({ queryKey: ["channels"], queryFn: () => ok(api.GET("/v1/channels")) });
   const channels = ["main", ...(data?.channels.map((it) => it.name) ?? [])];
   if (changing) return <ChangePassword onClose={onClose} />;
   return (
     <Dialog title={account.name} onClose={onClose}>
-      <p>{format.list(account.roles.map((role) => c.code("role", role)))}</p>
+      <p>{format.list(account.roles.map((role) => c.code("accountRole", role)))}</p>
       <Row>
         <Preferences />
         {channels.length > 1 && (
@@ -54,7 +52,7 @@ export function Account({ onClose }: { onClose: () => void }): ReactElement {
 }
 
 function ChangePassword({ onClose }: { onClose: () => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell", "common");
   const [current, setCurrent] = useState("");
   const [chosen, setChosen] = useState("");
   const [repeated, setRepeated] = useState("");

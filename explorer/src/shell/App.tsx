@@ -10,7 +10,6 @@ import { Loaded, Toast } from "../ui/feedback";
 import { Dialog } from "../ui/forms";
 import { Frame } from "./Frame";
 import { Entrance, Login } from "./Login";
-import { messages } from "./messages";
 
 async function loadSession(): Promise<{ session: Session; height: number } | null> {
   try {
@@ -51,7 +50,7 @@ function useCurrentMembers(session: Session): Session {
 }
 
 function LoggedIn({ session: atLogin, height }: { session: Session; height: number }): ReactElement {
-  const [t, session] = [useText(messages), useCurrentMembers(atLogin)];
+  const [t, session] = [useText("shell"), useCurrentMembers(atLogin)];
   const [expired, setExpired] = useState(false);
   useEffect(() => follow(height), [height]);
   useEffect(() => {

@@ -4,7 +4,6 @@ import { ProviderError } from "../api/sso";
 import { useText } from "../text";
 import { ErrorNote, Loading, Note } from "../ui/feedback";
 import { Entrance, Login } from "./Login";
-import { messages } from "./messages";
 
 /** Opens the wanted page, whose address is already in place. Only a page load selects its channel. */
 const proceed = (): void => location.reload();
@@ -27,7 +26,7 @@ export function Callback({ login }: { login: Promise<Error | undefined> }): Reac
 }
 
 function Refusal({ error }: { error: ProviderError }): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell");
   return (
     <div role="alert">
       <Note tone="ended">

@@ -12,7 +12,6 @@ import { NotFound, Page } from "../ui/layout";
 import { useMembers } from "../ui/marks";
 import { Outdated } from "../ui/Outdated";
 import { Account } from "./Account";
-import { messages } from "./messages";
 import { SectionPage } from "./SectionPage";
 import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
@@ -44,7 +43,7 @@ function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?:
 }
 
 export function Frame(): ReactElement {
-  const [t, { account, member, can }, members] = [useText(messages), useSession(), useMembers()];
+  const [t, { account, member, can }, members] = [useText("shell"), useSession(), useMembers()];
   const [path] = useLocation();
   const [open, setOpen] = useState<"menu" | "account">();
   const { connection, seal } = useConnection();
@@ -117,7 +116,7 @@ export function Frame(): ReactElement {
 
 /** Searches on Enter only, because every search is audited. The key `/` moves the focus here. */
 function SearchBox(): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell");
   const [, navigate] = useLocation();
   const input = useRef<HTMLInputElement>(null);
   useEffect(() => {
@@ -170,7 +169,7 @@ class Boundary extends Component<{ children: ReactNode }, { error?: Error }> {
 }
 
 function Failed({ error }: { error: Error }): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell");
   return (
     <Page
       title={t("failed")}

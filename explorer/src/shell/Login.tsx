@@ -8,13 +8,12 @@ import { ErrorNote, Loading } from "../ui/feedback";
 import { Input } from "../ui/fields";
 import { Form } from "../ui/forms";
 import { Row } from "../ui/layout";
-import { messages } from "./messages";
 import { Preferences } from "./Preferences";
 import css from "./shell.module.css";
 
 /** The page around the login form. */
 export function Entrance({ children }: { children: ReactNode }): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell");
   return (
     <div className={css.entrance}>
       <header>
@@ -45,7 +44,7 @@ interface LoginProps {
 
 /** The ways to log in: the identity provider, if the node has one, and always a local account. */
 export function Login(props: LoginProps): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell");
   const { data: provider, error, isFetched, refetch } = useQuery({ queryKey: ["sso"], queryFn: loadProvider });
   if (!isFetched) return <Loading />;
   return (
@@ -65,7 +64,7 @@ export function Login(props: LoginProps): ReactElement {
 }
 
 function ProviderLogin({ name, origin }: Provider): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell");
   if (origin === location.origin) return <Form submit={t("logInWith", { name })} onSubmit={startLogin} />;
   return (
     <p>
@@ -75,7 +74,7 @@ function ProviderLogin({ name, origin }: Provider): ReactElement {
 }
 
 function PasswordLogin({ account = "", onLogin, secondary }: LoginProps & { secondary: boolean }): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell", "common");
   const [name, setName] = useState(account);
   const [password, setPassword] = useState("");
   async function logIn(): Promise<void> {

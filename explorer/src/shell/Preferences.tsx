@@ -1,8 +1,8 @@
 /** Language and appearance, which the browser remembers. */
 import { type ReactElement, useState } from "react";
-import { type Language, LANGUAGES, setLanguage, useLanguage, useText } from "../text";
+import { useLanguage, useText } from "../text";
+import { LANGUAGES, loadLanguage } from "../text/language";
 import { Select } from "../ui/fields";
-import { messages } from "./messages";
 
 const chosenTheme = (): string => localStorage.getItem("theme") ?? "system";
 
@@ -11,8 +11,35 @@ export function applyTheme(): void {
   document.documentElement.dataset.theme = chosenTheme() === "system" ? system : chosenTheme();
 }
 
+function LanguageSelect(): ReactElement {
+  const [t, current] = [useText("shell"), useLanguage()];
+  const [loading, setLoading] = useState<string>();
+  const [failed, setFailed] = useState(false);
+  async function choose(code: string): Promise<void> {
+    setLoading(code);
+    setFailed(false);
+    try {
+      if (!(await loadLanguage(LANGUAGES.find((it) => it.code === code) ?? current))) return;
+      localStorage.setItem("language", code);
+    } catch {
+      setFailed(true);
+    }
+    setLoading(undefined);
+  }
+  return (
+    <Select
+      label={t("language")}
+      options={LANGUAGES.map((it) => [it.code, it.name])}
+      blank={false}
+      value={loading ?? current.code}
+      error={failed ? t("languageFailed") : undefined}
+      onChange={(code) => void choose(code)}
+    />
+  );
+}
+
 export function Preferences(): ReactElement {
-  const t = useText(messages);
+  const t = useText("shell");
   const [theme, setTheme] = useState(chosenTheme);
   function choose(chosen: string): void {
     localStorage.setItem("theme", chosen);
@@ -22,13 +49,7 @@ export function Preferences(): ReactElement {
   const themes = ["system", "light", "dark"].map((it) => [it, t.code("theme", it)] as const);
   return (
     <>
-      <Select
-        label={t("language")}
-        options={Object.entries(LANGUAGES)}
-        blank={false}
-        value={useLanguage()}
-        onChange={(it) => setLanguage(it as Language)}
-      />
+      <LanguageSelect />
       <Select label={t("theme")} options={themes} blank={false} value={theme} onChange={choose} />
     </>
   );

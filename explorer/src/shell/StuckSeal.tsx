@@ -4,13 +4,12 @@ import { PRECINTO, type Schemas } from "../api/client";
 import { useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { useMembers } from "../ui/marks";
-import { messages } from "./messages";
 import css from "./shell.module.css";
 
 export type PendingSeal = NonNullable<Schemas["StatusAnswer"]["seal"]>;
 
 export function StuckSeal({ of: { needed, signing, offline, root_key_only } }: { of: PendingSeal }): ReactElement {
-  const [t, format, { name }] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, { name }] = [useText("shell"), useFormat(), useMembers()];
   const list = (ids: string[]): { members: string } => ({ members: format.list(ids.map(name)) });
   return (
     <div className={css.alarm} role="alert">

@@ -1,10 +1,10 @@
 /** The sections of the navigation. Each is loaded on first use, and routes everything below its path. */
 import type { ComponentType } from "react";
 import type { Role, Session } from "../api/session";
-import type { messages } from "./messages";
+import type { Key } from "../text";
 
 export interface Section {
-  name: keyof typeof messages;
+  name: Key<"shell">;
   path: string;
   load: () => Promise<{ default: ComponentType }>;
   /** The roles that may use the section; every role if absent. */

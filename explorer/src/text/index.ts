@@ -1,62 +1,46 @@
-/** Translation and formatting. Each area keeps its messages beside its pages, in ICU MessageFormat. */
+/** Translation and formatting. The messages are in `locales/`, in ICU MessageFormat. */
 import { IntlMessageFormat } from "intl-messageformat";
-import { useSyncExternalStore } from "react";
+import { type Messages, useLanguage, useLoaded } from "./language";
 
-export const LANGUAGES = { en: "English", es: "Español", pt: "Português", fr: "Français" } as const;
-export type Language = keyof typeof LANGUAGES;
-const ORDER = Object.keys(LANGUAGES) as Language[];
+export { useLanguage };
 
-/** One message in every language. A missing translation is a type error. */
-export type Message = readonly [en: string, es: string, pt: string, fr: string];
-export type Messages = Record<string, Message>;
+type Section = keyof Messages;
 type Values = Record<string, string | number | boolean>;
 
-const preferred = [localStorage.getItem("language"), ...navigator.languages].map((it) => it?.slice(0, 2));
-let language = preferred.find((it): it is Language => ORDER.includes(it as Language)) ?? "en";
-document.documentElement.lang = language;
-const listeners = new Set<() => void>();
+/** The keys of one section, or of a union of sections. */
+export type Key<S extends Section> = S extends Section ? keyof Messages[S] & string : never;
 
-export function setLanguage(chosen: Language): void {
-  localStorage.setItem("language", chosen);
-  document.documentElement.lang = language = chosen;
-  for (const listener of listeners) listener();
-}
+export type Text<S extends Section> = Translator<Key<S>>;
 
-function subscribe(listener: () => void): () => void {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
-}
-
-export function useLanguage(): Language {
-  return useSyncExternalStore(subscribe, () => language);
-}
-
-/** British English writes the day before the month, as the other three languages do. */
-const locale = (of: Language): string => (of === "en" ? "en-GB" : of);
-
-export interface Text<M extends Messages> {
-  (key: keyof M & string, values?: Values): string;
+interface Translator<K extends string> {
+  (key: K, values?: Values): string;
+  /** Whether a message has this key. */
+  has: (key: string) => boolean;
   /** Translates a value of the API as `prefix.value`. A value without a message is shown as it is. */
   code: (prefix: string, value: string) => string;
-  /** Returns every value that has a message `prefix.value`, with its text. */
+  /** Returns every value that has a message `prefix.value`, with its text, in the order of the language's file. */
   options: (prefix: string) => [value: string, label: string][];
 }
 
-export function useText<M extends Messages>(messages: M): Text<M> {
-  const language = useLanguage();
+/** Returns the messages of the named sections. If several sections have a key, the first one applies. */
+export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
+  const { language, messages } = useLoaded();
+  const tables: Record<string, string>[] = sections.map((it) => messages[it]);
+  const find = (key: string): string | undefined => tables.find((it) => Object.hasOwn(it, key))?.[key];
   const text = (key: string, values?: Values): string => {
-    const pattern = messages[key]?.[ORDER.indexOf(language)] ?? key;
-    return values
-      ? String(new IntlMessageFormat(pattern, locale(language), {}, { ignoreTag: true }).format(values))
-      : pattern;
+    const pattern = find(key) ?? key;
+    // Only a brace or a straight apostrophe has a meaning in a pattern, and most messages have neither.
+    if (!/[{']/.test(pattern)) return pattern;
+    return String(new IntlMessageFormat(pattern, language.locale, {}, { ignoreTag: true }).format(values));
   };
+  const has = (key: string): boolean => find(key) !== undefined;
   const code = (prefix: string, value: string): string =>
-    `${prefix}.${value}` in messages ? text(`${prefix}.${value}`) : value;
+    has(`${prefix}.${value}`) ? text(`${prefix}.${value}`) : value;
   const options = (prefix: string): [string, string][] =>
-    Object.keys(messages)
+    [...new Set(tables.flatMap((it) => Object.keys(it)))]
       .filter((key) => key.startsWith(`${prefix}.`))
       .map((key) => [key.slice(prefix.length + 1), text(key)]);
-  return Object.assign(text, { code, options });
+  return Object.assign(text, { has, code, options });
 }
 
 export interface Format {
@@ -72,7 +56,7 @@ export interface Format {
 }
 
 export function useFormat(): Format {
-  const tag = locale(useLanguage());
+  const tag = useLanguage().locale;
   const date = (time: number | string, options: Intl.DateTimeFormatOptions): string =>
     new Date(time).toLocaleString(tag, { timeZone: "UTC", year: "numeric", month: "short", ...options });
   return {

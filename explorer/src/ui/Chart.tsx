@@ -2,7 +2,6 @@
 import { plot, type PlotOptions } from "@observablehq/plot";
 import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
 import { useText } from "../text";
-import { common } from "../text/common";
 import css from "./ui.module.css";
 
 export function Chart(props: { title: string; note?: string; options: PlotOptions; table: ReactNode }): ReactElement {
@@ -33,7 +32,7 @@ export function Chart(props: { title: string; note?: string; options: PlotOption
       </figcaption>
       <div ref={frame} />
       <details>
-        <summary>{useText(common)("asTable")}</summary>
+        <summary>{useText("common")("asTable")}</summary>
         {props.table}
       </details>
     </figure>

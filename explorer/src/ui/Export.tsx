@@ -1,7 +1,6 @@
 /** The buttons that download a table as XLSX or CSV. A file is written only after all its rows have been read. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useText } from "../text";
-import { common } from "../text/common";
 import { ErrorNote, Progress } from "./feedback";
 import { Button } from "./fields";
 import { type Cell, csv, download } from "./files";
@@ -16,7 +15,7 @@ interface Props {
 }
 
 export function Export({ label, name, rows }: Props): ReactElement {
-  const [c, running] = [useText(common), useRef<AbortController>(null)];
+  const [c, running] = [useText("common"), useRef<AbortController>(null)];
   const [{ count, error }, setState] = useState<{ count?: number; error?: Error }>({});
   useEffect(() => () => running.current?.abort(), [running]);
 

@@ -3,13 +3,12 @@ import type { ReactElement } from "react";
 import { queries } from "../api/client";
 import { refreshPage, useOutdated } from "../api/live";
 import { useText } from "../text";
-import { common } from "../text/common";
 import { Button } from "./fields";
 import css from "./ui.module.css";
 
 /** Says that a list, or else the page, may be out of date, and offers a refresh. */
 export function Outdated({ list }: { list?: QueryKey }): ReactElement | false {
-  const [c, reason] = [useText(common), useOutdated(list)];
+  const [c, reason] = [useText("common"), useOutdated(list)];
   return (
     reason && (
       <p className={css.outdated} data-page={!list} role="status">

@@ -2,8 +2,6 @@
 import { type ReactElement, type ReactNode, useEffect, useState } from "react";
 import { ApiError } from "../api/client";
 import { useText } from "../text";
-import { common } from "../text/common";
-import { errors } from "../text/errors";
 import type { Tone } from "./marks";
 import css from "./ui.module.css";
 
@@ -20,7 +18,7 @@ export const Empty = ({ children }: { children: ReactNode }): ReactElement => <p
 export function Loading(): ReactElement {
   return (
     <p className={css.loading} role="status" data-loading>
-      {useText(common)("loading")}
+      {useText("common")("loading")}
     </p>
   );
 }
@@ -37,9 +35,9 @@ export function Progress({ label, done, total }: { label: string; done?: number;
 
 /** Says what happened and what to do. The node's own detail, which is in English, follows with the code. */
 export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
-  const [t, c] = [useText(errors), useText(common)];
+  const [t, c] = [useText("errors"), useText("common")];
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
-  const known = `error.${code}` in errors;
+  const known = t.has(`error.${code}`);
   return (
     <div className={css.note} data-tone="ended" role="alert">
       <p>{known ? t.code("error", code) : error.message}</p>

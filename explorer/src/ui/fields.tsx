@@ -11,8 +11,7 @@ import {
 import { Link } from "wouter";
 import { refreshLists } from "../api/live";
 import { useLanguage, useText } from "../text";
-import { common } from "../text/common";
-import { numbers, readNumber, writeNumber } from "../text/numbers";
+import { readNumber, writeNumber } from "../text/numbers";
 import css from "./ui.module.css";
 
 /** A view has at most one filled button: `primary`, or `danger` for what cannot be undone. */
@@ -44,7 +43,7 @@ type Control = { id: string; "aria-describedby": string; "aria-invalid": boolean
 
 /** The label, hint and error around any control. */
 export function Field(props: FieldProps & { children: (control: Control) => ReactNode }): ReactElement {
-  const [id, c] = [useId(), useText(common)];
+  const [id, c] = [useId(), useText("common")];
   return (
     <div className={css.field}>
       <label htmlFor={id}>
@@ -71,7 +70,7 @@ export const UNREAD = "?";
 
 /** Replaces the browser's number field, which reads by the browser's language and guesses. */
 function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props }: Props<"input">): ReactElement {
-  const [t, language, input] = [useText(numbers), useLanguage(), useRef<HTMLInputElement>(null)];
+  const [t, language, input] = [useText("numbers"), useLanguage(), useRef<HTMLInputElement>(null)];
   const [typed, setTyped] = useState<{ text: string; value: string }>();
   const fits = (number: string): boolean => step === "any" || !number.includes(".");
   // A form that stores a JavaScript number returns NaN for an unread text.
@@ -203,7 +202,7 @@ export function TextArea({ label, hint, error, optional, onChange, ...props }: P
 
 /** `blank` is the label of the empty choice, such as "All" in a filter; `false` offers none. */
 export function Select(all: Props<"select"> & { options: Options; blank?: string | false }): ReactElement {
-  const c = useText(common);
+  const c = useText("common");
   const { label, hint, error, optional, onChange, options, blank = c("choose"), ...props } = all;
   return (
     <Field {...{ label, hint, error, optional }}>
@@ -244,7 +243,7 @@ export function Checks(props: {
   required?: boolean;
 }): ReactElement {
   const { options, value, onChange } = props;
-  const c = useText(common);
+  const c = useText("common");
   const problem = props.required && value.length === 0 ? c("chooseOne") : "";
   return (
     <fieldset className={css.field}>

@@ -2,7 +2,6 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, type Ref, useEffect, useId, useRef } from "react";
 import { useText } from "../text";
-import { common } from "../text/common";
 import { ErrorNote, Note } from "./feedback";
 import { Button } from "./fields";
 import { Actions } from "./layout";
@@ -74,7 +73,7 @@ export function Form({
   draft,
   children,
 }: FormProps): ReactElement {
-  const c = useText(common);
+  const c = useText("common");
   const { mutate, isPending, error, variables } = useMutation({
     mutationFn: (isOther: boolean) => (other && isOther ? other.onSubmit() : onSubmit()),
   });

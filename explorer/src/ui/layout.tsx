@@ -2,7 +2,6 @@
 import { Fragment, type ReactElement, type ReactNode, useEffect, useId, useRef } from "react";
 import { Link, useLocation } from "wouter";
 import { useText } from "../text";
-import { common } from "../text/common";
 import css from "./ui.module.css";
 
 interface Parent {
@@ -39,7 +38,7 @@ export function Page(props: Parent & { title: string; lead?: ReactNode; actions?
 }
 
 export function NotFound(): ReactElement {
-  const c = useText(common);
+  const c = useText("common");
   return <Page title={c("notFound")} lead={c("notFoundHint")} />;
 }
 
@@ -61,7 +60,7 @@ export function Columns({ margin, children }: Parent & { margin: ReactNode }): R
   return (
     <div className={css.columns}>
       <div>{children}</div>
-      <aside aria-label={useText(common)("provenance")}>{margin}</aside>
+      <aside aria-label={useText("common")("provenance")}>{margin}</aside>
     </div>
   );
 }
@@ -87,7 +86,7 @@ export function Facts({ items }: { items: [label: string, value: ReactNode][] })
 export function Tabs({ tabs }: { tabs: [href: string, label: string][] }): ReactElement {
   const [location] = useLocation();
   return (
-    <nav className={css.tabs} aria-label={useText(common)("sections")}>
+    <nav className={css.tabs} aria-label={useText("common")("sections")}>
       {tabs.map(([href, label]) => (
         <Link key={href} href={href} aria-current={href === location ? "page" : undefined}>
           {label}

@@ -4,7 +4,6 @@ import { Link } from "wouter";
 import type { Schemas } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
-import { common } from "../text/common";
 import { announce } from "./feedback";
 import css from "./ui.module.css";
 
@@ -62,7 +61,7 @@ export interface Members {
 }
 
 export function useMembers(): Members {
-  const [{ members, former }, format, c] = [useSession(), useFormat(), useText(common)];
+  const [{ members, former }, format, c] = [useSession(), useFormat(), useText("common")];
   const known = [...members, ...former];
   const find: Members["find"] = (id) => known.find((it) => it.id === id);
   const name = (id: string): string => {
@@ -124,7 +123,7 @@ export function Issuer({ id }: { id: string }): ReactElement {
 
 /** An id or digest, shortened, with a button that copies all of it. */
 export function Hash({ value, href, whole }: { value: string; href?: string; whole?: boolean }): ReactElement {
-  const c = useText(common);
+  const c = useText("common");
   const text = (
     <code title={value}>{whole || value.length <= 16 ? value : `${value.slice(0, 8)}…${value.slice(-4)}`}</code>
   );
@@ -163,5 +162,5 @@ export function Day({ at }: { at: number | string }): ReactElement {
 
 /** Takes the place of a field that its owner does not share. */
 export function Withheld(): ReactElement {
-  return <span className={css.withheld}>{useText(common)("withheld")}</span>;
+  return <span className={css.withheld}>{useText("common")("withheld")}</span>;
 }

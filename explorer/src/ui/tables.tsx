@@ -2,7 +2,6 @@
 import { hashKey, type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { useText } from "../text";
-import { common } from "../text/common";
 import { Export } from "./Export";
 import { Empty, Loaded } from "./feedback";
 import { Button } from "./fields";
@@ -101,7 +100,7 @@ interface ListProps<T> extends TableProps<T> {
 }
 
 export function List<T>({ queryKey, load, exportAs, exportHint, ...table }: ListProps<T>): ReactElement {
-  const c = useText(common);
+  const c = useText("common");
   const query = useInfiniteQuery({
     queryKey,
     initialPageParam: undefined as string | undefined,

@@ -4,7 +4,6 @@ import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, Loaded, Note } from "../../ui/feedback";
 import { Button, Check, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
@@ -12,14 +11,13 @@ import { Status } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./admin.module.css";
-import { messages } from "./messages";
 import { NAME, reloadUsers, RolesField, useRoleNames, USERS } from "./parts";
 
 type User = Schemas["UserAnswer"];
 type Action = "roles" | "password" | "disable" | "enable";
 
 export function Accounts(): ReactElement {
-  const [t, c, roleNames, { account }] = [useText(messages), useText(common), useRoleNames(), useSession()];
+  const [t, c, roleNames, { account }] = [useText("admin"), useText("common"), useRoleNames(), useSession()];
   const [open, setOpen] = useState<{ user: User; action: Action }>();
   const query = useQuery(USERS);
   // Administrators change their own password in the account's dialog, and do not lock themselves out here.
@@ -39,7 +37,7 @@ export function Accounts(): ReactElement {
             empty=""
             columns={[
               {
-                title: t("account"),
+                title: c("account"),
                 cell: (it) => (
                   <>
                     <b>{it.name}</b>{" "}
@@ -80,7 +78,7 @@ export function Accounts(): ReactElement {
 
 /** A new password, typed twice and never stored in a draft. `read` throws if the two differ. */
 function useNewPassword(): { fields: ReactElement; read: () => string } {
-  const t = useText(messages);
+  const t = useText("admin", "common");
   const [chosen, setChosen] = useState("");
   const [repeated, setRepeated] = useState("");
   const secret = { type: "password", required: true, autoComplete: "new-password" };
@@ -89,7 +87,7 @@ function useNewPassword(): { fields: ReactElement; read: () => string } {
       <>
         <Input
           {...secret}
-          label={t("password")}
+          label={t("newPassword")}
           hint={t("passwordHint")}
           minLength={12}
           value={chosen}
@@ -106,7 +104,7 @@ function useNewPassword(): { fields: ReactElement; read: () => string } {
 }
 
 export function CreateAccount({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, password] = [useText(messages), useNewPassword()];
+  const [t, password] = [useText("admin"), useNewPassword()];
   const draft = useDraft("account", { name: "", roles: [] as string[], application: false });
   const { name, roles, application } = draft.value;
   async function submit(): Promise<void> {
@@ -132,7 +130,7 @@ export function CreateAccount({ onClose }: { onClose: () => void }): ReactElemen
 }
 
 function ChangeAccount({ user, action, onClose }: { user: User; action: Action; onClose: () => void }): ReactElement {
-  const [t, password] = [useText(messages), useNewPassword()];
+  const [t, password] = [useText("admin"), useNewPassword()];
   // No draft: a stale one would silently restore roles that were removed meanwhile.
   const [roles, setRoles] = useState(user.roles);
   async function submit(): Promise<void> {

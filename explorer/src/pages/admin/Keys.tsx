@@ -3,12 +3,10 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { DAY_MS, useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Facts } from "../../ui/layout";
 import { Day, Hash, Status, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 import { useRoleNames } from "./parts";
 
 const NOTICE_DAYS = 30;
@@ -25,7 +23,7 @@ function statusOf(key: Schemas["IdentityAnswer"]): keyof typeof TONES {
 }
 
 export function Keys(): ReactElement {
-  const [t, c, roleNames] = [useText(messages), useText(common), useRoleNames()];
+  const [t, c, roleNames] = [useText("admin"), useText("common"), useRoleNames()];
   const query = useQuery({ queryKey: ["governance", "keys"], queryFn: () => ok(api.GET("/v1/identities")) });
   return (
     <Loaded query={query}>

@@ -3,20 +3,18 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { Dialog, discarding, Form, FormDialog } from "../../ui/forms";
 import { Day, Status } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 import { NAME, reloadUsers, RolesField, Secret, useRoleNames, USERS } from "./parts";
 
 type Token = Schemas["TokenAnswer"] & { user: Schemas["UserAnswer"] };
 
 export function Tokens(): ReactElement {
-  const [t, c, roleNames] = [useText(messages), useText(common), useRoleNames()];
+  const [t, c, roleNames] = [useText("admin"), useText("common"), useRoleNames()];
   const [revoking, setRevoking] = useState<Token>();
   const query = useQuery(USERS);
   function status({ expires_ms, user }: Token): ReactElement {
@@ -40,7 +38,7 @@ export function Tokens(): ReactElement {
             empty={t("noTokens")}
             columns={[
               { title: t("token"), cell: (it) => <b>{it.name}</b> },
-              { title: t("account"), text: (it) => it.user.name },
+              { title: c("account"), text: (it) => it.user.name },
               // A token's role applies only while its account has the role too.
               { title: t("roles"), text: (it) => roleNames(it.roles.filter((role) => it.user.roles.includes(role))) },
               { title: c("status"), cell: status },
@@ -50,7 +48,7 @@ export function Tokens(): ReactElement {
                 title: c("actions"),
                 cell: (it) => (
                   <Button kind="link" onClick={() => setRevoking(it)}>
-                    {t("revoke")}
+                    {c("revoke")}
                   </Button>
                 ),
               },
@@ -60,8 +58,8 @@ export function Tokens(): ReactElement {
       </Loaded>
       {revoking && (
         <FormDialog
-          title={`${t("revoke")}: ${revoking.name}`}
-          submit={t("revoke")}
+          title={`${c("revoke")}: ${revoking.name}`}
+          submit={c("revoke")}
           danger
           onSubmit={() => revoke(revoking)}
           onClose={() => setRevoking(undefined)}
@@ -74,7 +72,7 @@ export function Tokens(): ReactElement {
 }
 
 export function CreateToken({ onClose }: { onClose: () => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("admin", "common");
   const all = useQuery(USERS).data ?? [];
   const users = all.filter((it) => !it.disabled && !it.sso);
   const draft = useDraft("token", { account: "", name: "", roles: [] as string[], days: "365" });

@@ -3,7 +3,6 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok, queries, type Schemas } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { Dialog, discarding, Form, FormDialog } from "../../ui/forms";
@@ -12,7 +11,6 @@ import { Status, Time } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./admin.module.css";
-import { messages } from "./messages";
 import { Secret } from "./parts";
 
 type Webhook = Schemas["WebhookAnswer"];
@@ -23,7 +21,7 @@ const POLL_MS = 2_000;
 const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["webhooks"] });
 
 export function Webhooks(): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("admin"), useText("common")];
   const [removing, setRemoving] = useState<Webhook>();
   const query = useQuery({
     queryKey: ["webhooks"],
@@ -84,7 +82,7 @@ export function Webhooks(): ReactElement {
 }
 
 function Deliveries({ of: { failures, problem, delivered_ms } }: { of: Webhook }): ReactElement {
-  const t = useText(messages);
+  const t = useText("admin");
   if (failures > 0) {
     return (
       <>
@@ -105,7 +103,7 @@ function Deliveries({ of: { failures, problem, delivered_ms } }: { of: Webhook }
 }
 
 export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("admin");
   const draft = useDraft("webhook", { url: "", events: "ledger", topics: "", from: "" });
   const [secret, setSecret] = useState<string>();
   const { url, events, topics, from } = draft.value;

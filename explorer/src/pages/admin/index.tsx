@@ -1,19 +1,18 @@
 import { type ComponentType, type ReactElement, useState } from "react";
 import { useLocation } from "wouter";
-import { useText } from "../../text";
+import { type Key, useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
 import { Accounts, CreateAccount } from "./Accounts";
 import { Keys } from "./Keys";
-import { messages } from "./messages";
 import { CreateToken, Tokens } from "./Tokens";
 import { AddWebhook, Webhooks } from "./Webhooks";
 
 interface Tab {
   path: string;
-  name: keyof typeof messages;
+  name: Key<"admin">;
   List: ComponentType;
-  create?: { name: keyof typeof messages; Form: ComponentType<{ onClose: () => void }> };
+  create?: { name: Key<"admin">; Form: ComponentType<{ onClose: () => void }> };
 }
 
 const TABS: Tab[] = [
@@ -24,7 +23,7 @@ const TABS: Tab[] = [
 ];
 
 export default function Administration(): ReactElement {
-  const [t, [path]] = [useText(messages), useLocation()];
+  const [t, [path]] = [useText("admin"), useLocation()];
   const [open, setOpen] = useState(false);
   const tab = TABS.find((it) => it.path === path);
   if (!tab) return <NotFound />;

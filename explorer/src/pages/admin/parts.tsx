@@ -2,13 +2,11 @@
 import type { ReactElement } from "react";
 import { api, ok, queries, type Schemas } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
 import { Button, Checks } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
-import { messages } from "./messages";
 
 export const USERS = {
   queryKey: ["users"],
@@ -26,8 +24,8 @@ export function reloadUsers(): Promise<void> {
 export const NAME = { required: true, maxLength: 64, pattern: "[A-Za-z0-9_\\-][A-Za-z0-9._\\-]*" };
 
 export function useRoleNames(): (roles: string[]) => string {
-  const c = useText(common);
-  return (roles) => roles.map((role) => c.code("role", role)).join(", ");
+  const c = useText("common");
+  return (roles) => roles.map((role) => c.code("accountRole", role)).join(", ");
 }
 
 const ROLES = ["officer", "inspector", "supervisor", "analyst", "annotator", "auditor", "admin"];
@@ -40,13 +38,13 @@ export function RolesField({
   value: string[];
   onChange: (roles: string[]) => void;
 }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
-  return <Checks label={t("roles")} options={among.map((it) => [it, c.code("role", it)])} required {...field} />;
+  const [t, c] = [useText("admin"), useText("common")];
+  return <Checks label={t("roles")} options={among.map((it) => [it, c.code("accountRole", it)])} required {...field} />;
 }
 
 /** Shows a secret that the node returns only once. Only the button closes the dialog. */
 export function Secret(props: { title: string; use: string; secret: string; onClose: () => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("admin");
   return (
     <Dialog title={props.title}>
       <p>

@@ -8,14 +8,13 @@ import { Button, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
 import { type Model, MODELS } from "./card";
-import { messages } from "./messages";
 import { HealthWarnings, Warnings } from "./Warnings";
 
 /** The node's limit. */
 const MAX_REASON = 500;
 
 export function Activate({ model, onDone }: { model: Model; onDone?: () => void }): ReactElement {
-  const [t, { can }, [open, setOpen]] = [useText(messages), useSession(), useState(false)];
+  const [t, { can }, [open, setOpen]] = [useText("analytics", "common"), useSession(), useState(false)];
   const draft = useDraft(`activation:${model.id}`, { reason: "" });
   // An earlier module of the contract `models` stores no reason, and must still allow an activation.
   const [outdated, setOutdated] = useState(false);
@@ -70,7 +69,7 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
 }
 
 export function Retire({ model: { id, status, card } }: { model: Model }): ReactElement {
-  const [t, { can }, [open, setOpen]] = [useText(messages), useSession(), useState(false)];
+  const [t, { can }, [open, setOpen]] = [useText("analytics", "common"), useSession(), useState(false)];
   async function submit(): Promise<void> {
     committed(await ok(api.POST("/v1/records/model/{id}/retire", { params: { ...WAIT, path: { id } } })));
     await queries.invalidateQueries({ queryKey: MODELS.queryKey });

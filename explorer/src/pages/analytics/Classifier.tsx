@@ -1,37 +1,34 @@
 /** The sections of an image classifier's card. */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Select } from "../../ui/fields";
 import { Row, Section } from "../../ui/layout";
 import { Member } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
-import { terms } from "../images/terms";
 import { aucOf, type Classifier, NATURES, useFigures } from "./card";
-import { messages } from "./messages";
 import { AgreementLink, Interval } from "./parts";
 
 const METHODS = ["pooled", "local", "histogram"];
 
 export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
   const [t, c, words, format, { decimal }] = [
-    useText(messages),
-    useText(common),
-    useText(terms),
+    useText("analytics"),
+    useText("common"),
+    useText("images"),
     useFormat(),
     useFigures(),
   ];
   return (
     <>
       <Results of={of} />
-      <Section title={t("labels")}>
+      <Section title={c("labels")}>
         <Table
-          label={t("label")}
+          label={c("label")}
           rows={of.labels}
           empty=""
           columns={[
-            { title: t("label"), text: (it) => it.label },
+            { title: c("label"), text: (it) => it.label },
             { title: t("trainingImages"), numeric: true, text: (it) => format.number(it.train) },
             { title: t("validationImages"), numeric: true, text: (it) => format.number(it.validation) },
             {
@@ -49,7 +46,7 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
           empty=""
           columns={[
             { title: c("administration"), cell: (it) => <Member id={it.member} /> },
-            { title: t("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
+            { title: c("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
             ...NATURES.map((nature): Column<Classifier["sources"][number]> => ({
               title: words(`nature.${nature}`),
               numeric: true,
@@ -64,7 +61,12 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
 
 /** One row for each part of the validation images, and one column for each method. */
 function Results({ of }: { of: Classifier }): ReactElement {
-  const [t, words, { decimal }, filters] = [useText(messages), useText(terms), useFigures(), useFilters("label")];
+  const [t, words, { decimal }, filters] = [
+    useText("analytics", "common"),
+    useText("images"),
+    useFigures(),
+    useFilters("label"),
+  ];
   const labels = [...new Set(of.results.flatMap((it) => it.label ?? []))];
   const label = labels.find((it) => it === filters.value.label);
   const rows = ["all", "own"].flatMap((owner) =>
@@ -95,7 +97,7 @@ function Results({ of }: { of: Classifier }): ReactElement {
             text: ({ owner, nature }) =>
               t.code("owner", owner) + (nature === "all" ? "" : ` · ${words.code("nature", nature)}`),
           },
-          { title: t("positives"), numeric: true, text: (it) => t("ofTotal", { part: it.positives, whole: it.cases }) },
+          { title: t("positives"), numeric: true, text: (it) => t("outOf", { part: it.positives, whole: it.cases }) },
           ...METHODS.map((method): Column<(typeof rows)[number]> => ({
             title: t.code("method", method),
             numeric: true,

@@ -3,7 +3,6 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
 import { Actions, Row, Section, Stack } from "../../ui/layout";
@@ -25,7 +24,6 @@ import {
   useFigures,
 } from "./card";
 import { Activate } from "./Changes";
-import { messages } from "./messages";
 import { BudgetSelect, Interval, useModelOptions } from "./parts";
 import { ModelWarnings } from "./Warnings";
 
@@ -33,7 +31,7 @@ type Pair = [Model<RiskCard>, Model<RiskCard>];
 type Fact = [label: string, cell: (card: RiskCard, model: Model) => ReactNode];
 
 export function Compare(): ReactElement {
-  const [t, optionsOf, filters] = [useText(messages), useModelOptions(), useFilters("model", "with")];
+  const [t, optionsOf, filters] = [useText("analytics"), useModelOptions(), useFilters("model", "with")];
   const query = useQuery(MODELS);
   return (
     <Loaded query={query}>
@@ -89,7 +87,7 @@ const testOf = ({ evaluation, data }: RiskCard): string | undefined =>
   evaluation && [evaluation.basis, evaluation.from, data.until, evaluation.cases, evaluation.findings].join();
 
 function Comparison({ pair }: { pair: Pair }): ReactElement {
-  const [t, c, format, members] = [useText(messages), useText(common), useFormat(), useMembers()];
+  const [t, c, format, members] = [useText("analytics"), useText("common"), useFormat(), useMembers()];
   const [{ percent, decimal }, { budget }] = [useFigures(), useBudget()];
   const cards = pair.map((it) => it.card);
   const [one, other] = cards.map(testOf);

@@ -11,11 +11,9 @@ import { Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import type { Json } from "../controls/json";
 import type { Mapping } from "../import/mapping";
-import { messages as imports } from "../import/messages";
 import { MAX_FILE_MIB, read, type Reading, type Upload } from "../import/reading";
 import css from "./analytics.module.css";
 import type { SourceProps } from "./DeclarationForm";
-import { messages } from "./messages";
 import { entriesOf, type Entry } from "./requests";
 import { isReadWith, type Read, type Settings, Understood } from "./Understood";
 
@@ -29,7 +27,7 @@ const isJson = ({ bytes }: Upload): boolean =>
   /^\s*(\{|\[\s*[{\]])/.test(new TextDecoder().decode(bytes.subarray(0, 4096)));
 
 /** Reads one declaration, a list, a request body, or JSON Lines. */
-function parse(text: string, t: Text<typeof messages>): Json[] {
+function parse(text: string, t: Text<"analytics" | "common">): Json[] {
   try {
     const whole = JSON.parse(text) as { declarations?: unknown };
     return [whole.declarations ?? whole].flat() as Json[];
@@ -48,7 +46,7 @@ function parse(text: string, t: Text<typeof messages>): Json[] {
 const zoned = (mapping: Mapping): Mapping => ({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone, ...mapping });
 
 export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactElement {
-  const [t, i] = [useText(messages), useText(imports)];
+  const [t, i] = [useText("analytics", "common"), useText("import", "common")];
   const draft = useDraft<Settings & { text: string }>("declarations", { text: "", mapping: {}, defaults: {} });
   const { text, defaults } = draft.value;
   const settings = { mapping: zoned(draft.value.mapping), defaults };

@@ -8,7 +8,6 @@ import type { Json } from "../controls/json";
 import { useWords } from "../controls/words";
 import css from "./analytics.module.css";
 import { useDeclarationWords } from "./fields";
-import { messages } from "./messages";
 import { entriesOf, type Entry } from "./requests";
 
 export interface SourceProps {
@@ -63,7 +62,7 @@ function declarationOf(form: typeof EMPTY): Json {
 }
 
 export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
-  const [t, words, { title }] = [useText(messages), useWords(), useDeclarationWords()];
+  const [t, words, { title }] = [useText("analytics"), useWords(), useDeclarationWords()];
   const { value, bind } = useDraft("declaration", EMPTY);
   const country = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
   const amount = { optional: true, type: "number", min: 0, step: "any" };

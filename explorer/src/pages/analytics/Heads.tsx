@@ -4,11 +4,15 @@ import { useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { type Column, Table } from "../../ui/tables";
 import { atBudget, type Head, type Money, MONEY_RANKINGS, useBudget, useFigures } from "./card";
-import { messages } from "./messages";
 import { Interval } from "./parts";
 
 export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }): ReactElement {
-  const [t, format, { percent, decimal }, { budget }] = [useText(messages), useFormat(), useFigures(), useBudget()];
+  const [t, format, { percent, decimal }, { budget }] = [
+    useText("analytics", "common"),
+    useFormat(),
+    useFigures(),
+    useBudget(),
+  ];
   const factors = ({ importance }: Head): string =>
     importance
       .toSorted((a, b) => Number(b.share) - Number(a.share))
@@ -57,7 +61,7 @@ export function Threats({ of, basis }: { of: Head[]; basis: string | undefined }
 }
 
 export function Recovered({ of }: { of: Money }): ReactElement {
-  const [t, { percent }] = [useText(messages), useFigures()];
+  const [t, { percent }] = [useText("analytics"), useFigures()];
   return (
     <Section title={t("atStake")}>
       <p>{t("moneyHint", { findings: of.findings, currency: of.currency })}</p>

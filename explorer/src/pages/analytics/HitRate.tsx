@@ -9,10 +9,8 @@ import { Chart } from "../../ui/Chart";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { charts } from "../controls/text/charts";
 import css from "./analytics.module.css";
 import { useFigures } from "./card";
-import { messages } from "./messages";
 
 type Rate = Schemas["HitRateRow"];
 type Counts = Pick<Rate, "controls" | "findings">;
@@ -28,7 +26,7 @@ const total = (rates: Rate[]): Counts => ({
 });
 
 export default function HitRate(): ReactElement {
-  const [t, k, { member }] = [useText(messages), useText(charts), useSession()];
+  const [t, k, { member }] = [useText("analytics"), useText("resultCharts"), useSession()];
   const { model } = useFilters("model").value;
   const query = useQuery({
     queryKey: ["control-results", "hit-rates"],
@@ -57,7 +55,12 @@ export default function HitRate(): ReactElement {
 
 /** The title compares `model` with the random controls of the months in which the model was used. */
 function Months({ rates, model }: { rates: Rate[]; model: string | undefined }): ReactElement {
-  const [t, k, format, { percent }] = [useText(messages), useText(charts), useFormat(), useFigures()];
+  const [t, k, format, { percent }] = [
+    useText("analytics"),
+    useText("resultCharts", "common"),
+    useFormat(),
+    useFigures(),
+  ];
   const figure = (it: Counts): string =>
     it.controls > 0 ? `${percent(share(it))} (${k("outOf", { part: it.findings, whole: it.controls })})` : "–";
   const name = (it: Rate): string => it.model ?? t("randomControls");

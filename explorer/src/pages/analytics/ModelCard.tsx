@@ -4,7 +4,6 @@ import { type ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { usePerson } from "../../api/session";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
@@ -30,7 +29,6 @@ import {
 import { Activate, Retire } from "./Changes";
 import { ClassifierSections } from "./Classifier";
 import { Recovered, Threats } from "./Heads";
-import { messages } from "./messages";
 import { AgreementLink } from "./parts";
 import { Importance, Performance } from "./Performance";
 import { Segments } from "./Segments";
@@ -51,7 +49,7 @@ async function load(id: string): Promise<{ newest: Version; versions: Version[] 
 
 /** Returns what the model is, and how well it works. */
 function useSentences(card: Card | undefined): { summary?: string; result?: string } {
-  const [t, format, { percent, decimal }] = [useText(messages), useFormat(), useFigures()];
+  const [t, format, { percent, decimal }] = [useText("analytics"), useFormat(), useFigures()];
   if (!card) return {};
   if (card.classifier) {
     const [pooled, histogram] = [aucOf(card.classifier, "pooled"), aucOf(card.classifier, "histogram")];
@@ -74,7 +72,7 @@ function useSentences(card: Card | undefined): { summary?: string; result?: stri
 }
 
 export default function ModelCard({ id }: { id: string }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("analytics"), useFormat()];
   const query = useQuery({ queryKey: [...MODELS.queryKey, id], queryFn: () => load(id) });
   const card = query.data && cardOf(query.data.newest);
   const { summary, result } = useSentences(card);
@@ -115,7 +113,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
 }
 
 function Tasks({ model }: { model: Model }): ReactElement {
-  const [t, { card, status }] = [useText(messages), model];
+  const [t, { card, status }] = [useText("analytics"), model];
   const query = new URLSearchParams({ model: card.reference });
   return (
     <>
@@ -136,7 +134,7 @@ function Tasks({ model }: { model: Model }): ReactElement {
 }
 
 function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "results" }): ReactElement {
-  const [t, c, format, { percent }] = [useText(messages), useText(common), useFormat(), useFigures()];
+  const [t, c, format, { percent }] = [useText("analytics"), useText("common"), useFormat(), useFigures()];
   const { name } = useMembers();
   const ignored = (of.ignored_fields ?? []).map((it) => `${t.code("declared", it.field)} (${name(it.member)})`);
   return (
@@ -148,7 +146,7 @@ function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "resu
         columns={[
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },
           {
-            title: t("agreement"),
+            title: c("agreement"),
             cell: (it) => <AgreementLink id={it.agreement} />,
           },
           { title: t("results"), numeric: true, text: (it) => format.number(it.results) },
@@ -173,9 +171,9 @@ function TrainingData({ of, unit }: { of: RiskCard["data"]; unit: "rows" | "resu
 }
 
 function History({ versions, card }: { versions: Version[]; card?: Card }): ReactElement {
-  const [t, c, person] = [useText(messages), useText(common), usePerson()];
+  const [t, c, person] = [useText("analytics"), useText("common"), usePerson()];
   return (
-    <Section title={t("history")}>
+    <Section title={c("history")}>
       <Table
         label={c("status")}
         rows={versions.toReversed().map((it) => ({ ...it, status: statusOf(it, card) }))}
@@ -184,7 +182,7 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
           { title: c("status"), cell: (it) => <Status tone={TONES[it.status]}>{t.code("status", it.status)}</Status> },
           { title: c("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
           {
-            title: t("approver"),
+            title: c("approvedBy"),
             cell: ({ status, public: { approved_by } }) =>
               status === "active" && approved_by && (person(approved_by) ?? <Hash value={approved_by} />),
           },
@@ -201,7 +199,7 @@ function History({ versions, card }: { versions: Version[]; card?: Card }): Reac
 }
 
 function Lineage({ card }: { card: Card }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("analytics"), useFormat()];
   const [{ classifier }, risk] = [card, card.classifier ? undefined : card];
   const rate = risk?.parameters.learning_rate;
   return (

@@ -3,7 +3,6 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { Link } from "wouter";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Actions, Section, Stack } from "../../ui/layout";
@@ -25,12 +24,11 @@ import {
   TONES,
   useFigures,
 } from "./card";
-import { messages } from "./messages";
 import { Training } from "./Training";
 import { HealthWarnings, WarningsCell } from "./Warnings";
 
 export function Models(): ReactElement {
-  const [t, query] = [useText(messages), useQuery(MODELS)];
+  const [t, query] = [useText("analytics"), useQuery(MODELS)];
   return (
     <Loaded query={query}>
       {(models) => (
@@ -51,7 +49,7 @@ export function Models(): ReactElement {
 
 /** The content of a page that needs a model. */
 export function NoModels(): ReactElement {
-  const t = useText(messages);
+  const t = useText("analytics");
   return (
     <>
       <HowToTrain />
@@ -63,7 +61,7 @@ export function NoModels(): ReactElement {
 }
 
 function HowToTrain(): ReactElement {
-  const t = useText(messages);
+  const t = useText("analytics");
   return (
     <div className={css.narrow}>
       <Stack>
@@ -75,7 +73,7 @@ function HowToTrain(): ReactElement {
 }
 
 function ActiveModel({ models }: { models: Model[] }): ReactElement {
-  const [t, active] = [useText(messages), models.find((it) => it.status === "active")];
+  const [t, active] = [useText("analytics"), models.find((it) => it.status === "active")];
   return (
     <>
       <Verdict tone={active ? "valid" : "neutral"}>
@@ -88,7 +86,7 @@ function ActiveModel({ models }: { models: Model[] }): ReactElement {
 
 /** The first columns of both tables. */
 function useIdentity(): Column<Model>[] {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("analytics"), useText("common")];
   return [
     {
       title: t("model"),
@@ -107,7 +105,7 @@ function useIdentity(): Column<Model>[] {
 const PAGE_MODELS = 10;
 
 function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
-  const [t, c, identity, format] = [useText(messages), useText(common), useIdentity(), useFormat()];
+  const [t, c, identity, format] = [useText("analytics"), useText("common"), useIdentity(), useFormat()];
   const [{ percent }, [limit, setLimit]] = [useFigures(), useState(PAGE_MODELS)];
   const rows = models.filter((it, at) => at < limit || it.status === "active");
   const budget = percent(BUDGET / 100);
@@ -155,7 +153,7 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
 }
 
 function Classifiers({ models }: { models: Model<ClassifierCard>[] }): ReactElement {
-  const [t, identity, format, { decimal }] = [useText(messages), useIdentity(), useFormat(), useFigures()];
+  const [t, identity, format, { decimal }] = [useText("analytics", "common"), useIdentity(), useFormat(), useFigures()];
   return (
     <Section title={t("classifiers")}>
       <Table

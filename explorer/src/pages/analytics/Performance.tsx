@@ -6,7 +6,6 @@ import { Chart } from "../../ui/Chart";
 import { Facts, Row, Section, Stack } from "../../ui/layout";
 import { type Column, Table } from "../../ui/tables";
 import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useFigures } from "./card";
-import { messages } from "./messages";
 import { BudgetSelect, Interval } from "./parts";
 
 /** Random controls come first: only they stand for the declarations that arrive at a border. */
@@ -23,7 +22,7 @@ export function Performance({ of, card }: { of: Evaluation; card: RiskCard }): R
 }
 
 function RandomControls({ of, card }: { of: Evaluation["random"]; card: RiskCard }): ReactElement {
-  const [t, { percent, decimal, score }, { budget }] = [useText(messages), useFigures(), useBudget()];
+  const [t, { percent, decimal, score }, { budget }] = [useText("analytics"), useFigures(), useBudget()];
   const { cases = 0, findings = 0, mean_score, metrics } = of ?? {};
   const at = atBudget(metrics, budget);
   return (
@@ -52,7 +51,7 @@ function RandomControls({ of, card }: { of: Evaluation["random"]; card: RiskCard
 }
 
 function Methods({ of }: { of: Evaluation }): ReactElement {
-  const [t, format, { percent, decimal }, { budget }] = [useText(messages), useFormat(), useFigures(), useBudget()];
+  const [t, format, { percent, decimal }, { budget }] = [useText("analytics"), useFormat(), useFigures(), useBudget()];
   const selected = of.basis !== "truth";
   return (
     <Section title={t(selected ? "onSelected" : "performance")}>
@@ -88,7 +87,7 @@ const STROKES: Record<string, { stroke: string; strokeWidth: number; strokeDasha
 };
 
 function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactElement {
-  const [t, { percent }] = [useText(messages), useFigures()];
+  const [t, { percent }] = [useText("analytics"), useFigures()];
   const curves = of.methods.filter((it) => it.method in STROKES);
   const [pooled, local] = ["pooled", "local"].map((method) => recallOf(of, method, budget));
   const gain = atBudget(of.gain, budget)?.recall;
@@ -142,7 +141,7 @@ function GainCurves({ of, budget }: { of: Evaluation; budget: number }): ReactEl
 const CHARTED_FACTORS = 8;
 
 export function Importance({ of }: { of: RiskCard["importance"] }): ReactElement | undefined {
-  const [t, { percent }] = [useText(messages), useFigures()];
+  const [t, { percent }] = [useText("analytics"), useFigures()];
   const rows = of.map((it) => ({ name: t.code("feature", it.feature), share: Number(it.share) }));
   const charted = rows.sort((a, b) => b.share - a.share).slice(0, CHARTED_FACTORS);
   const place = { x: "share", y: "name" };

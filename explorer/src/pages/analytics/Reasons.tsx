@@ -4,10 +4,7 @@ import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { type Json, listAt, textAt } from "../controls/json";
-import { irregularities as irregularityTypes } from "../controls/text/irregularities";
-import { links } from "../controls/text/links";
 import css from "./analytics.module.css";
-import { messages } from "./messages";
 import type { Scored } from "./requests";
 
 type Reason = Schemas["ScoreReason"];
@@ -23,7 +20,7 @@ export interface Wording {
 }
 
 export function useWording(): Wording {
-  const [t, format, types] = [useText(messages), useFormat(), useText(irregularityTypes)];
+  const [t, format, types] = [useText("analytics"), useFormat(), useText("codes")];
   function explain(reason: Reason, threat: string): string {
     const { feature, value, controls, findings, members, irregularities, currency } = reason;
     const relative = isRelative(feature);
@@ -51,7 +48,7 @@ export function useWording(): Wording {
     reason(reason, of) {
       const threat = of?.threat ?? "overall";
       const { feature, text, members, irregularities } = reason;
-      if (!(`feature.${feature}` in messages && `findingOf.${threat}` in messages)) return text;
+      if (!(t.has(`feature.${feature}`) && t.has(`findingOf.${threat}`))) return text;
       const key = [feature, text, threat, members, irregularities].join();
       const sentence =
         known.get(key) ?? t("reason", { factor: t.code("feature", feature), explanation: explain(reason, threat) });
@@ -71,7 +68,7 @@ function controlsOf({ feature, controls }: Reason, declaration?: Json): string |
 
 /** The reasons of the overall score, or those of one threat. */
 export function Reasons({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
-  const [t, l, wording] = [useText(messages), useText(links), useWording()];
+  const [t, l, wording] = [useText("analytics"), useText("resultLinks"), useWording()];
   const { reasons, line } = threat ?? of;
   return (
     <>

@@ -1,18 +1,15 @@
 /** The scores of an input with their reasons, and the declarations that the node refused. */
 import { Fragment, type ReactElement, useMemo, useState } from "react";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Export } from "../../ui/Export";
 import { Note } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
 import type { Cell } from "../../ui/files";
 import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
-import { messages as imports } from "../import/messages";
 import { DownloadErrors, Errors, Rows } from "../import/parts";
 import css from "./analytics.module.css";
 import { type RiskCard, useFigures } from "./card";
-import { messages } from "./messages";
 import { type Order, ordersOf, OVERALL, ranked, type Stake, threatOf, threatsOf } from "./ranking";
 import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
 import type { Entry, Outcome, Scored } from "./requests";
@@ -23,7 +20,7 @@ const MAX_PROBLEM_LENGTH = 1_000;
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
 export function Scores({ of, card }: { of: Outcome; card: RiskCard }): ReactElement {
-  const [t, { score }] = [useText(messages), useFigures()];
+  const [t, { score }] = [useText("analytics"), useFigures()];
   const { scored, refused } = of;
   const only = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
   // Only a model of the first version of the features is not trained for missing fields.
@@ -90,7 +87,7 @@ export function Scores({ of, card }: { of: Outcome; card: RiskCard }): ReactElem
 }
 
 function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement {
-  const t = useText(messages);
+  const t = useText("analytics", "common");
   return (
     <>
       <Cautions of={of} />
@@ -117,7 +114,7 @@ function Single({ of, outcome }: { of: Scored; outcome: Outcome }): ReactElement
 }
 
 function Ranking({ of }: { of: Outcome }): ReactElement {
-  const [t, { score }, { scored }] = [useText(messages), useFigures(), of];
+  const [t, { score }, { scored }] = [useText("analytics", "common"), useFigures(), of];
   const [orders, threats] = useMemo(() => [ordersOf(scored), threatsOf(scored)] as const, [scored]);
   const [order, setOrder] = useState(OVERALL);
   const rows = useMemo(() => ranked(scored, order), [scored, order]);
@@ -174,7 +171,7 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
 
 /** The scores of all threats share one cell, because a column for each leaves no room for the reasons. */
 function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }): ReactElement {
-  const [t, { score }] = [useText(messages), useFigures()];
+  const [t, { score }] = [useText("analytics"), useFigures()];
   return (
     <dl className={css.threats}>
       {of.threats?.map((it) => (
@@ -189,7 +186,7 @@ function ThreatScores({ of, sorted }: { of: Scored; sorted: string | undefined }
 
 /** The reasons of the score by which the list is sorted, and on request those of the other scores. */
 function Explanation({ of, threat }: { of: Scored; threat: string | undefined }): ReactElement {
-  const [t, [open, setOpen]] = [useText(messages), useState(false)];
+  const [t, [open, setOpen]] = [useText("analytics"), useState(false)];
   const shown = threatOf(of, threat);
   const others = [undefined, ...(of.threats ?? [])].filter((it) => it !== shown);
   return (
@@ -208,7 +205,7 @@ function Explanation({ of, threat }: { of: Scored; threat: string | undefined })
 
 /** One score of a declaration with its name and reasons. */
 function Head({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
-  const [t, { score }] = [useText(messages), useFigures()];
+  const [t, { score }] = [useText("analytics"), useFigures()];
   return (
     <div>
       <b>
@@ -223,7 +220,7 @@ function Head({ of, threat }: { of: Scored; threat?: Threat }): ReactElement {
 }
 
 function Cautions({ of: { absent, unchecked, later_results } }: { of: Scored }): ReactElement | false {
-  const [t, { fields }] = [useText(messages), useWording()];
+  const [t, { fields }] = [useText("analytics"), useWording()];
   const cautions = [
     absent?.length && t("reason", { factor: t("absent"), explanation: fields(absent) }),
     unchecked?.length && t("reason", { factor: t("unchecked"), explanation: fields(unchecked) }),
@@ -233,7 +230,7 @@ function Cautions({ of: { absent, unchecked, later_results } }: { of: Scored }):
 }
 
 function Money({ of: { amount, currency, basis } }: { of: Stake }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("analytics"), useFormat()];
   return (
     <>
       {format.number(Number(amount), { style: "currency", currency, currencyDisplay: "code" })}{" "}
@@ -244,7 +241,7 @@ function Money({ of: { amount, currency, basis } }: { of: Stake }): ReactElement
 
 /** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
 function ExportScores({ of: { model, refused }, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
-  const [t, c, i, wording] = [useText(messages), useText(common), useText(imports), useWording()];
+  const [t, c, i, wording] = [useText("analytics"), useText("common"), useText("import"), useWording()];
   function cells(): Cell[][] {
     const reasons = (of: Scored, threat?: Threat): string =>
       (threat ?? of).reasons.map((it) => `${it.contribution > 0 ? "▲" : "▼"} ${wording.reason(it, threat)}`).join(" ");

@@ -2,7 +2,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded, Progress } from "../../ui/feedback";
 import { Button, Select } from "../../ui/fields";
 import { Actions, Row, Stack } from "../../ui/layout";
@@ -11,7 +10,6 @@ import css from "./analytics.module.css";
 import { type Model, MODELS, type RiskCard, usable } from "./card";
 import { DeclarationFile } from "./DeclarationFile";
 import { DeclarationForm } from "./DeclarationForm";
-import { messages } from "./messages";
 import { NoModels } from "./Models";
 import { useModelOptions } from "./parts";
 import { type Advance, type Entry, type Outcome, scoreAll } from "./requests";
@@ -34,7 +32,7 @@ export function Scoring(): ReactElement {
 }
 
 function Scorer({ models, card }: { models: Model[]; card: RiskCard }): ReactElement {
-  const [t, c, optionsOf] = [useText(messages), useText(common), useModelOptions()];
+  const [t, c, optionsOf] = [useText("analytics"), useText("common"), useModelOptions()];
   const filters = useFilters("model", "input");
   const [scores, setScores] = useState<{ of: Outcome; card: RiskCard }>();
   const [advance, setAdvance] = useState<Advance>();

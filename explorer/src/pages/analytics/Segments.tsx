@@ -6,7 +6,6 @@ import { Chart } from "../../ui/Chart";
 import { Section } from "../../ui/layout";
 import { Table } from "../../ui/tables";
 import { BUDGET, type Evaluation, useFigures } from "./card";
-import { messages } from "./messages";
 
 const SERIES = [
   { key: "selected", stroke: "var(--action)", strokeWidth: 10, dy: -7 },
@@ -14,7 +13,7 @@ const SERIES = [
 ] as const;
 
 export function Segments({ of }: { of: Evaluation }): ReactElement | false {
-  const [t, format, { percent, decimal }] = [useText(messages), useFormat(), useFigures()];
+  const [t, format, { percent, decimal }] = [useText("analytics"), useFormat(), useFigures()];
   const times = (ratio: number): string => format.number(ratio, { minimumFractionDigits: 1, maximumFractionDigits: 1 });
   const part = (count: number, cases: number): string => `${format.number(count)} (${percent(count / cases)})`;
   // The two shares have different averages, so only their ratios to those averages can be compared.

@@ -11,7 +11,6 @@ import { FormDialog } from "../../ui/forms";
 import { Actions, Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { type Model, MODELS } from "./card";
-import { messages } from "./messages";
 
 const POLL_MS = { running: 1_000, idle: 5_000 };
 const KEY = ["training"];
@@ -21,7 +20,7 @@ const readJob = () => ok(api.GET("/v1/analytics/training", { headers: { "Precint
 type Job = NonNullable<Awaited<ReturnType<typeof readJob>>["job"]>;
 
 export function Training({ models }: { models: Model[] }): ReactElement {
-  const [t, { can }, [dialog, setDialog]] = [useText(messages), useSession(), useState<"start" | Job>()];
+  const [t, { can }, [dialog, setDialog]] = [useText("analytics"), useSession(), useState<"start" | Job>()];
   const query = useQuery({
     queryKey: KEY,
     queryFn: readJob,
@@ -72,7 +71,7 @@ export function Training({ models }: { models: Model[] }): ReactElement {
 }
 
 function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("analytics"), useFormat()];
   const { status, error, done, total } = job;
   const step = t.code("step", job.step);
   return (
@@ -92,7 +91,7 @@ function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactE
       )}
       {status === "failed" && error && (
         <>
-          {`failure.${error.code}` in messages && <p>{t.code("failure", error.code)}</p>}
+          {t.has(`failure.${error.code}`) && <p>{t.code("failure", error.code)}</p>}
           <p lang="en">
             <small>
               {[error.message, error.hint].filter(Boolean).join("; ")} <code>[{error.code}]</code>
@@ -115,7 +114,7 @@ function JobNote({ job, model }: { job: Job; model: Model | undefined }): ReactE
 }
 
 function Start({ onClose }: { onClose: () => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("analytics", "common");
   const draft = useDraft("training", { name: "risk", trees: "", depth: "", rate: "", incomplete: false });
   const { name, trees, depth, rate, incomplete } = draft.value;
   async function submit(): Promise<void> {

@@ -6,13 +6,11 @@ import { Input, Select } from "../../ui/fields";
 import { Stack } from "../../ui/layout";
 import { Columns } from "../import/Columns";
 import { columnsOf, fold, type Mapping, ruleOf } from "../import/mapping";
-import { messages as imports } from "../import/messages";
 import { MappingFile, Options } from "../import/Options";
 import { HowRead, Notices, Problem } from "../import/parts";
 import type { Reading, Upload } from "../import/reading";
 import css from "./analytics.module.css";
 import { useDeclarationWords } from "./fields";
-import { messages } from "./messages";
 
 export interface Settings {
   mapping: Mapping;
@@ -41,7 +39,7 @@ interface Props {
 const CONSTANT = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/unit)$/;
 
 export function Understood({ last, settings: { mapping, defaults }, onChange, onLoad }: Props): ReactElement {
-  const [t, i, format, words] = [useText(messages), useText(imports), useFormat(), useDeclarationWords()];
+  const [t, i, format, words] = [useText("analytics"), useText("import"), useFormat(), useDeclarationWords()];
   const { problem, missing = [], unread = [], notices, columns = [], fields = [] } = last?.reading ?? {};
   // The node reads the file again only for scoring. Until then, the notes omit what the user has settled.
   const isStale = last && !isReadWith(last, { mapping, defaults });

@@ -5,14 +5,13 @@ import { api, ok } from "../../api/client";
 import { useLanguage, useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
 import { isRiskModel, type Model, type Warning } from "./card";
-import { messages } from "./messages";
 import { whenLoaded } from "./requests";
 
 /** The node's own message is in English and has the figures. Other languages get a translation above it. */
 export function Warnings({ of }: { of: Warning[] }): ReactElement[] {
-  const [t, language] = [useText(messages), useLanguage()];
+  const [t, language] = [useText("analytics"), useLanguage()];
   return of.map(({ code, message }, at) => {
-    const translated = language !== "en" && `warning.${code}` in messages;
+    const translated = language.code !== "en" && t.has(`warning.${code}`);
     return (
       <Note key={at} tone="suspended">
         {translated && <p>{t.code("warning", code)}</p>}
@@ -46,7 +45,7 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
 
 /** The warnings about the present data. An unfinished or failed check is shown, so that it is never taken for a clean one. */
 export function HealthWarnings({ model }: { model: Model }): ReactElement {
-  const [t, health] = [useText(messages), useHealth(model)];
+  const [t, health] = [useText("analytics"), useHealth(model)];
   return (
     <>
       {health.isLoading && <small data-loading>{t("checkingHealth")}</small>}
@@ -63,7 +62,7 @@ export function HealthWarnings({ model }: { model: Model }): ReactElement {
 
 /** A cell with the number of a model's warnings, which names those about the present data. */
 export function WarningsCell({ model }: { model: Model }): ReactElement {
-  const [t, { data = [], isLoading, error }] = [useText(messages), useHealth(model)];
+  const [t, { data = [], isLoading, error }] = [useText("analytics"), useHealth(model)];
   const notes = error ? [t("healthUnknown")] : data.map((it) => t.code("health", it.code));
   return (
     <span data-loading={isLoading || undefined}>

@@ -4,12 +4,11 @@ import { useText } from "../../text";
 import { isIndex } from "../controls/json";
 import { useWords } from "../controls/words";
 import type { FieldWords } from "../import/fields";
-import { declarationFields } from "./text/fields";
 
 const ROLES = schema.properties.operators.items.properties.role.enum;
 
 export function useDeclarationWords(): FieldWords {
-  const [t, words] = [useText(declarationFields), useWords()];
+  const [t, words] = [useText("analytics"), useWords()];
   /** Returns the same field of a control result. A table names an operator by its role. */
   const pointer = (field: string): string => `/${field.replace(new RegExp(`^(${ROLES.join("|")})/`), "operators/0/")}`;
   function title(field: string): string {
@@ -20,7 +19,7 @@ export function useDeclarationWords(): FieldWords {
     const titles = steps.map((step, at) => {
       if (isIndex(step)) return String(Number(step) + 1);
       if (ROLES.includes(step)) return words.value("/operators/0/role", step);
-      if (`field.${step}` in declarationFields) return t.code("field", step);
+      if (t.has(`field.${step}`)) return t.code("field", step);
       return words.label(pointer(steps.slice(0, at + 1).join("/")));
     });
     return titles.join(" › ");

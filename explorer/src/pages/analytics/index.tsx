@@ -4,7 +4,6 @@ import { useText } from "../../text";
 import { Loading } from "../../ui/feedback";
 import { NotFound, Page, Tabs } from "../../ui/layout";
 import { Compare } from "./Compare";
-import { messages } from "./messages";
 import { Models } from "./Models";
 import { Scoring } from "./Scoring";
 
@@ -42,7 +41,7 @@ export default function Analytics(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const t = useText(messages);
+  const t = useText("analytics");
   return (
     <Page title={t("title")}>
       <Tabs

@@ -5,7 +5,6 @@ import { useText } from "../../text";
 import { type Options, Select } from "../../ui/fields";
 import css from "./analytics.module.css";
 import { BUDGETS, type Estimate, type Model, useBudget, useFigures } from "./card";
-import { messages } from "./messages";
 
 export function Interval({ of, show }: { of: Estimate | undefined; show: (value: string) => string }): ReactNode {
   if (!of) return "–";
@@ -21,12 +20,12 @@ export function Interval({ of, show }: { of: Estimate | undefined; show: (value:
 
 /** The agreement that allowed training. Own data has none. */
 export function AgreementLink({ id }: { id?: string }): ReactNode {
-  const t = useText(messages);
+  const t = useText("analytics");
   return id ? <Link href={`/sharing/agreements/${encodeURIComponent(id)}`}>{id}</Link> : t("ownData");
 }
 
 export function BudgetSelect(): ReactNode {
-  const [t, { percent }, { budget, filters }] = [useText(messages), useFigures(), useBudget()];
+  const [t, { percent }, { budget, filters }] = [useText("analytics"), useFigures(), useBudget()];
   return (
     <Select
       label={t("budget")}
@@ -40,7 +39,7 @@ export function BudgetSelect(): ReactNode {
 
 /** Returns the options of a choice between models. */
 export function useModelOptions(): (models: Model[]) => Options {
-  const t = useText(messages);
+  const t = useText("analytics");
   return (models) =>
     models.map(({ card, status }) => [card.reference, `${card.reference} (${t.code("status", status)})`]);
 }

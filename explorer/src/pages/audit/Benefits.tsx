@@ -10,18 +10,15 @@ import {
 } from "precinto";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
 import { DayInput, Select } from "../../ui/fields";
 import { Facts, Row, Section } from "../../ui/layout";
 import { Day, Hash, Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { messages as operatorMessages } from "../operators/messages";
-import { messages } from "./messages";
 
 /** The decisions for a day, role and type, which the reader states because a proof does not contain its question. */
 export function Decisions({ proven }: { proven: Proven }): ReactElement {
-  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [t, o, c] = [useText("audit"), useText("operators"), useText("common")];
   const [[day, setDay], [role, setRole], [type, setType]] = [useState(""), useState(""), useState("")];
   const provenDay = isoDay(Number(proven.timeMs));
   const effectiveMs = day && day !== provenDay ? BigInt(Date.parse(day) + DAY_MS - 1) : undefined;
@@ -42,7 +39,7 @@ export function Decisions({ proven }: { proven: Proven }): ReactElement {
 }
 
 function Decision({ of }: { of: Benefit }): ReactElement {
-  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [t, o, c] = [useText("audit"), useText("operators"), useText("common")];
   const [format, members] = [useFormat(), useMembers()];
   const isDue = (it: Benefit | Eligibility): boolean => it.reason === "due";
   const parties = [...new Set(of.results.filter(isDue).map((it) => members.name(it.party)))];
@@ -91,7 +88,7 @@ function Decision({ of }: { of: Benefit }): ReactElement {
 }
 
 export function Arrangement({ of: { id, found } }: { of: ListedArrangement }): ReactElement {
-  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [t, o, c] = [useText("audit"), useText("operators"), useText("common")];
   const [format, members] = [useFormat(), useMembers()];
   const title = `${o("arrangement")} ${id}`;
   if (!found) return <Section title={title}>{o.code("reason", "unknown-mra")}</Section>;
@@ -112,12 +109,12 @@ export function Arrangement({ of: { id, found } }: { of: ListedArrangement }): R
           [o("needsConsent"), c(found.needsConsent ? "yes" : "no")],
           [o("validFrom"), <Day at={found.validFrom * DAY_MS} />],
           [t("startsLater"), later.join("; ")],
-          [o("validUntil"), found.validUntil === null ? o("noEnd") : <Day at={found.validUntil * DAY_MS} />],
+          [o("validUntil"), found.validUntil === null ? c("noEnd") : <Day at={found.validUntil * DAY_MS} />],
           [t("digest"), found.text && <Hash value={found.text} />],
         ]}
       />
       <Table
-        label={o("parties")}
+        label={c("parties")}
         rows={parties}
         empty=""
         columns={[
@@ -137,7 +134,7 @@ export function Arrangement({ of: { id, found } }: { of: ListedArrangement }): R
 }
 
 export function Declarations({ of }: { of: Aliases }): ReactNode {
-  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [t, o, c] = [useText("audit"), useText("operators"), useText("common")];
   const rows = of.found.flatMap((alias) => alias.periods.map((period) => ({ ...alias, ...period })));
   if (rows.length === 0) return null;
   return (
@@ -153,7 +150,7 @@ export function Declarations({ of }: { of: Aliases }): ReactNode {
           { title: o("validFrom"), cell: (it) => <Time at={Number(it.fromMs)} /> },
           {
             title: o("validUntil"),
-            cell: (it) => (it.untilMs === null ? o("noEnd") : <Time at={Number(it.untilMs)} />),
+            cell: (it) => (it.untilMs === null ? c("noEnd") : <Time at={Number(it.untilMs)} />),
           },
         ]}
       />

@@ -12,18 +12,13 @@ import {
 } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { DAY_MS, useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Facts, Section } from "../../ui/layout";
 import { Day, Hash, Issuer, Member, Status, Time, useMembers } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { messages as ledgerMessages } from "../ledger/messages";
 import { usePredicate } from "../ledger/parts";
-import { messages as operatorMessages } from "../operators/messages";
 import { identifierText, Standing } from "../operators/parts";
-import { messages as tableMessages } from "../tables/messages";
 import css from "./audit.module.css";
 import { Arrangement, Declarations } from "./Benefits";
-import { messages } from "./messages";
 
 export function Claim(props: {
   claim: Proven["claims"][number];
@@ -33,7 +28,7 @@ export function Claim(props: {
   ofBenefit: boolean;
 }): ReactNode {
   const { claim, timeMs, trust } = props;
-  const [t, l] = [useText(messages), useText(ledgerMessages)];
+  const [t, l] = [useText("audit"), useText("ledger")];
   if (claim.kind === "transaction") return <Transaction of={claim} />;
   // The result states removals above the claims.
   if (claim.formerMember) return null;
@@ -60,7 +55,7 @@ export function Claim(props: {
 }
 
 function Transaction({ of }: { of: ProvenTransaction }): ReactElement {
-  const [l, c, format] = [useText(ledgerMessages), useText(common), useFormat()];
+  const [l, c, format] = [useText("ledger"), useText("common"), useFormat()];
   const status = of.rejected === null ? "committed" : "rejected";
   const roles = of.onBehalf ? [of.onBehalf.role] : of.roles;
   return (
@@ -75,8 +70,8 @@ function Transaction({ of }: { of: ProvenTransaction }): ReactElement {
             </>,
           ],
           [c("recorded"), <Time at={Number(of.timeMs)} />],
-          [l("by"), format.list(roles.map((it) => c.code("role", it)))],
-          [l("block"), format.number(Number(of.height))],
+          [l("by"), format.list(roles.map((it) => c.code("accountRole", it)))],
+          [c("block"), format.number(Number(of.height))],
           [c("transaction"), <Hash value={of.transaction} />],
         ]}
       />
@@ -85,7 +80,7 @@ function Transaction({ of }: { of: ProvenTransaction }): ReactElement {
 }
 
 function NoAuthorization({ of: { operator, member, number } }: { of: Authorizations }): ReactElement {
-  const [t, o] = [useText(messages), useText(operatorMessages)];
+  const [t, o] = [useText("audit"), useText("operators")];
   return (
     <Section title={t("noAuthorization")}>
       <Facts
@@ -100,7 +95,7 @@ function NoAuthorization({ of: { operator, member, number } }: { of: Authorizati
 }
 
 function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; plain: boolean }): ReactNode {
-  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [t, o, c] = [useText("audit"), useText("operators"), useText("common")];
   const present = of.standing(timeMs, timeMs);
   if (!present) return null;
   const { identifier, types, roles, validUntil, consent } = present.terms;
@@ -133,18 +128,18 @@ function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; pla
           [o("roles"), roles.map((it) => o.code("role", it)).join(", ")],
           [o("consent"), c(consent ? "yes" : "no")],
           [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
-          [o("validUntil"), validUntil === null ? o("noEnd") : <Day at={validUntil * DAY_MS} />],
+          [o("validUntil"), validUntil === null ? c("noEnd") : <Day at={validUntil * DAY_MS} />],
         ]}
       />
       <Table
-        label={o("history")}
+        label={c("history")}
         rows={of.history.toReversed()}
         empty=""
         columns={[
-          { title: o("change"), text: change },
+          { title: c("change"), text: change },
           { title: o("effective"), cell: (it) => <Day at={Number(it.effectiveMs)} /> },
           {
-            title: o("reason"),
+            title: c("reason"),
             text: (it) => [it.reason && o.code("class", it.reason), it.reference].filter(Boolean).join(", "),
           },
           { title: c("recorded"), cell: (it) => <Time at={Number(it.recordedMs)} /> },
@@ -155,7 +150,7 @@ function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; pla
 }
 
 function Versions({ of }: { of: RecordVersion[] }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("audit"), useText("common")];
   const facts = (version: RecordVersion): string =>
     Object.entries(version.facts)
       .filter(([, value]) => String(value))
@@ -164,17 +159,17 @@ function Versions({ of }: { of: RecordVersion[] }): ReactElement {
   return (
     <Section title={t("versions")}>
       <Table
-        label={t("version")}
+        label={c("version")}
         rows={of}
         empty=""
         columns={[
-          { title: t("record"), cell: (it) => <Hash value={it.id} /> },
+          { title: c("record"), cell: (it) => <Hash value={it.id} /> },
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },
           {
-            title: t("version"),
+            title: c("version"),
             cell: (it) => (
               <>
-                {it.number} {it.withdrawn && <Status tone="ended">{t("withdrawn")}</Status>}
+                {it.number} {it.withdrawn && <Status tone="ended">{c("withdrawn")}</Status>}
               </>
             ),
           },
@@ -187,9 +182,9 @@ function Versions({ of }: { of: RecordVersion[] }): ReactElement {
 }
 
 function Document({ of }: { of: IssuedDocument }): ReactElement {
-  const [t, o, c] = [useText(messages), useText(operatorMessages), useText(common)];
+  const [t, o, c] = [useText("audit"), useText("operators"), useText("common")];
   return (
-    <Section title={t("document")}>
+    <Section title={c("document")}>
       <Facts
         items={[
           [
@@ -202,7 +197,7 @@ function Document({ of }: { of: IssuedDocument }): ReactElement {
           ],
           [c("administration"), <Issuer id={of.issuer} />],
           [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
-          [o("validUntil"), of.validUntil === null ? o("noEnd") : <Day at={of.validUntil * DAY_MS} />],
+          [o("validUntil"), of.validUntil === null ? c("noEnd") : <Day at={of.validUntil * DAY_MS} />],
           [t("digest"), <Hash value={of.digest} whole />],
         ]}
       />
@@ -211,7 +206,7 @@ function Document({ of }: { of: IssuedDocument }): ReactElement {
 }
 
 function TableVersions({ of }: { of: TableHistory }): ReactElement {
-  const [t, c] = [useText(tableMessages), useText(common)];
+  const [t, c] = [useText("tables"), useText("common")];
   return (
     <Section title={t("tableTitle", { name: of.name })}>
       <Facts items={[[t("owner"), of.owner ? <Member id={of.owner} /> : t("common")]]} />
@@ -221,7 +216,7 @@ function TableVersions({ of }: { of: TableHistory }): ReactElement {
         empty={t("noVersions")}
         columns={[
           {
-            title: t("version"),
+            title: c("version"),
             cell: (it) => (
               <>
                 {it.label} {it.withdrawn && <Status tone="ended">{t("withdrawn")}</Status>}
@@ -230,7 +225,7 @@ function TableVersions({ of }: { of: TableHistory }): ReactElement {
           },
           { title: t("effective"), cell: (it) => <Day at={it.effective * DAY_MS} /> },
           { title: c("recorded"), cell: (it) => <Time at={Number(it.publishedMs)} /> },
-          { title: t("digest"), cell: (it) => <Hash value={it.digest} /> },
+          { title: c("digest"), cell: (it) => <Hash value={it.digest} /> },
         ]}
       />
     </Section>

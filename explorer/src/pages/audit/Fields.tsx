@@ -2,16 +2,14 @@
 import type { Difference, Scalar } from "precinto";
 import { type ReactElement, useState } from "react";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Button } from "../../ui/fields";
 import { type Column, Table } from "../../ui/tables";
 import css from "./audit.module.css";
-import { messages } from "./messages";
 
 const FIRST_ROWS = 50;
 
 function Value({ of }: { of: Scalar | undefined }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("audit"), useText("common")];
   if (of === undefined) return <small>{t("absent")}</small>;
   if (typeof of === "boolean") return <>{c(of ? "yes" : "no")}</>;
   return <span className={css.value}>{typeof of === "object" ? "–" : of}</span>;
@@ -32,7 +30,7 @@ function FieldTable<T extends { pointer: string }>({
   rows: readonly T[];
   columns: Column<T>[];
 }): ReactElement {
-  const t = useText(messages);
+  const t = useText("audit", "common");
   const [all, setAll] = useState(rows.length <= FIRST_ROWS);
   return (
     <>
@@ -52,7 +50,7 @@ function FieldTable<T extends { pointer: string }>({
 }
 
 export function Fields({ of }: { of: Map<string, Scalar> }): ReactElement {
-  const t = useText(messages);
+  const t = useText("common");
   return (
     <FieldTable
       rows={[...of].map(([pointer, value]) => ({ pointer, value }))}
@@ -62,7 +60,7 @@ export function Fields({ of }: { of: Map<string, Scalar> }): ReactElement {
 }
 
 export function Differences({ of }: { of: readonly Difference[] }): ReactElement {
-  const t = useText(messages);
+  const t = useText("audit");
   return (
     <FieldTable
       rows={of}

@@ -11,23 +11,19 @@ import {
   type Trust,
 } from "precinto";
 import type { ReactElement, ReactNode } from "react";
-import { messages as proofMessages } from "../../proof/messages";
 import { Ring } from "../../proof/Ring";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
 import { Facts, Section, Stack } from "../../ui/layout";
 import { Hash, Member, Time, useMembers, Verdict } from "../../ui/marks";
-import { terms } from "../ledger/terms";
 import css from "./audit.module.css";
 import { Decisions } from "./Benefits";
 import { type Checked, MAX_MEGABYTES } from "./check";
 import { Claim } from "./Claims";
 import { Differences, Fields } from "./Fields";
-import { messages } from "./messages";
 
 export function Result({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
-  const t = useText(messages);
+  const t = useText("audit");
   const file = <small className={css.value}>{name}</small>;
   if (checked.kind === "verified") return <Genuine {...checked} trust={trust} file={file} />;
   return (
@@ -54,7 +50,7 @@ export function Result({ name, checked, trust }: { name: string; checked: Checke
 }
 
 function Refusal({ error }: { error: Refused }): ReactElement {
-  const [t, p] = [useText(messages), useText(proofMessages)];
+  const [t, p] = [useText("audit"), useText("proof")];
   const isShort = error instanceof NeedsSeals;
   const reason = isShort ? "needs-seals" : error.reason;
   return (
@@ -77,7 +73,7 @@ function Refusal({ error }: { error: Refused }): ReactElement {
 function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; file: ReactNode }): ReactElement {
   const { proven, exported, trust } = props;
   const { claims, disclosed } = proven;
-  const [t, p, format, members] = [useText(messages), useText(proofMessages), useFormat(), useMembers()];
+  const [t, p, format, members] = [useText("audit"), useText("proof"), useFormat(), useMembers()];
   const signers = proven.signedBy.map((it) => it.member);
   const all = [...new Set(proven.signers.signers.map((it) => it.member))];
   const time = format.time(Number(proven.timeMs));
@@ -144,7 +140,7 @@ interface ContentProps {
 }
 
 function Content({ type, version, fields, whole, listed }: ContentProps): ReactElement {
-  const [t, c, words] = [useText(messages), useText(common), useText(terms)];
+  const [t, c, words] = [useText("audit"), useText("common"), useText("ledger")];
   const newest = listed.findLast((it) => it.member === version.member && it.id === version.id) ?? version;
   const corrected = String(newest.commitment) !== String(version.commitment);
   return (
@@ -157,7 +153,7 @@ function Content({ type, version, fields, whole, listed }: ContentProps): ReactE
         items={[
           [c("administration"), <Member id={version.member} />],
           [c("recorded"), <Time at={Number(version.recordedMs)} />],
-          [t("record"), <Hash value={version.id} />],
+          [c("record"), <Hash value={version.id} />],
         ]}
       />
       <Fields of={fields} />

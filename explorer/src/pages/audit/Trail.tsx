@@ -3,17 +3,13 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { DAY_MS, isoDay, useText } from "../../text";
-import { common } from "../../text/common";
 import { DayInput, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { Hash, Status, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
-import { messages as ledgerMessages } from "../ledger/messages";
 import { startOf } from "../ledger/parts";
-import { acts } from "./acts";
 import css from "./audit.module.css";
-import { messages } from "./messages";
 
 type Entry = Schemas["Entry"];
 
@@ -52,7 +48,7 @@ const ACTS = Object.entries({
 });
 
 export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
-  const [t, l, c, title] = [useText(acts), useText(ledgerMessages), useText(common), useText(messages)(kind)];
+  const [t, l, c, title] = [useText("auditTrail"), useText("ledger"), useText("common"), useText("audit")(kind)];
   const filters = useFilters("account", "from", "until");
   const [head, setHead] = useState<{ seq: number; hash: string }>();
   const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
@@ -72,7 +68,7 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
       <p>{t(`lead.${kind}`)}</p>
       <Row>
         <Select
-          label={t("account")}
+          label={c("account")}
           blank={c("all")}
           options={accounts?.accounts.map(({ name }) => [name, name] as const) ?? []}
           {...filters.bind("account")}
@@ -96,9 +92,9 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
             text: (it) => new Date(it.time_ms).toISOString(),
             cell: (it) => <Time at={it.time_ms} />,
           },
-          { title: t("account"), text: (it) => it.account || t("unknownAccount") },
+          { title: c("account"), text: (it) => it.account || t("unknownAccount") },
           { title: t(`what.${kind}`), text: action, cell: (it) => <span title={it.route}>{action(it)}</span> },
-          { title: t("details"), text: (it) => JSON.stringify(it.asked), cell: (it) => <Details asked={it.asked} /> },
+          { title: c("details"), text: (it) => JSON.stringify(it.asked), cell: (it) => <Details asked={it.asked} /> },
           kind === "reads" && { title: t("results"), numeric: true, text: (it) => it.results },
           { title: t("seq"), numeric: true, text: (it) => it.seq },
         ]}
@@ -116,16 +112,16 @@ const MAX_LISTED = 3;
 
 /** The parameters that say what a request concerned. The export has all of them. */
 function Details({ asked }: { asked: Record<string, unknown> }): ReactElement {
-  const [t, l, c, members] = [useText(acts), useText(ledgerMessages), useText(common), useMembers()];
+  const [t, l, c, members] = [useText("auditTrail"), useText("ledger"), useText("common"), useMembers()];
   function word(name: string, value: string): ReactNode {
     if (name === "member") return members.name(value);
     if (name === "type") return l.code("record", value);
-    if (name === "roles") return c.code("role", value);
+    if (name === "roles") return c.code("accountRole", value);
     return /^[0-9a-f]{32,}$/.test(value) ? <Hash value={value} /> : value;
   }
   const shown = Object.entries(asked)
     .map(([name, value]) => ({ name, values: [value ?? []].flat().map(String).filter(Boolean) }))
-    .filter(({ name, values }) => `asked.${name}` in acts && values.length > 0);
+    .filter(({ name, values }) => t.has(`asked.${name}`) && values.length > 0);
   return (
     <>
       {"refused" in asked && (

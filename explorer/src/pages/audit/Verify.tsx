@@ -2,7 +2,6 @@
 import { useQuery } from "@tanstack/react-query";
 import { newestSigners, readTrust, Refused, toHex, type Trust } from "precinto";
 import { type ReactElement, useEffect, useId, useMemo, useRef, useState } from "react";
-import { messages as proofMessages } from "../../proof/messages";
 import { pinnedTrust, useTrust } from "../../proof/trust";
 import { DownloadTrust, useFingerprints } from "../../proof/TrustFile";
 import { useFormat, useText } from "../../text";
@@ -14,7 +13,6 @@ import { useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import css from "./audit.module.css";
 import { check } from "./check";
-import { messages } from "./messages";
 import { Result } from "./Result";
 
 /** Of a larger trust file only the beginning is read, and refused. */
@@ -58,7 +56,7 @@ const agrees = (trust: Trust, pinned: Trust): boolean =>
   sealsOf(pinned).startsWith(sealsOf(trust));
 
 export function Verify(): ReactElement {
-  const [t, p, format, members] = [useText(messages), useText(proofMessages), useFormat(), useMembers()];
+  const [t, p, format, members] = [useText("audit"), useText("proof"), useFormat(), useMembers()];
   const [proof, setProof] = useState<Choice>();
   const [trustFile, setTrustFile] = useState<Choice>();
   const draft = useDraft("scanned", { text: "" });
@@ -148,7 +146,7 @@ function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: 
 
 /** A place to drop a file, with a button for choosing one. */
 function Drop({ label, hint, onFile }: { label: string; hint: string; onFile: (file: File) => void }): ReactElement {
-  const [t, id, input] = [useText(messages), useId(), useRef<HTMLInputElement>(null)];
+  const [t, id, input] = [useText("audit"), useId(), useRef<HTMLInputElement>(null)];
   const [over, setOver] = useState(false);
   const take = (files: FileList | null): void => void (files?.[0] && onFile(files[0]));
   return (

@@ -5,12 +5,11 @@ import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { ErrorNote } from "../../ui/feedback";
 import { NotFound, Page, Tabs } from "../../ui/layout";
-import { messages } from "./messages";
 import { Trail } from "./Trail";
 import { Verify } from "./Verify";
 
 export default function Audit(): ReactElement {
-  const [t, auditor] = [useText(messages), useSession().can("auditor")];
+  const [t, auditor] = [useText("audit"), useSession().can("auditor")];
   const tabs = auditor && (
     <Tabs
       tabs={[

@@ -3,7 +3,6 @@ import { type ComponentType, type ReactElement, useState } from "react";
 import { api, filed, ok, queries, type Schemas, WAIT } from "../../api/client";
 import { usePerson, useSession } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Dialog, Form, FormDialog } from "../../ui/forms";
@@ -12,7 +11,6 @@ import { Time } from "../../ui/marks";
 import { type Column, List } from "../../ui/tables";
 import { Content } from "./Content";
 import { get, type JsonObject, textAt } from "./json";
-import { messages } from "./messages";
 import { pending, type Subject } from "./proposals";
 import { documentOf, RESULTS } from "./records";
 import { useWords } from "./words";
@@ -32,7 +30,7 @@ type DialogProps = Props & { of: Proposal; onClose: () => void };
 const referenceOf = (it: Proposal): string => textAt(documentOf(it), "/reference") || it.id;
 
 export function ResultApprovals(): ReactElement {
-  const [t, words] = [useText(messages), useWords()];
+  const [t, words] = [useText("resultFields", "resultEntry"), useWords()];
   const text = (it: Proposal): string => words.value("/result", get(documentOf(it), "/result"));
   return (
     <Approvals subject={RESULTS} filing={t("file")} summary={{ title: t("field.result"), text }} content={Content} />
@@ -41,12 +39,17 @@ export function ResultApprovals(): ReactElement {
 
 export function Approvals(props: Props): ReactElement {
   const { subject, filing, summary } = props;
-  const [t, c, person, { account, can }] = [useText(messages), useText(common), usePerson(), useSession()];
+  const [t, c, person, { account, can }] = [
+    useText("records", "resultFields"),
+    useText("common"),
+    usePerson(),
+    useSession(),
+  ];
   const [open, setOpen] = useState<{ dialog: typeof Review; of: Proposal }>();
   return (
     <>
       <List<Proposal>
-        label={t("approvals")}
+        label={c("approvals")}
         queryKey={[subject.section, "proposals"]}
         rowKey={(it) => it.id}
         empty={t("noApprovals")}
@@ -54,19 +57,19 @@ export function Approvals(props: Props): ReactElement {
         columns={[
           { title: t("field.reference"), text: referenceOf },
           {
-            title: t("proposal"),
+            title: c("proposal"),
             text: (it) => (it.withdrawal ? `${t("withdraw")}: ${t.code("withdrawal", it.withdrawal)}` : filing),
           },
           summary,
-          { title: t("proposedBy"), text: (it) => person(it.proposed_by) ?? c.code("role", it.role) },
-          { title: t("proposedAt"), cell: (it) => <Time at={it.proposed_ms} /> },
+          { title: c("proposedBy"), text: (it) => person(it.proposed_by) ?? c.code("accountRole", it.role) },
+          { title: c("proposedAt"), cell: (it) => <Time at={it.proposed_ms} /> },
           {
             title: c("actions"),
             cell: (of) => (
               <Actions>
-                <Button onClick={() => setOpen({ dialog: Review, of })}>{t("review")}</Button>
+                <Button onClick={() => setOpen({ dialog: Review, of })}>{c("review")}</Button>
                 {(can("supervisor") || of.proposed_by === account.pseudonym) && (
-                  <Button onClick={() => setOpen({ dialog: Decline, of })}>{t("decline")}</Button>
+                  <Button onClick={() => setOpen({ dialog: Decline, of })}>{c("decline")}</Button>
                 )}
               </Actions>
             ),
@@ -79,7 +82,7 @@ export function Approvals(props: Props): ReactElement {
 }
 
 function Review({ subject: { type, section }, filing, content: Document, of, onClose }: DialogProps): ReactElement {
-  const [t, c, { account, can }] = [useText(messages), useText(common), useSession()];
+  const [t, c, { account, can }] = [useText("records"), useText("common"), useSession()];
   const document = documentOf(of);
   async function approve(): Promise<void> {
     const body = { proposals: [{ id: of.id, proposal: of.proposal }] };
@@ -98,7 +101,7 @@ function Review({ subject: { type, section }, filing, content: Document, of, onC
       </div>
       {document && <Document id={of.id} document={document} />}
       {can("supervisor") && of.proposed_by !== account.pseudonym ? (
-        <Form submit={t("approve")} danger={Boolean(of.withdrawal)} onSubmit={approve} onCancel={onClose} />
+        <Form submit={c("approve")} danger={Boolean(of.withdrawal)} onSubmit={approve} onCancel={onClose} />
       ) : (
         <Actions>
           <Button onClick={onClose}>{c("close")}</Button>
@@ -109,7 +112,7 @@ function Review({ subject: { type, section }, filing, content: Document, of, onC
 }
 
 function Decline({ subject: { type, section }, of, onClose }: DialogProps): ReactElement {
-  const t = useText(messages);
+  const t = useText("records", "common");
   async function submit(): Promise<void> {
     const body = { id: of.id, proposal: of.proposal };
     await ok(api.POST("/v1/records/{type}/decline", { params: { path: { type } }, body }));

@@ -4,11 +4,10 @@ import { useText } from "../../text";
 import type { Version } from "../records/History";
 import css from "./controls.module.css";
 import type { Json } from "./json";
-import { messages } from "./messages";
 import { useWords } from "./words";
 
 export function Changes({ of }: { of: Pick<Version, "changes" | "more_changes"> }): ReactElement {
-  const [t, words] = [useText(messages), useWords()];
+  const [t, words] = [useText("records"), useWords()];
   // The row already has the time and the author.
   const changes = of.changes?.filter((it) => it.pointer !== "/entered" && it.pointer !== "/author/pseudonym") ?? [];
   if (changes.length === 0) return <>{t("corrected")}</>;

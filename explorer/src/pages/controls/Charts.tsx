@@ -4,7 +4,6 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Chart } from "../../ui/Chart";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
@@ -13,7 +12,6 @@ import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./controls.module.css";
-import { messages } from "./messages";
 import { useWords } from "./words";
 
 type Summary = Schemas["ControlSummary"];
@@ -25,7 +23,7 @@ const COLOURS = { targeted: "var(--action)", random: "var(--suspended)" };
 const sum = (rows: { count: number }[]): number => rows.reduce((total, it) => total + it.count, 0);
 
 export default function Charts(): ReactElement {
-  const [t, c, members, filters] = [useText(messages), useText(common), useMembers(), useFilters("member")];
+  const [t, c, members, filters] = [useText("resultCharts"), useText("common"), useMembers(), useFilters("member")];
   const query = useQuery({
     queryKey: ["controls", "summary", filters.value],
     queryFn: () => ok(api.GET("/v1/records/control-result/summary", { params: { query: filters.value } })),
@@ -57,7 +55,7 @@ export default function Charts(): ReactElement {
 
 /** The share of inspections with a finding, by month. Random and targeted controls are never added up. */
 function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("resultCharts", "common"), useFormat()];
   const percent = (share: number): string => format.number(share, { style: "percent", maximumFractionDigits: 1 });
   const inspected = rows.filter((it) => it.finding !== "not-verified" && typeof it.random === "boolean");
   const months = [...new Set(inspected.map((it) => it.month))].sort();
@@ -132,7 +130,11 @@ function Rates({ rows }: { rows: Summary["rows"] }): ReactElement | null {
 }
 
 function Breakdowns({ summary }: { summary: Summary }): ReactElement {
-  const [t, format, { chapter }] = [useText(messages), useFormat(), useWords()];
+  const [t, format, { chapter }] = [
+    useText("controls", "resultFields", "resultCharts", "codes"),
+    useFormat(),
+    useWords(),
+  ];
   const ranked = (bars: Bar[]): Bar[] => bars.filter((it) => it.count > 0).sort((a, b) => b.count - a.count);
   const categories = ranked(
     summary.categories.map((it) => ({ name: t.code("category", it.category), count: it.count })),
@@ -168,7 +170,7 @@ function Bars({
   column: string;
   bars: Bar[];
 }): ReactElement | null {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("controls", "common"), useFormat()];
   if (sum(bars) === 0) return null;
   const shown = bars.slice(0, MAX_BARS);
   const figure = ({ count, of }: Bar): string => (of ? t("outOf", { part: count, whole: of }) : format.number(count));

@@ -11,12 +11,16 @@ import { Changes } from "./Changes";
 import type { Edit } from "./draft";
 import { useEditor } from "./inputs";
 import { get, type Json, type JsonObject } from "./json";
-import { messages } from "./messages";
 import { type } from "./records";
 import { useWords } from "./words";
 
 export function Conflict({ id, edit: { began, follows, base } }: { id: string; edit: Edit }): ReactElement {
-  const [t, words, format, { document, clashes, change }] = [useText(messages), useWords(), useFormat(), useEditor()];
+  const [t, words, format, { document, clashes, change }] = [
+    useText("resultEntry"),
+    useWords(),
+    useFormat(),
+    useEditor(),
+  ];
   const [confirmed, setConfirmed] = useState(false);
   const versions = useQuery({
     queryKey: ["controls", "conflict", id, began, follows],

@@ -5,7 +5,6 @@ import { Facts, Section } from "../../ui/layout";
 import { Withheld } from "../../ui/marks";
 import css from "./controls.module.css";
 import { get, type JsonObject, listAt, steps } from "./json";
-import { messages } from "./messages";
 import { fieldsOf } from "./schema";
 import { useWords } from "./words";
 
@@ -17,7 +16,7 @@ const CONSIGNMENT = pointers(
 
 /** All fields that the document can have, under their headings. */
 export function useGroups(document: JsonObject): { title: string; fields: string[] }[] {
-  const [t, { label }] = [useText(messages), useWords()];
+  const [t, { label }] = [useText("controls", "common"), useWords()];
   const group = (at: string): { title: string; fields: string[] } => ({
     title: label(at),
     fields: fieldsOf(at).flatMap((it) => (it.endsWith("/drug") ? fieldsOf(it) : it)),

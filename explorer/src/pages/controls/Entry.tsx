@@ -15,14 +15,13 @@ import { type Edit, now, rebased, tidy, withRows } from "./draft";
 import { EntryFields } from "./EntryFields";
 import { EditorContext, type Fault, useFaultText } from "./inputs";
 import { get, isEqual, isWithin, type Json, type JsonObject, put, textAt } from "./json";
-import { messages } from "./messages";
 import { isProposed } from "./proposals";
 import { documentOf, type Id, pathOf, reload, type, useResult } from "./records";
 import { ruleAt } from "./schema";
 import { useWords } from "./words";
 
 export function NewResult(): ReactElement {
-  const t = useText(messages);
+  const t = useText("resultEntry");
   // An inspector's next result usually has the same place and kind of traffic.
   const usual = useDraft<JsonObject>("control-defaults", { hs_edition: ruleAt("/hs_edition").examples?.[0] });
   function remember({ office, place, direction, transport_mode, hs_edition }: JsonObject): void {
@@ -36,7 +35,7 @@ export function NewResult(): ReactElement {
 }
 
 export function Correction(id: Id): ReactElement {
-  const [t, query] = [useText(messages), useResult(id)];
+  const [t, query] = [useText("controls", "resultEntry"), useResult(id)];
   const document = query.data && !query.data.withdrawn ? documentOf(query.data) : undefined;
   return (
     <Page
@@ -76,7 +75,7 @@ interface EntryProps {
 }
 
 function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }: EntryProps): ReactElement {
-  const [t, { member }, [, navigate]] = [useText(messages), useSession(), useLocation()];
+  const [t, { member }, [, navigate]] = [useText("records", "resultEntry", "common"), useSession(), useLocation()];
   const [began] = useState(version);
   const draft = useDraft<Edit>(name, {
     document: withRows(initial),
@@ -147,7 +146,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
         <Form
           submit={t(corrects ? "fileCorrection" : "file")}
           onSubmit={submit}
-          cancel={t("discard")}
+          cancel={t("discardDraft")}
           onCancel={() => setDiscarding(true)}
         >
           {corrects && follows > edit.began && <Conflict key={follows} id={corrects.id} edit={edit} />}
@@ -157,8 +156,8 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
       </EditorContext>
       {discarding && (
         <FormDialog
-          title={t("discard")}
-          submit={t("discard")}
+          title={t("discardDraft")}
+          submit={t("discardDraft")}
           danger
           onSubmit={discard}
           onClose={() => setDiscarding(false)}
@@ -177,7 +176,7 @@ function submitOnControlEnter(event: KeyboardEvent<HTMLElement>): void {
 }
 
 function Summary({ faults }: { faults: Fault[] }): ReactElement {
-  const [t, words, faultText] = [useText(messages), useWords(), useFaultText()];
+  const [t, words, faultText] = [useText("controls", "resultEntry"), useWords(), useFaultText()];
   return (
     <div role="alert">
       <Note tone="ended">

@@ -4,7 +4,6 @@ import { useText } from "../../text";
 import { Section, Stack } from "../../ui/layout";
 import { Choices, Entries, Grid, Item, More, useEditor } from "./inputs";
 import { textAt } from "./json";
-import { messages } from "./messages";
 import { categoryOf, fieldsOf } from "./schema";
 import { useWords } from "./words";
 
@@ -12,7 +11,7 @@ const below = (at: string, names: string): string[] => names.split(" ").map((nam
 const items = (at: string, names: string): ReactElement[] => below(at, names).map((it) => <Item key={it} at={it} />);
 
 export function EntryFields({ correcting }: { correcting: boolean }): ReactElement {
-  const [t, { document }] = [useText(messages), useEditor()];
+  const [t, { document }] = [useText("controls", "resultEntry", "common"), useEditor()];
   const [reason, dismissal] = [textAt(document, "/selection/reason"), document.kind === "dismissal"];
   return (
     <>
@@ -94,7 +93,7 @@ function Suspicions(): ReactElement {
 }
 
 function Line({ at }: { at: string }): ReactElement {
-  const [t, { document }, { label }] = [useText(messages), useEditor(), useWords()];
+  const [t, { document }, { label }] = [useText("resultFields", "resultEntry"), useEditor(), useWords()];
   return (
     <Stack>
       <Grid>
@@ -125,7 +124,7 @@ function Line({ at }: { at: string }): ReactElement {
 }
 
 function Irregularity({ at }: { at: string }): ReactElement {
-  const [t, { document }] = [useText(messages), useEditor()];
+  const [t, { document }] = [useText("resultEntry"), useEditor()];
   const narcotics = categoryOf(textAt(document, `${at}/type`)) === "narcotics";
   return (
     <Stack>

@@ -8,14 +8,13 @@ import { Empty } from "../../ui/feedback";
 import { Section } from "../../ui/layout";
 import { type } from "./records";
 import { ResultList } from "./Results";
-import { links } from "./text/links";
 
 export function OperatorResults({
   of,
 }: {
   of: ({ scheme: string; value: string } | null | undefined)[];
 }): ReactElement | null {
-  const [t, session] = [useText(links), useSession()];
+  const [t, session] = [useText("resultLinks"), useSession()];
   if (!recordPath(session, { type, member: "", id: "" })) return null;
   const operator = [...new Set(of.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])))].join(",");
   return (

@@ -3,7 +3,6 @@ import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Button, Checks, LinkButton } from "../../ui/fields";
 import { download } from "../../ui/files";
 import { FormDialog } from "../../ui/forms";
@@ -12,13 +11,12 @@ import { useDraft } from "../../ui/state";
 import { Withdraw } from "../records/Withdraw";
 import { useGroups } from "./Content";
 import { get, type JsonObject, textAt } from "./json";
-import { messages } from "./messages";
 import { documentOf, pathOf, type Result, RESULTS, type } from "./records";
 import { useWords } from "./words";
 
 /** `current` says whether the page shows the newest version. */
 export function OwnerActions({ result, current }: { result: Result; current: boolean }): ReactElement {
-  const [t, { can }] = [useText(messages), useSession()];
+  const [t, { can }] = [useText("controls"), useSession()];
   const [open, setOpen] = useState(false);
   const document = documentOf(result);
   return (
@@ -38,7 +36,7 @@ function Disclose(props: { result: Result; document: JsonObject; onClose: () => 
     result: { id, version },
     document,
   } = props;
-  const [t, c, words] = [useText(messages), useText(common), useWords()];
+  const [t, c, words] = [useText("controls"), useText("common"), useWords()];
   const draft = useDraft(`disclose:${id}:${version}`, { fields: ["/reference", "/result"] });
   const groups = useGroups(document).map(({ title, fields }) => ({
     title,
@@ -54,7 +52,13 @@ function Disclose(props: { result: Result; document: JsonObject; onClose: () => 
     draft.clear();
   }
   return (
-    <FormDialog title={t("disclose")} submit={t("download")} draft={draft} onSubmit={submit} onClose={props.onClose}>
+    <FormDialog
+      title={t("disclose")}
+      submit={c("downloadProof")}
+      draft={draft}
+      onSubmit={submit}
+      onClose={props.onClose}
+    >
       <p>{t("discloseHint")}</p>
       {groups.map(
         ({ title, options }) =>

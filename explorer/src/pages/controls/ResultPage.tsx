@@ -14,7 +14,6 @@ import { Provenance } from "../records/Provenance";
 import { Changes } from "./Changes";
 import { Content } from "./Content";
 import { type JsonObject, listAt, textAt } from "./json";
-import { messages } from "./messages";
 import { OwnerActions } from "./OwnerActions";
 import { documentOf, factsOf, type Id, type Result, RESULTS, toneOf, type, useResult } from "./records";
 import { SameConsignment } from "./SameConsignment";
@@ -22,7 +21,7 @@ import { fieldsOf, isRequired } from "./schema";
 import { useWords } from "./words";
 
 export function ResultPage(id: Id): ReactElement {
-  const [t, format, { member }] = [useText(messages), useFormat(), useSession()];
+  const [t, format, { member }] = [useText("controls"), useFormat(), useSession()];
   const version = Number(useFilters("version").value.version) || undefined;
   const query = useResult(id, version, true);
   const document = query.data && documentOf(query.data);
@@ -56,7 +55,12 @@ export function ResultPage(id: Id): ReactElement {
 }
 
 function Answer({ result }: { result: Result }): ReactElement {
-  const [t, format, members, words] = [useText(messages), useFormat(), useMembers(), useWords()];
+  const [t, format, members, words] = [
+    useText("controls", "records", "resultFields", "codes"),
+    useFormat(),
+    useMembers(),
+    useWords(),
+  ];
   const { finding, categories } = factsOf(result);
   const types = listAt(documentOf(result), "/irregularities")
     .map((it) => textAt(it, "/type"))

@@ -3,7 +3,6 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
 import { Button, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions } from "../../ui/layout";
@@ -13,10 +12,8 @@ import { List } from "../../ui/tables";
 import { SCHEMES } from "../operators/parts";
 import { Uncovered } from "../records/Uncovered";
 import css from "./controls.module.css";
-import { messages } from "./messages";
 import { factsOf, FINDINGS, pathOf, type Result, toneOf, type } from "./records";
 import { CATEGORIES } from "./schema";
-import { links } from "./text/links";
 import { useWords } from "./words";
 
 const FILTERS = ["text", "identifier", "operator", "hs", "member", "finding", "category", "from", "until"] as const;
@@ -39,7 +36,12 @@ function withScheme(typed: string): string {
 const hasScheme = (operator: string): boolean => new RegExp(`^\\s*(${SCHEMES.join("|")})[ :]`, "i").test(operator);
 
 export function Results(): ReactElement {
-  const [t, c, l, members] = [useText(messages), useText(common), useText(links), useMembers()];
+  const [t, c, l, members] = [
+    useText("controls", "resultFields", "codes"),
+    useText("common"),
+    useText("resultLinks"),
+    useMembers(),
+  ];
   const filters = useFilters(...FILTERS);
   const { identifier, operator, hs, ...others } = filters.value;
   const query = {
@@ -81,7 +83,7 @@ export function Results(): ReactElement {
       {filtered && (
         <Actions>
           <Button kind="link" onClick={() => filters.set(Object.fromEntries(FILTERS.map((it) => [it, ""])))}>
-            {t("clearFilters")}
+            {c("clearFilters")}
           </Button>
         </Actions>
       )}
@@ -110,8 +112,8 @@ export function ResultList({
   /** Whether the list has room only for the number of a chapter. */
   narrow?: boolean;
 }): ReactElement {
-  const [t, c, words] = [useText(messages), useText(common), useWords()];
-  const finding = (it: Result): string => (it.withdrawn ? t("withdrawn") : t.code("finding", factsOf(it).finding));
+  const [t, c, words] = [useText("controls", "resultFields", "codes"), useText("common"), useWords()];
+  const finding = (it: Result): string => (it.withdrawn ? c("withdrawn") : t.code("finding", factsOf(it).finding));
   const categories = (it: Result): string =>
     factsOf(it)
       .categories.map((code) => t.code("category", code))
@@ -138,7 +140,7 @@ export function ResultList({
             </Link>
           ),
         },
-        { title: t("day"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
+        { title: c("date"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
         {
           title: c("administration"),
           text: (it) => it.member,

@@ -5,13 +5,11 @@ import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { recordPath } from "../../shell/sections";
 import { DAY_MS, useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Section } from "../../ui/layout";
 import { Day, Member } from "../../ui/marks";
 import { allPages, List } from "../../ui/tables";
 import { type Json, textAt } from "./json";
 import type { Result } from "./records";
-import { links } from "./text/links";
 
 /** Containers are reused, so a container links only records that are at most this far apart. */
 const CONTAINER_DAYS = 30;
@@ -27,7 +25,7 @@ interface Props {
 type Row = Result & { shared: string };
 
 export function SameConsignment({ type, identifiers, at }: Props): ReactElement | null {
-  const [t, c, format, session] = [useText(links), useText(common), useFormat(), useSession()];
+  const [t, c, format, session] = [useText("resultLinks"), useText("common"), useFormat(), useSession()];
   const time = Date.parse(at ?? "");
   const usable = identifiers
     .map((it) => ({ scheme: textAt(it, "/scheme"), value: textAt(it, "/value") }))
@@ -59,7 +57,7 @@ export function SameConsignment({ type, identifiers, at }: Props): ReactElement 
         empty={t("noneLinked")}
         columns={[
           {
-            title: t("reference"),
+            title: c("reference"),
             cell: (it) => <Link href={recordPath(session, { ...it, type }) ?? ""}>{it.reference ?? it.id}</Link>,
           },
           { title: c("administration"), cell: (it) => <Member id={it.member} /> },

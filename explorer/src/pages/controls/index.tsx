@@ -9,7 +9,6 @@ import { NotFound, Page, Tabs } from "../../ui/layout";
 import { Import, ImportLink } from "../import";
 import { ResultApprovals } from "./Approvals";
 import { Correction, NewResult } from "./Entry";
-import { messages } from "./messages";
 import { useHasProposals } from "./proposals";
 import { RESULTS } from "./records";
 import { ResultPage } from "./ResultPage";
@@ -18,7 +17,7 @@ import { Results } from "./Results";
 const Charts = lazy(() => import("./Charts"));
 
 export default function Controls(): ReactElement {
-  const [t, { can, member }] = [useText(messages), useSession()];
+  const [t, { can, member }] = [useText("controls"), useSession()];
   const author = can("inspector", "officer");
   const refused = (
     <Page title={t("title")}>
@@ -56,7 +55,7 @@ export default function Controls(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }, [path]] = [useText(messages), useSession(), useLocation()];
+  const [t, { can }, [path]] = [useText("controls", "resultEntry", "common"), useSession(), useLocation()];
   const tabs: [string, string][] = [
     ["/controls", t("results")],
     ["/controls/charts", t("charts")],

@@ -16,7 +16,6 @@ import { Button, Checks, Input, Select, TextArea, UNREAD } from "../../ui/fields
 import css from "./controls.module.css";
 import { newEntry, zoneAt } from "./draft";
 import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
-import { messages } from "./messages";
 import { DECIMALS, isRequired, ruleAt } from "./schema";
 import { useWords } from "./words";
 
@@ -34,8 +33,8 @@ export const EditorContext = createContext<Editor>({ document: {}, faults: [], c
 export const useEditor = (): Editor => useContext(EditorContext);
 
 export function useFaultText(): (fault: Fault) => string {
-  const t = useText(messages);
-  return ({ code }) => t.code("fault", `fault.${code}` in messages ? code : "invalid");
+  const t = useText("resultEntry");
+  return ({ code }) => t.code("fault", t.has(`fault.${code}`) ? code : "invalid");
 }
 
 /** Rewrites a code as the schema expects it, while the user types. */
@@ -64,7 +63,7 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
     useFormat(),
     useFaultText(),
   ];
-  const [t, language] = [useText(messages), useLanguage()];
+  const [t, language] = [useText("resultEntry"), useLanguage()];
   const [focused, setFocused] = useState(false);
   const [value, { kind = "", examples }, options] = [textAt(document, at), ruleAt(at), words.options(at)];
   // The fault of an object, such as a missing drug, appears at the object's required fields.
@@ -118,8 +117,8 @@ export function Item({ at, when = true, wide, readOnly, ...props }: ItemProps): 
 function UnitSelect(
   field: Pick<ComponentProps<typeof Input>, "label" | "hint" | "error" | "value" | "onChange">,
 ): ReactElement {
-  const [t, [chosen, setChosen]] = [useText(messages), useState(false)];
-  const isOther = chosen || (field.value !== "" && !(`units.${field.value}` in messages));
+  const [t, [chosen, setChosen]] = [useText("resultFields", "resultEntry"), useState(false)];
+  const isOther = chosen || (field.value !== "" && !t.has(`units.${field.value}`));
   function change(code: string, other: boolean): void {
     setChosen(other);
     field.onChange(code.toUpperCase().replaceAll(" ", ""));
@@ -171,7 +170,7 @@ export function Choices({ at }: { at: string }): ReactElement {
 
 /** A list whose entries can be added and removed. `children` returns the fields of one entry. */
 export function Entries({ at, children }: { at: string; children: (entry: string) => ReactNode }): ReactElement {
-  const [t, { document, faults, change }, words] = [useText(messages), useEditor(), useWords()];
+  const [t, { document, faults, change }, words] = [useText("resultEntry", "common"), useEditor(), useWords()];
   const [frame, add] = [useRef<HTMLDivElement>(null), useRef<HTMLButtonElement>(null)];
   const [entries, own] = [listAt(document, at), faults.filter((it) => it.pointer === at)];
   function append(): void {

@@ -4,7 +4,6 @@ import { usePerson } from "../../api/session";
 import { useFormat, useLanguage, useText } from "../../text";
 import type { Options } from "../../ui/fields";
 import { get, isIndex, isObject, type Json, nameOf, names, steps, textAt } from "./json";
-import { messages } from "./messages";
 import { choicesAt, CODE_LISTS, DECIMALS, fieldsOf, ruleAt } from "./schema";
 
 export interface Words {
@@ -19,14 +18,13 @@ export interface Words {
 }
 
 export function useWords(): Words {
-  const [t, format, language, person] = [useText(messages), useFormat(), useLanguage(), usePerson()];
+  const [t, format, language, person] = [useText("resultFields", "codes"), useFormat(), useLanguage(), usePerson()];
 
   function label(pointer: string): string {
     const [name, last = ""] = [nameOf(pointer), steps(pointer).at(-1)];
-    if (isIndex(last) && `entry.${name}` in messages)
-      return t(`entry.${name}` as "entry.lines", { n: Number(last) + 1 });
+    if (isIndex(last) && t.has(`entry.${name}`)) return t(`entry.${name}` as "entry.lines", { n: Number(last) + 1 });
     const qualified = names(pointer).slice(-2).join(".");
-    return t.code("field", `field.${qualified}` in messages ? qualified : name);
+    return t.code("field", t.has(`field.${qualified}`) ? qualified : name);
   }
 
   function path(pointer: string): string {
@@ -40,7 +38,7 @@ export function useWords(): Words {
   function choice(prefix: string, code: string): string {
     // A code that is newer than its translation has the English text of its list.
     const fallback = CODE_LISTS[prefix]?.find((it) => it.code === code)?.text ?? code.toUpperCase().replace("-", " ");
-    const text = `${prefix}.${code}` in messages ? t.code(prefix, code) : fallback;
+    const text = t.has(`${prefix}.${code}`) ? t.code(prefix, code) : fallback;
     return prefix === "control-results" ? `${code} ${text}` : text;
   }
 
@@ -48,7 +46,7 @@ export function useWords(): Words {
   function decimal(text: string): string {
     const [, whole, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
     if (!whole) return text;
-    return BigInt(whole).toLocaleString(language) + (fraction ? format.number(0.5).charAt(1) + fraction : "");
+    return BigInt(whole).toLocaleString(language.locale) + (fraction ? format.number(0.5).charAt(1) + fraction : "");
   }
 
   function scalar(pointer: string, text: string): string {
@@ -58,8 +56,7 @@ export function useWords(): Words {
     if (kind === "time") return format.time(text);
     if (kind === "pseudonym") return person(text) ?? `${text.slice(0, 8)}…`;
     if (kind === "hs") return text.replace(/^(\d{4})(\d\d)$/, "$1.$2");
-    if (kind === "unit" && `units.${text}` in messages)
-      return text === "KGM" ? "kg" : t.code("units", text).toLowerCase();
+    if (kind === "unit" && t.has(`units.${text}`)) return text === "KGM" ? "kg" : t.code("units", text).toLowerCase();
     return DECIMALS.includes(kind) ? decimal(text) : text;
   }
 
@@ -86,13 +83,13 @@ export function useWords(): Words {
     const choices = choicesAt(pointer);
     const all = choices?.values.map((it) => [it, choice(choices.prefix, it)] as const);
     // A long list is easier to search, and to type into, in alphabetical order.
-    return all && all.length > 12 ? all.toSorted((a, b) => a[1].localeCompare(b[1], language)) : all;
+    return all && all.length > 12 ? all.toSorted((a, b) => a[1].localeCompare(b[1], language.locale)) : all;
   }
 
   function chapter(number: number): string {
     const code = String(number).padStart(2, "0");
     // The titles of the chapters exist only in English.
-    const title = language === "en" && chapters.codes.find((it) => it.code === code)?.text.split(/[;,]/)[0];
+    const title = language.code === "en" && chapters.codes.find((it) => it.code === code)?.text.split(/[;,]/)[0];
     return title ? `${code} ${title}` : t("chapter", { number: code });
   }
 

@@ -9,11 +9,10 @@ import { FormDialog } from "../../ui/forms";
 import { Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { FileDigest, type Hashed } from "./FileDigest";
-import { messages } from "./messages";
 import { useOpenFile } from "./parts";
 
 export function Issue({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, openFile] = [useText(messages), useOpenFile()];
+  const [t, openFile] = [useText("documents", "common"), useOpenFile()];
   const draft = useDraft("document", { file: null as Hashed | null, kind: "", from: isoDay(), until: "", items: "" });
   const { file, kind, from, until, items } = draft.value;
   const carnet = kind === "ata-carnet";
@@ -62,7 +61,7 @@ export function Issue({ onClose }: { onClose: () => void }): ReactElement {
 }
 
 export function Revoke({ digest, onClose }: { digest: string; onClose: () => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("documents", "common");
   const draft = useDraft(`revoke-document:${digest}`, { reason: "" });
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { document: digest } };

@@ -6,14 +6,12 @@ import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Day, Hash, Issuer, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Revoke } from "./Changes";
-import { messages } from "./messages";
 import { Movements, provesMovements } from "./Movements";
 import { openedFile, toneOf } from "./parts";
 
@@ -30,7 +28,7 @@ async function load(document: string): Promise<View | null> {
 }
 
 export function Document({ digest }: { digest: string }): ReactElement {
-  const t = useText(messages);
+  const t = useText("documents", "common");
   const query = useQuery({ queryKey: ["documents", digest], queryFn: () => load(digest), gcTime: 0 });
   const file = openedFile(digest);
   return (
@@ -68,7 +66,12 @@ const REVOCABLE = ["valid", "not-yet-valid", "expired"];
 
 /** `checked`: whether this browser computed the digest from a file. */
 function Answer({ found, checked }: { found: View; checked: boolean }): ReactElement {
-  const [t, format, members, { member, can }] = [useText(messages), useFormat(), useMembers(), useSession()];
+  const [t, format, members, { member, can }] = [
+    useText("documents", "common"),
+    useFormat(),
+    useMembers(),
+    useSession(),
+  ];
   const [revoking, setRevoking] = useState(false);
   const values = {
     issuer: members.name(found.issuer),
@@ -93,7 +96,7 @@ function Answer({ found, checked }: { found: View; checked: boolean }): ReactEle
 }
 
 function Details({ found }: { found: View }): ReactElement {
-  const t = useText(messages);
+  const t = useText("documents", "common");
   const { title, reason, replaces, replaced_by } = found;
   return (
     <Section title={t("details")}>
@@ -116,7 +119,7 @@ function Details({ found }: { found: View }): ReactElement {
 
 /** The pieces of each item of an ATA carnet, by place. */
 function Goods({ goods }: { goods: Schemas["GoodsView"][] }): ReactElement {
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, members] = [useText("documents"), useFormat(), useMembers()];
   return (
     <Section title={t("goods")}>
       <Table
@@ -166,7 +169,7 @@ function supports(proof: Proven, digest: string, shown: View | null): boolean {
 }
 
 function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
-  const [t, c, members] = [useText(messages), useText(common), useMembers()];
+  const [t, c, members] = [useText("documents"), useText("common"), useMembers()];
   const params = { path: { document: digest }, query: { proof: "bundle" } } as const;
   return (
     <>

@@ -4,7 +4,6 @@ import { digestOf } from "../../api/files";
 import { useText } from "../../text";
 import { Field } from "../../ui/fields";
 import { FileDrop } from "../../ui/FileDrop";
-import { messages } from "./messages";
 
 export interface Hashed {
   name: string;
@@ -19,7 +18,7 @@ interface Props {
 }
 
 export function FileDigest({ label, value, onChange, optional }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("documents", "common");
   const [share, setShare] = useState<number>();
   const [failed, setFailed] = useState(false);
   const running = useRef<AbortController>(null);

@@ -4,18 +4,16 @@ import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Button, DayInput, Input, Select } from "../../ui/fields";
 import { Row, Stack } from "../../ui/layout";
 import { Day, Hash, Issuer, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import css from "./documents.module.css";
-import { messages } from "./messages";
 import { Standing } from "./parts";
 
 export function Issued(): ReactElement {
-  const [t, c, members] = [useText(messages), useText(common), useMembers()];
+  const [t, c, members] = [useText("documents"), useText("common"), useMembers()];
   const { member, can } = useSession();
   const filters = useFilters("issuer", "kind", "standing", "from", "until", "text");
   // Only a search by text can cover all issuers.
@@ -39,7 +37,7 @@ export function Issued(): ReactElement {
       </Row>
       {text && <small>{t("wordsNote")}</small>}
       <List<Schemas["DocumentView"]>
-        label={t("document")}
+        label={c("document")}
         queryKey={["issued-documents", query]}
         exportAs="documents"
         empty={t("none")}
@@ -49,7 +47,7 @@ export function Issued(): ReactElement {
         }}
         columns={[
           {
-            title: t("document"),
+            title: c("document"),
             text: (it) => t.code("kind", it.kind),
             cell: (it) => <Link href={`/documents/${it.document}`}>{t.code("kind", it.kind)}</Link>,
           },
@@ -67,9 +65,9 @@ export function Issued(): ReactElement {
           {
             title: t("validUntil"),
             text: (it) => it.valid_until,
-            cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
+            cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : c("noEnd")),
           },
-          { title: t("digest"), text: (it) => it.document, cell: (it) => <Hash value={it.document} /> },
+          { title: c("digest"), text: (it) => it.document, cell: (it) => <Hash value={it.document} /> },
         ]}
       />
     </Stack>
@@ -78,7 +76,7 @@ export function Issued(): ReactElement {
 
 /** Searches on request only, because a search reads private records. */
 function Words({ value, onChange }: { value: string; onChange: (text: string) => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("documents");
   const [typed, setTyped] = useState<string>();
   return (
     <form

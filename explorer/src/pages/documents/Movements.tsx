@@ -6,12 +6,11 @@ import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 
 type Movement = Schemas["MovementView"];
 
 export function Movements({ movements }: { movements: Movement[] }): ReactElement {
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, members] = [useText("documents", "common"), useFormat(), useMembers()];
   const remark = ({ late, cancelled_ms }: Movement): string =>
     cancelled_ms ? t("cancelled", { day: format.day(cancelled_ms) }) : late ? t("late") : "";
   return (
@@ -21,8 +20,8 @@ export function Movements({ movements }: { movements: Movement[] }): ReactElemen
         rows={movements}
         empty=""
         columns={[
-          { title: t("number"), text: (it) => it.number },
-          { title: t("day"), text: (it) => format.day(it.day) },
+          { title: t("ordinal"), text: (it) => it.number },
+          { title: t("date"), text: (it) => format.day(it.day) },
           { title: t("crossing"), text: (it) => `${t.code("movement", it.movement)}, ${members.name(it.member)}` },
           { title: t("pieces"), text: (it) => it.goods.map((goods) => t("piecesOfItem", goods)).join("; ") },
           { title: t("voucher"), text: (it) => it.voucher ?? "" },

@@ -10,7 +10,6 @@ import { Document } from "./Document";
 import css from "./documents.module.css";
 import { FileDigest } from "./FileDigest";
 import { Issued } from "./Issued";
-import { messages } from "./messages";
 import { isDigest, useOpenFile } from "./parts";
 
 export default function Documents(): ReactElement {
@@ -26,7 +25,7 @@ export default function Documents(): ReactElement {
 }
 
 function Overview(): ReactElement {
-  const [t, { can }, openFile] = [useText(messages), useSession(), useOpenFile()];
+  const [t, { can }, openFile] = [useText("documents", "common"), useSession(), useOpenFile()];
   const [issuing, setIssuing] = useState(false);
   const issue = (
     <Button kind="primary" onClick={() => setIssuing(true)}>
@@ -50,7 +49,7 @@ function Overview(): ReactElement {
 }
 
 function ByDigest(): ReactElement {
-  const [t, [, navigate]] = [useText(messages), useLocation()];
+  const [t, [, navigate]] = [useText("documents"), useLocation()];
   const draft = useDraft("check-document", { digest: "" });
   const [tried, setTried] = useState(false);
   const digest = draft.value.digest.replace(/\s/g, "");

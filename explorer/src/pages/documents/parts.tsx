@@ -4,7 +4,6 @@ import { useLocation } from "wouter";
 import { useText } from "../../text";
 import { Status, type Tone } from "../../ui/marks";
 import type { Hashed } from "./FileDigest";
-import { messages } from "./messages";
 
 export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/i.test(text);
 
@@ -12,7 +11,7 @@ export const toneOf = (standing: string): Tone =>
   standing === "valid" ? "valid" : standing === "not-yet-valid" ? "neutral" : "ended";
 
 export function Standing({ standing }: { standing: string }): ReactElement {
-  return <Status tone={toneOf(standing)}>{useText(messages).code("standing", standing)}</Status>;
+  return <Status tone={toneOf(standing)}>{useText("documents").code("standing", standing)}</Status>;
 }
 
 /** Opens the page of a file. The file's name stays in the browser's history, out of the address and the node's logs. */

@@ -4,13 +4,10 @@ import { api, ok, type Schemas } from "../../api/client";
 import type { Governance } from "../../api/governance";
 import type { paths } from "../../api/schema";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Input, type Options, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
-import { messages as ledgerMessages } from "../ledger/messages";
 import { useSummary } from "./Changes";
-import { messages } from "./messages";
 import { PENDING, type Proposal } from "./proposal";
 
 export type ProposalForm = paths["/v1/proposals"]["post"]["requestBody"]["content"]["application/json"];
@@ -78,7 +75,7 @@ interface Props {
 }
 
 export function ActionFields({ action, choices, onChange }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("governance");
   const { protocol_version: active, newest_protocol_version: newest } = choices.governance;
   // Under protocol version 1, a proposal can only activate version 2.
   const kinds = KINDS.filter((it) => (it === "activate-protocol" ? active < newest : active > 1));
@@ -98,7 +95,7 @@ export function ActionFields({ action, choices, onChange }: Props): ReactElement
 }
 
 function Fields({ action, choices: { governance, nodes, contracts, pending }, onChange }: Props): ReactNode {
-  const [t, c, l, format] = [useText(messages), useText(common), useText(ledgerMessages), useFormat()];
+  const [t, c, l, format] = [useText("governance"), useText("common"), useText("ledger"), useFormat()];
   const [members, summary] = [useMembers(), useSummary()];
   const { kind, target = "" } = action;
   const value = {
@@ -117,7 +114,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
     case "set-parameter": {
       const quorums = t.options("quorum").map(([name, decision]) => [name, t("quorumFor", { decision })] as const);
       const current = governance.parameters.find((it) => it.name === target)?.value;
-      const hint = t("current", { value: current === undefined ? t("default") : format.number(current) });
+      const hint = t("current", { value: current === undefined ? c("default") : format.number(current) });
       const range = target.startsWith("quorum-") ? { min: 51, max: 100 } : { min: 0, max: Number.MAX_SAFE_INTEGER };
       return (
         <>
@@ -160,7 +157,7 @@ function Fields({ action, choices: { governance, nodes, contracts, pending }, on
       return <p>{t("protocolHint", { version: governance.protocol_version + 1 })}</p>;
     case "cancel-proposal":
       return choose(
-        t("proposal"),
+        c("proposal"),
         pending.map((it) => [String(it.id), `${it.id} · ${summary(it.changes)}`]),
         t("cancelHint"),
       );

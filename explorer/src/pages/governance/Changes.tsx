@@ -5,39 +5,37 @@ import { useFormat, useText } from "../../text";
 import { Hash, Member } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { usePolicy } from "../ledger/Contracts";
-import { messages as ledgerMessages } from "../ledger/messages";
 import css from "./governance.module.css";
 import { type Change, proposalPath } from "./proposal";
-import { terms } from "./text/terms";
 
 /** Returns the first change in words, with the number of the others. The API lists members and nodes first. */
 export function useSummary(): (changes: Change[]) => string {
-  const t = useText(terms);
+  const t = useText("governance");
   return ([first, ...others]) => {
     if (!first) return "";
     const { subject, before, after } = first;
     const key = `summary.${subject}`;
     const how = !before ? "add" : !after ? "remove" : "change";
     const name = subject !== "member" ? first.name : (after ?? before ?? first.name);
-    const text = key in terms ? t(key as "summary.node", { how, name, after: after ?? "" }) : `${subject} ${name}`;
+    const text = t.has(key) ? t(key as "summary.node", { how, name, after: after ?? "" }) : `${subject} ${name}`;
     return others.length > 0 ? t("andMore", { text, count: others.length }) : text;
   };
 }
 
 /** A parameter's name, with its meaning if the explorer knows it. */
 export function Parameter({ name }: { name: string }): ReactElement {
-  const t = useText(terms);
+  const t = useText("governance");
   return (
     <div className={css.lines}>
-      {`parameter.${name}` in terms && t.code("parameter", name)}
-      {`quorum.${name}` in terms && t("quorumFor", { decision: t.code("quorum", name) })}
+      {t.has(`parameter.${name}`) && t.code("parameter", name)}
+      {t.has(`quorum.${name}`) && t("quorumFor", { decision: t.code("quorum", name) })}
       <code>{name}</code>
     </div>
   );
 }
 
 export function Changes({ changes }: { changes: Change[] }): ReactElement {
-  const t = useText(terms);
+  const t = useText("governance");
   return (
     <Table
       label={t("changes")}
@@ -53,7 +51,7 @@ export function Changes({ changes }: { changes: Change[] }): ReactElement {
 }
 
 function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
-  const t = useText(terms);
+  const t = useText("governance");
   if (subject === "parameter") return <Parameter name={name} />;
   if (subject === "proposal")
     return <Link href={proposalPath(Number(name))}>{`${t("subject.proposal")} ${name}`}</Link>;
@@ -67,7 +65,12 @@ function Subject({ of: { subject, name } }: { of: Change }): ReactElement {
 
 /** The ledger stores each value as text (`governance::Change`). Text of an unknown form is shown as it is. */
 function Value({ subject, value }: { subject: string; value: string | null | undefined }): ReactNode {
-  const [t, l, format, policy] = [useText(terms), useText(ledgerMessages), useFormat(), usePolicy()];
+  const [t, l, format, policy] = [
+    useText("governance", "common"),
+    useText("ledger", "common"),
+    useFormat(),
+    usePolicy(),
+  ];
   if (!value) return <small>{t(subject === "parameter" ? "default" : "none")}</small>;
   if (subject === "proposal") return t.code("proposalState", value);
   const [, role, member] = (subject === "node" && /^(\w+), (\S+)$/.exec(value)) || [];
@@ -83,7 +86,7 @@ function Value({ subject, value }: { subject: string; value: string | null | und
   if (version && hash) {
     return (
       <div className={css.lines}>
-        {l("version", { version })}
+        {l("versionNo", { version })}
         <Hash value={hash} />
       </div>
     );

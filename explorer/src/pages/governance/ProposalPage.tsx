@@ -4,7 +4,6 @@ import type { ReactElement, ReactNode } from "react";
 import { ApiError, channel, PRECINTO } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
@@ -12,7 +11,6 @@ import { Hash, Member, Status, Time, type Tone, useMembers, Verdict } from "../.
 import { Table } from "../../ui/tables";
 import { Changes, useSummary } from "./Changes";
 import css from "./governance.module.css";
-import { messages } from "./messages";
 import { Command, Warnings } from "./parts";
 import { ballotOf, isPending, loadProposal, needsBallot, outcomeOf, type Proposal, toneOf } from "./proposal";
 import { Steps } from "./Steps";
@@ -24,7 +22,7 @@ type Props = { of: Proposal };
 const POLL_MS = 5_000;
 
 export function ProposalPage({ id }: { id: number }): ReactElement {
-  const [t, summary] = [useText(messages), useSummary()];
+  const [t, summary] = [useText("governance"), useSummary()];
   const query = useQuery({
     queryKey: ["governance", "proposal", id],
     queryFn: () => loadProposal(id),
@@ -47,12 +45,12 @@ export function ProposalPage({ id }: { id: number }): ReactElement {
 }
 
 function Content({ of }: Props): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("governance", "common"), useFormat()];
   const margin = (
     <>
       <Facts
         items={[
-          [t("proposer"), <Member id={of.proposer} />],
+          [t("proposedBy"), <Member id={of.proposer} />],
           [t("notBefore"), of.not_before_ms ? <Time at={of.not_before_ms} /> : null],
           [t("notBeforeHeight"), of.not_before_height ? format.number(of.not_before_height) : null],
           [t("expires"), isPending(of) && <Time at={of.expires_ms} />],
@@ -83,7 +81,7 @@ function Content({ of }: Props): ReactElement {
 }
 
 function Answer({ of }: Props): ReactElement {
-  const [t, format, members, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
+  const [t, format, members, { member }] = [useText("governance"), useFormat(), useMembers(), useSession()];
   const verdict = `verdict.${outcomeOf(of)}`;
   const values = {
     count: Math.max(0, of.needed - of.yes),
@@ -99,10 +97,10 @@ function Answer({ of }: Props): ReactElement {
         then={
           needsBallot(of, member)
             ? t("yourBallot")
-            : of.status === "accepted" && waiting in messages && t(waiting as "waiting.time", values)
+            : of.status === "accepted" && t.has(waiting) && t(waiting as "waiting.time", values)
         }
       >
-        {verdict in messages ? t(verdict as "verdict.open", values) : of.status}
+        {t.has(verdict) ? t(verdict as "verdict.open", values) : of.status}
       </Verdict>
       {of.status === "open" && awaited.length > 0 && (
         <p>{t("required", { list: format.list(awaited.map(members.name)) })}</p>
@@ -118,7 +116,7 @@ function Answer({ of }: Props): ReactElement {
 }
 
 function Newcomers({ of }: Props): ReactElement {
-  const [t, members] = [useText(messages), useMembers()];
+  const [t, members] = [useText("governance"), useMembers()];
   const holder = (member: string, node?: number | null): string =>
     node ? t("nodeOf", { node, member: members.name(member) }) : members.name(member);
   return (
@@ -141,7 +139,7 @@ function Newcomers({ of }: Props): ReactElement {
 }
 
 function Modules({ of }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("governance");
   return (
     <Section title={t("modules")}>
       <Facts items={of.modules.map((it) => [it.contract, <Hash value={it.code_hash} whole />])} />
@@ -162,7 +160,7 @@ function Modules({ of }: Props): ReactElement {
 }
 
 function Ballots({ of }: Props): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("governance"), useText("common")];
   const { yes, no, needed, electorate } = of;
   function ballot(member: string): ReactElement {
     const cast = ballotOf(of, member);
@@ -209,7 +207,7 @@ function Ballots({ of }: Props): ReactElement {
 const INSTALL_TONES: Record<string, Tone> = { installed: "valid", failed: "ended" };
 
 function Installs({ of: { installs } }: Props): ReactNode {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("governance"), useText("common")];
   if (!installs) return null;
   return (
     <Section title={t("installs")}>

@@ -4,7 +4,6 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
 import { Row, Section } from "../../ui/layout";
@@ -13,7 +12,6 @@ import { useFilters } from "../../ui/state";
 import { type Column, List, Table } from "../../ui/tables";
 import { useSummary } from "./Changes";
 import css from "./governance.module.css";
-import { messages } from "./messages";
 import {
   FINAL_STATUSES,
   isPending,
@@ -27,13 +25,13 @@ import {
 } from "./proposal";
 
 export function Proposals(): ReactElement {
-  const [t, c, { member }, summary] = [useText(messages), useText(common), useSession(), useSummary()];
+  const [t, c, { member }, summary] = [useText("governance"), useText("common"), useSession(), useSummary()];
   const [query, filters] = [useQuery(PENDING), useFilters("status")];
   const status = FINAL_STATUSES.find((it) => it === filters.value.status);
   const columns: Column<Proposal>[] = [
-    { title: t("number"), text: (it) => it.id },
+    { title: c("ordinal"), text: (it) => it.id },
     {
-      title: t("proposal"),
+      title: c("proposal"),
       cell: (it) => (
         <div className={css.summary}>
           <Link href={proposalPath(it.id)}>{summary(it.changes)}</Link>
@@ -51,7 +49,7 @@ export function Proposals(): ReactElement {
       ),
     },
     { title: t("yesVotes"), text: ({ yes, needed }) => t("tally", { yes, needed }) },
-    { title: t("proposer"), cell: (it) => <Member id={it.proposer} /> },
+    { title: c("proposedBy"), cell: (it) => <Member id={it.proposer} /> },
   ];
   const rowKey = ({ id }: Proposal): string => String(id);
   return (
@@ -75,7 +73,7 @@ export function Proposals(): ReactElement {
           );
         }}
       </Loaded>
-      <Section title={t("history")}>
+      <Section title={c("history")}>
         <Row>
           <Select
             label={c("status")}

@@ -16,7 +16,6 @@ import { useDraft, useFilters } from "../../ui/state";
 import { ActionFields, actionForm, type Choices, type Drafted, loadChoices, type ProposalForm } from "./Action";
 import { Changes } from "./Changes";
 import css from "./governance.module.css";
-import { messages } from "./messages";
 import { Command, Notices, Override, Warnings } from "./parts";
 import { proposalPath } from "./proposal";
 
@@ -28,7 +27,7 @@ const loadPreview = (body: ProposalForm) => ok(api.POST("/v1/proposals/preview",
 type Previewed = { body: ProposalForm; preview: Awaited<ReturnType<typeof loadPreview>> };
 
 export function Propose(): ReactElement {
-  const [t, { can }] = [useText(messages), useSession()];
+  const [t, { can }] = [useText("governance"), useSession()];
   return (
     <Page title={t("propose")} lead={t("proposeLead")}>
       <div className={css.form}>{can("admin") ? <Gate /> : <ErrorNote error={new ApiError("role-required")} />}</div>
@@ -54,7 +53,7 @@ function Gate(): ReactElement {
 }
 
 function Draft({ choices }: { choices: Choices }): ReactElement {
-  const [t, [, navigate]] = [useText(messages), useLocation()];
+  const [t, [, navigate]] = [useText("governance", "common"), useLocation()];
   const [previewed, setPreviewed] = useState<Previewed>();
   const { cancel } = useFilters("cancel").value;
   const first: Drafted = cancel ? { kind: "cancel-proposal", target: cancel } : {};
@@ -151,7 +150,7 @@ function Draft({ choices }: { choices: Choices }): ReactElement {
 function Preview(
   props: Previewed & { onSubmit: (body: ProposalForm) => Promise<void>; onClose: () => void },
 ): ReactElement {
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, members] = [useText("governance"), useFormat(), useMembers()];
   const [force, setForce] = useState(false);
   const { body, preview } = props;
   return (

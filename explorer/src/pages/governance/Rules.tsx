@@ -2,17 +2,15 @@
 import type { ReactElement } from "react";
 import type { Governance } from "../../api/governance";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Facts, Section } from "../../ui/layout";
 import { Hash, Time, useMembers } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { BlockLink } from "../ledger/parts";
 import { Parameter } from "./Changes";
 import css from "./governance.module.css";
-import { messages } from "./messages";
 
 export function Rules({ of }: { of: Governance }): ReactElement {
-  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  const [t, c, format] = [useText("governance"), useText("common"), useFormat()];
   // The other sections show the quorums and the protocol version.
   const parameters = of.parameters.filter(({ name }) => name !== "protocol-version" && !name.startsWith("quorum-"));
   return (
@@ -54,7 +52,7 @@ export function Rules({ of }: { of: Governance }): ReactElement {
           columns={[
             { title: t("parameter"), cell: (it) => <Parameter name={it.name} /> },
             {
-              title: t("value"),
+              title: c("value"),
               numeric: true,
               // JSON numbers above 2^53 arrive rounded.
               text: ({ value }) => `${Number.isSafeInteger(value) ? "" : "≈ "}${format.number(value)}`,
@@ -69,7 +67,7 @@ export function Rules({ of }: { of: Governance }): ReactElement {
           empty={t("noFormer")}
           columns={[
             { title: c("administration"), text: (it) => `${it.name} (${format.country(it.country)})` },
-            { title: t("id"), cell: (it) => <code>{it.id}</code> },
+            { title: c("id"), cell: (it) => <code>{it.id}</code> },
             { title: t("removed"), cell: (it) => <Time at={it.removed_ms} /> },
           ]}
         />
@@ -80,7 +78,7 @@ export function Rules({ of }: { of: Governance }): ReactElement {
 }
 
 function RootStatements({ of }: { of: Governance }): ReactElement {
-  const [t, c, format, members] = [useText(messages), useText(common), useFormat(), useMembers()];
+  const [t, c, format, members] = [useText("governance"), useText("common"), useFormat(), useMembers()];
   return (
     <Section title={t("statements")}>
       <p>{t("statementsLead")}</p>
@@ -108,7 +106,7 @@ function RootStatements({ of }: { of: Governance }): ReactElement {
               </div>
             ),
           },
-          { title: t("block"), cell: (it) => <BlockLink height={it.height} /> },
+          { title: c("block"), cell: (it) => <BlockLink height={it.height} /> },
           { title: c("recorded"), cell: (it) => <Time at={it.time_ms} /> },
         ]}
       />

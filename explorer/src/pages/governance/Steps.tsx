@@ -10,14 +10,13 @@ import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { Changes } from "./Changes";
-import { messages } from "./messages";
 import { Override, Warnings } from "./parts";
 import { mayVote, needsBallot, type Proposal } from "./proposal";
 
 type Step = "yes" | "no" | "withdraw";
 
 export function Steps({ of }: { of: Proposal }): ReactNode {
-  const [t, { member, can }] = [useText(messages), useSession()];
+  const [t, { member, can }] = [useText("governance"), useSession()];
   const [open, setOpen] = useState<Step>();
   if (!can("admin")) return needsBallot(of, member) && <p>{t("adminVotes")}</p>;
   const steps: Step[] = mayVote(of, member) ? ["yes", "no"] : [];
@@ -39,7 +38,7 @@ export function Steps({ of }: { of: Proposal }): ReactNode {
 }
 
 function Confirmation({ of, step, onClose }: { of: Proposal; step: Step; onClose: () => void }): ReactElement {
-  const [t, { member }, members] = [useText(messages), useSession(), useMembers()];
+  const [t, { member }, members] = [useText("governance"), useSession(), useMembers()];
   const [force, setForce] = useState(false);
   async function submit(): Promise<void> {
     const params = { path: { id: of.id } };

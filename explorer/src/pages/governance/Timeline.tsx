@@ -4,11 +4,10 @@ import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Time, useMembers } from "../../ui/marks";
 import css from "./governance.module.css";
-import { messages } from "./messages";
 import { outcomeOf, type Proposal } from "./proposal";
 
 export function Timeline({ of }: { of: Proposal }): ReactElement {
-  const [t, { name }] = [useText(messages), useMembers()];
+  const [t, { name }] = [useText("governance"), useMembers()];
   const steps = [
     { at: of.created_ms, text: t("step.proposed", { member: name(of.proposer) }) },
     ...of.ballots.map(({ member, approve, time_ms }) => ({

@@ -7,7 +7,6 @@ import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
-import { messages } from "./messages";
 import { Notices } from "./parts";
 import { ProposalPage } from "./ProposalPage";
 import { Proposals } from "./Proposals";
@@ -33,7 +32,7 @@ export default function Governance(): ReactElement {
 }
 
 function Tab({ content }: { content: (overview: Overview) => ReactNode }): ReactElement {
-  const [t, { can }, query] = [useText(messages), useSession(), useQuery(GOVERNANCE)];
+  const [t, { can }, query] = [useText("governance"), useSession(), useQuery(GOVERNANCE)];
   const propose = (
     <LinkButton kind="primary" href="/governance/propose">
       {t("propose")}

@@ -6,7 +6,6 @@ import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Check } from "../../ui/fields";
 import css from "./governance.module.css";
-import { messages } from "./messages";
 import type { Proposal } from "./proposal";
 
 export const Command = ({ children }: { children: ReactNode }): ReactElement => (
@@ -15,7 +14,7 @@ export const Command = ({ children }: { children: ReactNode }): ReactElement => 
 
 /** Says why the channel takes no proposals, or only some. */
 export function Notices({ of }: { of: Governance }): ReactElement {
-  const t = useText(messages);
+  const t = useText("governance");
   return (
     <>
       {!of.enabled && (
@@ -36,10 +35,10 @@ type Warned = { warnings: Proposal["warnings"] };
 
 /** The results of this node's pre-flight check. */
 export function Warnings({ warnings }: Warned): ReactNode {
-  const t = useText(messages);
+  const t = useText("governance");
   return warnings.map(({ code, message }, at) => (
     <Note key={at} tone="suspended">
-      {`warning.${code}` in messages && <p>{t.code("warning", code)}</p>}
+      {t.has(`warning.${code}`) && <p>{t.code("warning", code)}</p>}
       <p lang="en">
         <small>
           {message} <code>[{code}]</code>
@@ -51,7 +50,7 @@ export function Warnings({ warnings }: Warned): ReactNode {
 
 /** The warnings in a form, which cannot be submitted until the user overrides them. */
 export function Override(props: Warned & { checked: boolean; onChange: (checked: boolean) => void }): ReactNode {
-  const [t, { warnings, ...check }] = [useText(messages), props];
+  const [t, { warnings, ...check }] = [useText("governance"), props];
   if (warnings.length === 0) return null;
   return (
     <>

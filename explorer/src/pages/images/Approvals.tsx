@@ -8,16 +8,14 @@ import { Fields } from "../audit/Fields";
 import { Approvals } from "../controls/Approvals";
 import { type Json, type JsonObject, listAt, textAt } from "../controls/json";
 import { documentOf } from "../controls/records";
-import { irregularities } from "../controls/text/irregularities";
 import css from "./images.module.css";
 import { SCANS } from "./library";
-import { messages } from "./messages";
 import { Preview } from "./Preview";
 
 const PREVIEW_WIDTH = 640;
 
 export default function ScanApprovals(): ReactElement {
-  const t = useText(messages);
+  const t = useText("images");
   return (
     <Approvals
       subject={SCANS}
@@ -40,7 +38,7 @@ function pointsOf(annotation: Json): string {
 }
 
 function Proposed({ id, document }: { id: string; document: JsonObject }): ReactElement {
-  const [t, types, { member }] = [useText(messages), useText(irregularities), useSession()];
+  const [t, types, { member }] = [useText("images", "common"), useText("codes"), useSession()];
   const threats = listAt(document, "/goods/irregularities").map((it) => types.code("irregularity-types", String(it)));
   const annotations = listAt(document, "/annotations").filter((it) => textAt(it, "/review") !== "rejected");
   const labels = annotations.map((it) => textAt(it, "/label"));

@@ -4,7 +4,6 @@ import { type ReactElement, useEffect } from "react";
 import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions, Stack } from "../../ui/layout";
@@ -13,7 +12,6 @@ import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import css from "./images.module.css";
 import { FILTERS, galleryPath, loadReport, scanPath, type Selection, toneOf, whileIndexing } from "./library";
-import { messages } from "./messages";
 import { Preview } from "./Preview";
 import { listedPath } from "./queue";
 
@@ -21,7 +19,7 @@ const PAGE = 50;
 const PREVIEW_WIDTH = 320;
 
 export function Gallery(): ReactElement {
-  const t = useText(messages);
+  const t = useText("images", "common");
   const filters = useFilters(...FILTERS, "cursor");
   const { cursor, ...selection } = filters.value;
   const queryKey = ["library", "scans", filters.value];
@@ -83,7 +81,7 @@ function Filters({
   selection: Selection;
   onChange: (changed: Selection) => void;
 }): ReactElement {
-  const [t, c, members] = [useText(messages), useText(common), useMembers()];
+  const [t, c, members] = [useText("images", "codes"), useText("common"), useMembers()];
   const { data: report } = useQuery({
     queryKey: ["library", "choices"],
     queryFn: () => loadReport(),
@@ -109,13 +107,13 @@ function Filters({
   return (
     <div className={css.grid} role="search" aria-label={t("title")}>
       <TextFilter
-        label={t("reference")}
+        label={c("reference")}
         value={selection.reference ?? ""}
         onChange={(reference) => onChange({ reference })}
       />
       {select("member", c("administration"), members.filterOptions)}
-      {select("threat", t("threat"), t.options("category"))}
-      {select("label", t("label"), plain(labels?.tables.flatMap((it) => it.labels)))}
+      {select("threat", c("threat"), t.options("category"))}
+      {select("label", c("label"), plain(labels?.tables.flatMap((it) => it.labels)))}
       {select("scanner", t("scanner"), plain(report?.scanners.map((it) => it.name)))}
       {select("nature", t("nature"), t.options("nature"))}
       {select("review", t("review"), t.options("review"))}
@@ -124,7 +122,7 @@ function Filters({
 }
 
 function Tile({ scan, selection }: { scan: Schemas["ScanOutline"]; selection: Selection }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("images", "codes"), useFormat()];
   const { member, id, cover, threats, images, captured } = scan;
   const details = [
     t.code("nature", scan.nature),
@@ -167,7 +165,7 @@ function Pages({
   cursor?: string;
   next?: string | null;
 }): ReactElement {
-  const t = useText(messages);
+  const t = useText("images");
   const before = (history.state as { before?: string[] } | null)?.before ?? [];
   const path = (cursor?: string): string => galleryPath({ ...selection, ...(cursor && { cursor }) });
   const previous = before.at(-1);

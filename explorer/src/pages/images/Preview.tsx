@@ -5,7 +5,6 @@ import { api, ApiError, baseUrl, ok } from "../../api/client";
 import { useText } from "../../text";
 import css from "./images.module.css";
 import { hasPreview, type } from "./library";
-import { messages } from "./messages";
 
 interface Props {
   member: string;
@@ -17,7 +16,7 @@ interface Props {
 }
 
 export function Preview({ member, id, image: { sha256, format }, width, children }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("images");
   const [failures, setFailures] = useState(0);
   // An image element does not say why it failed, so the request is repeated.
   const { error, isPending } = useQuery({
@@ -35,7 +34,7 @@ export function Preview({ member, id, image: { sha256, format }, width, children
     if (failures === 0) return undefined;
     if (isPending) return "…";
     const code = error instanceof ApiError ? error.code : "";
-    if (`absent.${code}` in messages) return t.code("absent", code);
+    if (t.has(`absent.${code}`)) return t.code("absent", code);
     return error || failures > 1 ? t("noPreview") : undefined;
   }
   const reason = absence();

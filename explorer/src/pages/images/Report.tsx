@@ -4,7 +4,6 @@ import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
 import { Row, Section, Stack } from "../../ui/layout";
@@ -13,7 +12,6 @@ import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import css from "./images.module.css";
 import { galleryPath, loadReport, type Selection, toneOf, whileIndexing } from "./library";
-import { messages } from "./messages";
 
 type Library = Schemas["LibraryReport"];
 type Count = Schemas["LibraryCount"];
@@ -23,7 +21,7 @@ const THRESHOLDS = [5, 10, 20, 50, 100, 500, 1_000];
 const NAMED_GAPS = 3;
 
 export function Report(): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("images", "codes"), useText("common")];
   const { few } = useFilters("few").value;
   const query = useQuery({
     queryKey: ["reference-data", "report", few],
@@ -50,7 +48,7 @@ export function Report(): ReactElement {
                 {t("totals", { scans: report.scans, images: report.images })} <small>{t("countsHint")}</small>
               </p>
               <div className={css.counts}>
-                <Counts by="threat" title={t("threat")} of={report.threats} name={(it) => t.code("category", it)} />
+                <Counts by="threat" title={c("threat")} of={report.threats} name={(it) => t.code("category", it)} />
                 <Counts by="member" title={c("administration")} of={report.members} name={(it) => <Member id={it} />} />
                 <Counts by="scanner" title={t("scanner")} of={report.scanners} name={(it) => it || <Withheld />} />
                 <Counts by="nature" title={t("nature")} of={report.natures} name={(it) => t.code("nature", it)} />
@@ -81,7 +79,7 @@ function Found({ count, selection }: { count: number; selection?: Selection }): 
 }
 
 function useUnanimous(): Column<{ objects: number; unanimous: number }> {
-  const t = useText(messages);
+  const t = useText("images");
   return {
     title: t("unanimous"),
     numeric: true,
@@ -94,7 +92,7 @@ function useUnanimous(): Column<{ objects: number; unanimous: number }> {
 }
 
 function Gaps({ report: { labels, few, member: own } }: { report: Library }): ReactElement {
-  const [t, c, format, members] = [useText(messages), useText(common), useFormat(), useMembers()];
+  const [t, c, format, members] = [useText("images"), useText("common"), useFormat(), useMembers()];
   const [filters, unanimous] = [useFilters("few"), useUnanimous()];
   const rows = labels
     .map((it) => ({ ...it, theirs: it.partners.reduce((sum, { images }) => sum + images, 0) }))
@@ -109,11 +107,11 @@ function Gaps({ report: { labels, few, member: own } }: { report: Library }): Re
         {gaps.length > 0 ? t("gaps", { few, labels: format.list(named) }) : t("noGaps", { few })}
       </Verdict>
       <Table
-        label={t("labels")}
+        label={c("labels")}
         rows={rows}
         empty={t("noLabels")}
         columns={[
-          { title: t("label"), cell: ({ label }) => <Link href={galleryPath({ label })}>{label}</Link> },
+          { title: c("label"), cell: ({ label }) => <Link href={galleryPath({ label })}>{label}</Link> },
           { title: c("status"), cell: (it) => it.gap && <Status tone="suspended">{t("gap")}</Status> },
           {
             title: t("ownImages"),
@@ -156,7 +154,7 @@ function Gaps({ report: { labels, few, member: own } }: { report: Library }): Re
 }
 
 function Unshared({ of }: { of: Library["unshared"] }): ReactElement | false {
-  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  const [t, c, format] = [useText("images", "codes"), useText("common"), useFormat()];
   return (
     of.length > 0 && (
       <Section title={t("unshared")}>
@@ -164,13 +162,13 @@ function Unshared({ of }: { of: Library["unshared"] }): ReactElement | false {
           {t("unsharedHint")} <Link href="/sharing">{t("seeSharing")}</Link>
         </p>
         <Table
-          label={t("threat")}
+          label={c("threat")}
           rows={of}
           empty=""
           columns={[
             { title: c("administration"), cell: (it) => <Member id={it.member} /> },
-            { title: t("threat"), text: (it) => t.code("category", it.threat) },
-            { title: t("images"), numeric: true, text: (it) => format.number(it.images) },
+            { title: c("threat"), text: (it) => t.code("category", it.threat) },
+            { title: c("images"), numeric: true, text: (it) => format.number(it.images) },
           ]}
         />
       </Section>
@@ -184,7 +182,7 @@ function Counts(props: {
   of: Count[];
   name: (name: string) => ReactNode;
 }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("images", "common"), useFormat()];
   const figure = (title: string, key: Exclude<keyof Count, "name">): Column<Count> => ({
     title,
     numeric: true,
@@ -213,7 +211,7 @@ function Counts(props: {
 }
 
 function Agreement({ of }: { of: Library["agreement"] }): ReactElement {
-  const [t, c, format, unanimous] = [useText(messages), useText(common), useFormat(), useUnanimous()];
+  const [t, c, format, unanimous] = [useText("images"), useText("common"), useFormat(), useUnanimous()];
   const digits = { minimumFractionDigits: 2, maximumFractionDigits: 2 };
   return (
     <Section title={t("agreement")}>

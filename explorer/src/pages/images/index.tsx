@@ -9,7 +9,6 @@ import { NotFound, Page, Tabs } from "../../ui/layout";
 import { useHasProposals } from "../controls/proposals";
 import { Gallery } from "./Gallery";
 import { SCANS } from "./library";
-import { messages } from "./messages";
 import { Report } from "./Report";
 
 const Approvals = lazy(() => import("./Approvals"));
@@ -18,7 +17,7 @@ const Scan = lazy(() => import("./scan/Scan"));
 const Upload = lazy(() => import("./upload/Upload"));
 
 export default function Images(): ReactElement {
-  const [t, { can }] = [useText(messages), useSession()];
+  const [t, { can }] = [useText("images"), useSession()];
   return (
     <Switch>
       <Route path="/images">
@@ -55,7 +54,7 @@ export default function Images(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }, [path]] = [useText(messages), useSession(), useLocation()];
+  const [t, { can }, [path]] = [useText("images", "common"), useSession(), useLocation()];
   const tabs: [string, string][] = [
     ["/images", t("gallery")],
     ["/images/report", t("report")],

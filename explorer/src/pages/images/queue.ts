@@ -6,7 +6,6 @@ import { announce } from "../../ui/feedback";
 import { allPages } from "../../ui/tables";
 import { allPending } from "../controls/proposals";
 import { FILTERS, galleryPath, scanPath, type Selection, type } from "./library";
-import { messages } from "./messages";
 
 type Scan = { member: string; id: string };
 
@@ -47,7 +46,7 @@ export interface Queue {
 
 /** Returns the list from which a scan was opened, if there is one. */
 export function useQueue(scan: Scan, captured: string | undefined): Queue | undefined {
-  const [t, [params], [, navigate]] = [useText(messages), useSearchParams(), useLocation()];
+  const [t, [params], [, navigate]] = [useText("images"), useSearchParams(), useLocation()];
   const list = params.get("list");
   if (!list || !captured) return undefined;
   const filters = [...new URLSearchParams(list)].filter(([name]) => FILTERS.some((it) => it === name));

@@ -19,7 +19,6 @@ import {
   withColumns,
   withRule,
 } from "./mapping";
-import { messages } from "./messages";
 import type { MappedKind, Reading } from "./reading";
 
 interface Props {
@@ -36,7 +35,7 @@ const [AUTOMATIC, CONSTANT] = ["", "constant"];
 const MAX_UNTRANSLATED = 50;
 
 export function Columns({ kind, reading, readWith, mapping, onChange }: Props): ReactElement {
-  const [t, words] = [useText(messages), useFieldWords(kind)];
+  const [t, words] = [useText("import", "common"), useFieldWords(kind)];
   const [added, setAdded] = useState<string[]>([]);
   const [converting, setConverting] = useState<string>();
   const named = columnNames(reading.columns);
@@ -174,7 +173,7 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
 
 /** Has a button, because the arrow keys change the value of a closed list at each press. */
 function AddField({ options, onAdd }: { options: Options; onAdd: (field: string) => void }): ReactElement {
-  const [t, [field, setField]] = [useText(messages), useState("")];
+  const [t, [field, setField]] = [useText("import"), useState("")];
   function add(): void {
     if (field) onAdd(field);
     setField("");

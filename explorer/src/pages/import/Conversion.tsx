@@ -7,7 +7,6 @@ import { Actions, Row } from "../../ui/layout";
 import { Table } from "../../ui/tables";
 import css from "./import.module.css";
 import { columnsOf, fieldKey, type Rule, withColumns } from "./mapping";
-import { messages } from "./messages";
 
 /** As a value in the file: every other value. As a translation: the value itself. */
 const ANY = "*";
@@ -58,7 +57,7 @@ type Pair = [from: string, to: string];
 const isKeepAll = ([from, to]: Pair): boolean => from === ANY && to === ANY;
 
 export function Conversion({ title, values, choices, others, onChange, onClose, ...props }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("import", "common");
   const [rule, setRule] = useState(props.rule);
   const initial = Object.entries(props.rule.codes ?? {});
   const [pairs, setPairs] = useState(initial.filter((it) => !isKeepAll(it)));

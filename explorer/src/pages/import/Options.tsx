@@ -8,7 +8,6 @@ import { download } from "../../ui/files";
 import { Actions, Stack } from "../../ui/layout";
 import css from "./import.module.css";
 import { columnNames, fold, fromToml, type Mapping, toToml } from "./mapping";
-import { messages } from "./messages";
 import { Problem } from "./parts";
 import type { MappedKind, Reading } from "./reading";
 
@@ -30,7 +29,7 @@ export function Options({
   onChange,
   children,
 }: Props & { columns: Reading["columns"]; kind: MappedKind; children: ReactNode }): ReactElement {
-  const t = useText(messages);
+  const t = useText("import");
   const bind = (name: Exclude<keyof Mapping, "fields" | "ignore" | "empty">) => ({
     label: t(`option.${name}`),
     hint: `--${name.replace("_", "-")}`,
@@ -87,7 +86,7 @@ export function Options({
 }
 
 export function MappingFile({ name, mapping, onChange }: Props & { name: string }): ReactElement {
-  const [t, input] = [useText(messages), useRef<HTMLInputElement>(null)];
+  const [t, input] = [useText("import"), useRef<HTMLInputElement>(null)];
   const save = useMutation({ mutationFn: async () => download(name, await toToml(mapping), "application/toml") });
   const load = useMutation({
     mutationFn: fromToml,

@@ -1,7 +1,6 @@
 /** The rows as the node understood them, before anything is written. */
 import { type ReactElement, type ReactNode, useMemo, useState } from "react";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
 import { Button, Check } from "../../ui/fields";
 import { Dialog, Form } from "../../ui/forms";
@@ -11,9 +10,7 @@ import { Changes } from "../controls/Changes";
 import { get, type JsonObject, listAt, textAt } from "../controls/json";
 import { fieldsOf } from "../controls/schema";
 import { useWords } from "../controls/words";
-import { terms } from "../operators/terms";
 import css from "./import.module.css";
-import { messages } from "./messages";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
 import { isEarlier, isOpen, plan } from "./writing";
@@ -42,7 +39,7 @@ export function Preview({
   onBack,
   onImport,
 }: Props): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("import"), useFormat()];
   const [skip, setSkip] = useState(false);
   const [restore, setRestore] = useState(false);
   const [harmless, setHarmless] = useState<Record<number, boolean>>({});
@@ -126,7 +123,7 @@ export interface Understood {
 
 /** All rows, or only the bad ones. A bad row shows its errors in place of its values. */
 export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Understood[] }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("import"), useText("common")];
   const [onlyBad, setOnlyBad] = useState(false);
   const [onlyChanged, setOnlyChanged] = useState(false);
   const changed = props.rows.filter((it) => ["amend", "correction", "earlier", "withdrawn"].includes(changeOf(it)));
@@ -158,7 +155,7 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
 }
 
 function useAuthorizationColumns(): Understood[] {
-  const [t, c, o] = [useText(messages), useText(common), useText(terms)];
+  const [t, c, o] = [useText("import"), useText("common"), useText("operators")];
   const text = (row: ReadRow, field: string): string => row.understood?.[field] ?? "";
   const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
   const answer = (field: "consent" | "publish"): Understood => ({
@@ -167,7 +164,7 @@ function useAuthorizationColumns(): Understood[] {
   });
   return [
     {
-      title: t("operator"),
+      title: c("operator"),
       cell: (row) => (
         <>
           {text(row, "name")}
@@ -200,7 +197,7 @@ function useAuthorizationColumns(): Understood[] {
       ),
     },
     { title: t("field.valid_from"), cell: (row) => day(row, "valid_from") },
-    { title: t("field.valid_until"), cell: (row) => day(row, "valid_until") || t("noEnd") },
+    { title: t("field.valid_until"), cell: (row) => day(row, "valid_until") || c("noEnd") },
     answer("consent"),
     answer("publish"),
   ];
@@ -210,7 +207,7 @@ const MAX_GOODS_SHOWN = 3;
 const documentOf = (row: ReadRow): JsonObject => row.document ?? {};
 
 function useRecordColumns(): Understood[] {
-  const [t, words] = [useText(messages), useWords()];
+  const [t, words] = [useText("import"), useWords()];
   const value = (row: ReadRow, pointer: string): string => words.value(pointer, get(documentOf(row), pointer));
   const field = (pointer: string): Understood => ({ title: words.label(pointer), cell: (row) => value(row, pointer) });
   function goods(row: ReadRow): ReactNode {
@@ -232,7 +229,7 @@ function useRecordColumns(): Understood[] {
 }
 
 function WholeRecord({ document }: { document: JsonObject }): ReactElement {
-  const [t, c, words] = [useText(messages), useText(common), useWords()];
+  const [t, c, words] = [useText("import"), useText("common"), useWords()];
   const [open, setOpen] = useState(false);
   const reference = textAt(document, "/reference");
   return (

@@ -3,14 +3,12 @@ import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { ApiError } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { Button, Check } from "../../ui/fields";
 import { Actions, Page, Section, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { Columns } from "./Columns";
 import type { Mapping } from "./mapping";
-import { messages } from "./messages";
 import { MappingFile, Options } from "./Options";
 import { FileField, HowRead, Problem, type Step, Steps } from "./parts";
 import { Preview } from "./Preview";
@@ -27,7 +25,7 @@ interface Read {
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
 
 export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("import"), useText("common")];
   const draft = useDraft(`import:${kind}`, { mapping: {} as Mapping });
   const { mapping } = draft.value;
   // This option turns a check off, so it does not carry over to another file.

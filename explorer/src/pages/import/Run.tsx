@@ -2,12 +2,10 @@
 import { type ReactElement, useCallback, useEffect, useRef, useState } from "react";
 import { ApiError } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { ErrorNote, Note, Progress } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Actions, Section } from "../../ui/layout";
 import { Status, Verdict } from "../../ui/marks";
-import { messages } from "./messages";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, type Reading, type RowKind } from "./reading";
 import { compare, isOpen, plan, type Task, write } from "./writing";
@@ -37,7 +35,7 @@ const isUnconfirmed = (error: Error): boolean =>
 
 /** Starts the import when it appears, and stops after the current batch when it disappears. */
 export function Run({ kind, reading, restore, readAgain, list, onRestart }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("import", "common");
   const [[tasks, total]] = useState(() => {
     const tasks = plan(reading.rows, restore);
     return [tasks, countRows(tasks.filter(isOpen))] as const;
@@ -118,7 +116,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
 
 /** The rows that the node refused, then those that the user skipped. */
 function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("import"), useText("common")];
   const rows = tasks
     .filter((it) => it.errors.length > 0 || it.omitted)
     .toSorted((a, b) => Number(a.outcome === "skipped") - Number(b.outcome === "skipped"));

@@ -11,9 +11,7 @@ import { Form } from "../../ui/forms";
 import { Actions, Facts, Page } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
-import { messages as tableMessages } from "../tables/messages";
 import css from "./import.module.css";
-import { messages } from "./messages";
 import { FileField, HowRead, Steps } from "./parts";
 import { ReadRows } from "./Preview";
 import { countRows, isBad, read, type Reading, type Upload } from "./reading";
@@ -21,7 +19,7 @@ import { countRows, isBad, read, type Reading, type Upload } from "./reading";
 const DETECTED = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
 
 export default function TableImport(): ReactElement {
-  const [t, table, format] = [useText(messages), useText(tableMessages), useFormat()];
+  const [t, table, format] = [useText("import", "common"), useText("tables", "common"), useFormat()];
   const [{ can, member }, [, navigate]] = [useSession(), useLocation()];
   const known = useMembers();
   const draft = useDraft("import:table", {
@@ -153,7 +151,7 @@ export default function TableImport(): ReactElement {
           <div className={css.options}>
             <Input
               label={t("tableName")}
-              hint={t("tableNameHint")}
+              hint={t("nameHint")}
               required
               pattern="[a-z0-9\-]{1,32}"
               {...draft.bind("name")}

@@ -1,12 +1,9 @@
 /** The titles and the usual values of the fields that an import fills. */
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import type { Options } from "../../ui/fields";
 import { useDeclarationWords } from "../analytics/fields";
 import { useWords } from "../controls/words";
 import { SCHEMES } from "../operators/parts";
-import { terms } from "../operators/terms";
-import { messages } from "./messages";
 import type { MappedKind } from "./reading";
 
 export interface FieldWords {
@@ -16,7 +13,7 @@ export interface FieldWords {
 }
 
 export function useFieldWords(kind: MappedKind): FieldWords {
-  const [t, c, o, words] = [useText(messages), useText(common), useText(terms), useWords()];
+  const [t, c, o, words] = [useText("import"), useText("common"), useText("operators"), useWords()];
   const declared = useDeclarationWords();
   if (kind === "declarations") return declared;
   if (kind === "control-result")

@@ -6,7 +6,6 @@ import { useText } from "../../text";
 import { ErrorNote } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { Page } from "../../ui/layout";
-import { titles } from "./text/titles";
 
 const RowImport = lazy(() => import("./RowImport"));
 const TableImport = lazy(() => import("./TableImport"));
@@ -20,13 +19,13 @@ const IMPORTS: Record<Kind, { section: string; roles: Role[] }> = {
 };
 
 export function ImportLink({ kind }: { kind: Kind }): ReactElement | false {
-  const [t, { can }, { section, roles }] = [useText(titles), useSession(), IMPORTS[kind]];
+  const [t, { can }, { section, roles }] = [useText("import"), useSession(), IMPORTS[kind]];
   return can(...roles) && <LinkButton href={`${section}/import`}>{t(`title.${kind}`)}</LinkButton>;
 }
 
 /** The page at `/import` of a section. */
 export function Import({ kind }: { kind: Kind }): ReactElement {
-  const [t, { can, member }, { section, roles }] = [useText(titles), useSession(), IMPORTS[kind]];
+  const [t, { can, member }, { section, roles }] = [useText("import"), useSession(), IMPORTS[kind]];
   if (!can(...roles)) {
     return (
       <Page title={t(`title.${kind}`)}>

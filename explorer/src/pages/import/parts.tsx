@@ -9,14 +9,13 @@ import type { Cell } from "../../ui/files";
 import { Actions, Facts } from "../../ui/layout";
 import { type Column, type Span, Table } from "../../ui/tables";
 import css from "./import.module.css";
-import { messages } from "./messages";
 import { MAX_FILE_MIB, type Reading, type ReadRow, type RowError, type Upload } from "./reading";
 
 export type Step = "file" | "columns" | "preview" | "write" | "publish";
 
 /** The list of steps. It takes the focus when the step changes, because the button that was pressed is gone. */
 export function Steps({ steps, current }: { steps: Step[]; current: Step }): ReactElement {
-  const [t, list] = [useText(messages), useRef<HTMLOListElement>(null)];
+  const [t, list] = [useText("import"), useRef<HTMLOListElement>(null)];
   useEffect(() => {
     if (document.activeElement === document.body) list.current?.focus();
   }, [current, list]);
@@ -32,7 +31,7 @@ export function Steps({ steps, current }: { steps: Step[]; current: Step }): Rea
 }
 
 export function FileField(props: { value?: Upload; onChange: (file: Upload | undefined) => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("import", "common");
   const [problem, setProblem] = useState<"tooLarge" | "unreadable">();
   async function take(file: File | undefined): Promise<void> {
     if (!file) return;
@@ -57,7 +56,7 @@ export function FileField(props: { value?: Upload; onChange: (file: Upload | und
 
 /** Says how the node read the file. */
 export function HowRead({ file, reading }: { file: Upload; reading: Reading }): ReactElement {
-  const t = useText(messages);
+  const t = useText("import", "common");
   const { format, encoding, sheet, heading_line } = reading;
   return (
     <div className={css.read}>
@@ -89,7 +88,7 @@ export function Problem({ detail, children }: { detail: string; children: ReactN
 }
 
 export function Notices({ notices = [] }: Pick<Reading, "notices">): ReactElement {
-  const t = useText(messages);
+  const t = useText("import");
   return (
     <>
       {notices.map(({ code, detail }) => (
@@ -106,7 +105,7 @@ const MAX_ERRORS_SHOWN = 5;
 
 /** The errors of a row: the column, the value and the cause, and the line if the record has several. */
 export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
-  const t = useText(messages);
+  const t = useText("import");
   return (
     <ul className={css.errors}>
       {errors.slice(0, MAX_ERRORS_SHOWN).map(({ line, position, field, value, reason, hint }, at) => (
@@ -123,7 +122,7 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
 }
 
 export function DownloadErrors({ rows }: { rows: readonly Pick<ReadRow, "errors" | "reference">[] }): ReactElement {
-  const t = useText(messages);
+  const t = useText("import");
   function cells(): Cell[][] {
     const errors = rows.flatMap(({ errors, reference }) => errors.map((it) => ({ ...it, reference })));
     const names: (keyof RowError | "reference")[] = ["line", "field", "value", "reason", "hint"];
@@ -150,7 +149,7 @@ export function Rows<T extends Pick<ReadRow, "lines" | "position">>({
   columns,
   span,
 }: RowsProps<T>): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("import"), useFormat()];
   const [page, setPage] = useState(0);
   const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
   const lines = ({ lines, position }: T): string => {

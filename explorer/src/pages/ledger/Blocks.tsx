@@ -3,13 +3,11 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Empty, Loaded } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { Columns, Facts, Page } from "../../ui/layout";
 import { Hash, Time } from "../../ui/marks";
 import { List, type Rows } from "../../ui/tables";
-import { messages } from "./messages";
 import { BlockLink, type Listed } from "./parts";
 import { useColumns } from "./Transactions";
 
@@ -33,7 +31,7 @@ const counts = ({ committed, rejected }: Summary): Record<string, number> => ({
 });
 
 export function Blocks(): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("ledger"), useText("common")];
   return (
     <List<Summary>
       label={t("blocks")}
@@ -41,7 +39,7 @@ export function Blocks(): ReactElement {
       empty={t("noBlocks")}
       load={loadBlocks}
       columns={[
-        { title: t("block"), cell: (it) => <BlockLink height={it.height} /> },
+        { title: c("block"), cell: (it) => <BlockLink height={it.height} /> },
         { title: t("content"), text: (it) => t("blockContent", counts(it)) },
         { title: c("recorded"), cell: (it) => <Time at={it.time_ms} /> },
         { title: t("hash"), cell: (it) => <Hash value={it.content} /> },
@@ -51,7 +49,7 @@ export function Blocks(): ReactElement {
 }
 
 export function Block({ height }: { height: number }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("ledger"), useFormat()];
   const query = useQuery({
     queryKey: ["block", height],
     queryFn: () => ok(api.GET("/v1/blocks/{height}", { params: { path: { height } } })),
@@ -88,7 +86,7 @@ export function Block({ height }: { height: number }): ReactElement {
 
 /** A block's own items lack their author and call, so this lists the transactions at the block's time. */
 function Content({ of: { height, time_ms } }: { of: Summary }): ReactElement {
-  const t = useText(messages);
+  const t = useText("ledger");
   return (
     <List<Listed>
       label={t("transactions")}

@@ -3,13 +3,11 @@ import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import css from "./ledger.module.css";
-import { messages } from "./messages";
 import { usePredicate } from "./parts";
 
 export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
@@ -17,21 +15,21 @@ export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
 
 /** Returns an endorsement policy in words. Terms without words stay as they are. */
 export function usePolicy(): (policy: string) => string {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("ledger"), useText("common")];
   return (policy) =>
     policy === "owner"
       ? t("anyKey")
       : policy.replace(
           /owner\.(\w+)|(\d+) of others(?!\S)|(?<= )(?:or|and)(?= )/g,
           (word, role?: string, count?: string) => {
-            if (role) return c.code("role", role);
+            if (role) return c.code("accountRole", role);
             return count ? t("others", { count: Number(count) }) : t(word === "or" ? "or" : "and");
           },
         );
 }
 
 export function Contracts(): ReactElement {
-  const [t, predicate, policy] = [useText(messages), usePredicate(), usePolicy()];
+  const [t, predicate, policy] = [useText("ledger", "common"), usePredicate(), usePolicy()];
   return (
     <Loaded query={useContracts()}>
       {({ contracts }) => (
@@ -40,7 +38,7 @@ export function Contracts(): ReactElement {
           {contracts.map(({ name, version, code_hash, methods }) => (
             <Section key={name} title={t.code("contract", name)}>
               <small>
-                <code>{name}</code> · {t("version", { version })} · <Hash value={code_hash} />
+                <code>{name}</code> · {t("versionNo", { version })} · <Hash value={code_hash} />
               </small>
               <Table
                 label={name}

@@ -11,13 +11,11 @@ import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { identifierText, OperatorLink } from "../operators/parts";
-import { terms } from "../operators/terms";
-import { messages } from "./messages";
 
 type Event = Schemas["EventData"];
 
 export function Events({ events }: { events: Event[] }): ReactElement {
-  const t = useText(messages);
+  const t = useText("ledger");
   return (
     <Section title={t("events")}>
       <Table
@@ -34,7 +32,7 @@ export function Events({ events }: { events: Event[] }): ReactElement {
 }
 
 function Subject({ of }: { of: Event }): ReactNode {
-  const [t, aeo, session] = [useText(messages), useText(terms), useSession()];
+  const [t, aeo, session] = [useText("ledger"), useText("operators"), useSession()];
   const authorization = of.transition?.authorization ?? of.pending;
   if (authorization) {
     const change = of.transition ?? of.pending;

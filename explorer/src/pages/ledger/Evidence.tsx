@@ -4,18 +4,16 @@ import { FIRST_ROOT_SIGNER } from "precinto";
 import type { ReactElement } from "react";
 import { api, ok } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Member, Time, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 import { BlockLink, Download } from "./parts";
 
 const file = (number: number): Promise<unknown> =>
   ok(api.GET("/v1/evidence/{number}", { params: { path: { number } }, parseAs: "arrayBuffer" }));
 
 export function Evidence(): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("ledger"), useText("common")];
   const query = useQuery({ queryKey: ["governance", "evidence"], queryFn: () => ok(api.GET("/v1/evidence")) });
   return (
     <Loaded query={query}>
@@ -39,13 +37,13 @@ export function Evidence(): ReactElement {
                   { title: t("misconduct"), text: (it) => t.code("misconduct", it.misconduct ?? "unproven") },
                   { title: t("detected"), cell: (it) => <Time at={it.noticed_ms} /> },
                   {
-                    title: t("block"),
+                    title: c("block"),
                     cell: (it) => it.notarized_height && <BlockLink height={it.notarized_height} />,
                   },
                   {
                     title: c("actions"),
                     cell: ({ number }) => (
-                      <Download label={t("download")} name={`evidence-${number}.precinto`} load={() => file(number)} />
+                      <Download label={c("download")} name={`evidence-${number}.precinto`} load={() => file(number)} />
                     ),
                   },
                 ]}

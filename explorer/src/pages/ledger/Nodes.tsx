@@ -3,12 +3,10 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
 import { Facts } from "../../ui/layout";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 import { BlockLink } from "./parts";
 
 type Node = Schemas["NodeAnswer"];
@@ -35,7 +33,7 @@ async function load(): Promise<Network> {
 }
 
 export function Nodes(): ReactElement {
-  const t = useText(messages);
+  const t = useText("ledger");
   const query = useQuery({ queryKey: ["nodes"], queryFn: load, refetchInterval: POLL_MS });
   return (
     <Loaded query={query}>
@@ -63,7 +61,7 @@ export function Nodes(): ReactElement {
 }
 
 function Answer({ nodes, status, readiness }: Network): ReactElement {
-  const t = useText(messages);
+  const t = useText("ledger");
   const active = nodes.filter((it) => !it.retired_ms);
   const count = active.filter((it) => !it.this && !it.connected).length;
   const problems = Object.entries({
@@ -94,7 +92,7 @@ function Answer({ nodes, status, readiness }: Network): ReactElement {
 }
 
 function NodeTable({ nodes, status, checkpoints }: Network): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("ledger"), useText("common")];
   function health(node: Node): keyof typeof TONES {
     if (node.retired_ms) return "retired";
     if (status.convicted.includes(node.id)) return "convicted";
@@ -119,7 +117,7 @@ function NodeTable({ nodes, status, checkpoints }: Network): ReactElement {
         },
         { title: t("nodeRole"), text: (it) => t.code("node", it.leader ? "leader" : it.role) },
         {
-          title: t("history"),
+          title: c("history"),
           cell({ retired_ms, history_from: height }) {
             if (retired_ms) return null;
             if (height === 0) return <Status tone="valid">{t("history.whole")}</Status>;

@@ -6,12 +6,10 @@ import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { usePerson } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Hash, Member, useMembers, Verdict } from "../../ui/marks";
 import { Events } from "./Events";
-import { messages } from "./messages";
 import { BlockLink, Download, usePredicate } from "./parts";
 
 type Shown = Schemas["ShownTransaction"];
@@ -19,7 +17,7 @@ type Shown = Schemas["ShownTransaction"];
 const PENDING_MS = 2_000;
 
 export function Transaction({ id }: { id: string }): ReactElement {
-  const [c, members, predicate] = [useText(common), useMembers(), usePredicate()];
+  const [c, members, predicate] = [useText("common"), useMembers(), usePredicate()];
   const query = useQuery({
     queryKey: ["transaction", id],
     queryFn: () =>
@@ -50,7 +48,7 @@ export function Transaction({ id }: { id: string }): ReactElement {
 }
 
 function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("ledger"), useFormat()];
   if (status === "unknown" && code) return <ErrorNote error={new ApiError(code, message ?? "")} />;
   const tone = status === "committed" ? "valid" : ["rejected", "expired"].includes(status) ? "ended" : "neutral";
   return (
@@ -71,7 +69,7 @@ function Answer({ of: { status, time_ms, code, message } }: { of: Shown }): Reac
 }
 
 function Details({ of: { id, call, author, fuel } }: { of: Shown }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("ledger", "common"), useFormat()];
   return (
     <Section title={t("details")}>
       <Facts
@@ -79,7 +77,7 @@ function Details({ of: { id, call, author, fuel } }: { of: Shown }): ReactElemen
           [t("id"), <Hash value={id} />],
           [
             t("contract"),
-            call && `${t.code("contract", call.contract)} · ${t("version", { version: call.contract_version })}`,
+            call && `${t.code("contract", call.contract)} · ${t("versionNo", { version: call.contract_version })}`,
           ],
           [t("method"), call && <code>{call.method}</code>],
           [t("key"), author && <Hash value={author} />],
@@ -112,7 +110,7 @@ function supports({ claims }: Proven, shown: Shown): boolean {
 }
 
 function Provenance({ of, height }: { of: Shown; height: number }): ReactElement {
-  const [t, c, person] = [useText(messages), useText(common), usePerson()];
+  const [t, c, person] = [useText("ledger"), useText("common"), usePerson()];
   const [path, actor] = [{ id: of.id }, of.call?.on_behalf];
   return (
     <>
@@ -128,8 +126,8 @@ function Provenance({ of, height }: { of: Shown; height: number }): ReactElement
       <Facts
         items={[
           [c("administration"), of.member && <Member id={of.member} />],
-          [t("by"), actor && [person(actor.pseudonym), c.code("role", actor.role)].filter(Boolean).join(", ")],
-          [t("block"), <BlockLink height={height} />],
+          [t("by"), actor && [person(actor.pseudonym), c.code("accountRole", actor.role)].filter(Boolean).join(", ")],
+          [c("block"), <BlockLink height={height} />],
         ]}
       />
       {of.status === "committed" && (

@@ -2,7 +2,6 @@
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { DAY_MS, useText } from "../../text";
-import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
 import { DayInput, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
@@ -10,12 +9,11 @@ import { Hash, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, List } from "../../ui/tables";
 import { useContracts } from "./Contracts";
-import { messages } from "./messages";
 import { BlockLink, type Listed, Outcome, Sentence, startOf, usePredicate } from "./parts";
 
 /** The columns that the ledger's list and a block's list share. */
 export function useColumns(): Column<Listed>[] {
-  const [t, c, members, predicate] = [useText(messages), useText(common), useMembers(), usePredicate()];
+  const [t, c, members, predicate] = [useText("ledger"), useText("common"), useMembers(), usePredicate()];
   return [
     {
       title: c("transaction"),
@@ -23,12 +21,12 @@ export function useColumns(): Column<Listed>[] {
       cell: (it) => <Sentence of={it} />,
     },
     { title: t("outcome"), text: (it) => t.code("status", it.status), cell: (it) => <Outcome status={it.status} /> },
-    { title: t("id"), text: (it) => it.id, cell: (it) => <Hash value={it.id} /> },
+    { title: c("id"), text: (it) => it.id, cell: (it) => <Hash value={it.id} /> },
   ];
 }
 
 export function Transactions(): ReactElement {
-  const [t, c, members, columns] = [useText(messages), useText(common), useMembers(), useColumns()];
+  const [t, c, members, columns] = [useText("ledger"), useText("common"), useMembers(), useColumns()];
   const filters = useFilters("member", "contract", "status", "from", "until");
   const [heldFrom, setHeldFrom] = useState(0);
   const contracts = useContracts().data?.contracts.map(({ name }) => [name, t.code("contract", name)] as const) ?? [];
@@ -72,7 +70,7 @@ export function Transactions(): ReactElement {
             text: (it) => new Date(it.time_ms).toISOString(),
             cell: (it) => <Time at={it.time_ms} />,
           },
-          { title: t("block"), numeric: true, text: (it) => it.height, cell: (it) => <BlockLink height={it.height} /> },
+          { title: c("block"), numeric: true, text: (it) => it.height, cell: (it) => <BlockLink height={it.height} /> },
         ]}
       />
     </>

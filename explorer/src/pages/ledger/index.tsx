@@ -5,7 +5,6 @@ import { NotFound, Page, Tabs } from "../../ui/layout";
 import { Block, Blocks } from "./Blocks";
 import { Contracts } from "./Contracts";
 import { Evidence } from "./Evidence";
-import { messages } from "./messages";
 import { Nodes } from "./Nodes";
 import { Transaction } from "./Transaction";
 import { Transactions } from "./Transactions";
@@ -19,7 +18,7 @@ const TABS = [
 ] as const;
 
 export default function Ledger(): ReactElement {
-  const t = useText(messages);
+  const t = useText("ledger");
   return (
     <Switch>
       {TABS.map(([path, , Content]) => (

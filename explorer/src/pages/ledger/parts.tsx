@@ -3,23 +3,21 @@ import { useMutation } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
-import { useFormat, useText } from "../../text";
+import { type Key, useFormat, useText } from "../../text";
 import { ErrorNote } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { download } from "../../ui/files";
 import { Member, Status } from "../../ui/marks";
-import { messages } from "./messages";
-import { methods } from "./methods";
 
 export type Listed = Schemas["ListedTransaction"];
 type Call = { contract: string; method: string };
 
 /** Returns what a call does, such as "suspends an authorization". The member's name goes before it. */
 export function usePredicate(): (call: Call) => string {
-  const t = useText(methods);
+  const t = useText("methods");
   return ({ contract, method }) => {
     const key = `${contract}/${method}`;
-    return key in methods ? t(key as keyof typeof methods) : t("unknownMethod", { contract, method });
+    return t.has(key) ? t(key as Key<"methods">) : t("unknownMethod", { contract, method });
   };
 }
 
@@ -33,7 +31,7 @@ export function Sentence({ of }: { of: Listed }): ReactElement {
 }
 
 export function Outcome({ status }: { status: string }): ReactElement {
-  return <Status tone={status === "committed" ? "valid" : "ended"}>{useText(messages).code("status", status)}</Status>;
+  return <Status tone={status === "committed" ? "valid" : "ended"}>{useText("ledger").code("status", status)}</Status>;
 }
 
 export function BlockLink({ height }: { height: number }): ReactElement {

@@ -5,14 +5,12 @@ import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { usePerson, useSession } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions, Facts, Section } from "../../ui/layout";
 import { Day, Time } from "../../ui/marks";
 import { allPages, Table } from "../../ui/tables";
-import { messages } from "./messages";
 import { OperatorLink } from "./parts";
 
 type Proposal = Schemas["PendingAnswer"];
@@ -20,7 +18,7 @@ type Decision = "approve" | "decline";
 
 /** All pending proposals of the member; with `number`, a section for that authorization if it has one. */
 export function Approvals({ number }: { number?: string }): ReactElement {
-  const [t, c, person, { account, can }] = [useText(messages), useText(common), usePerson(), useSession()];
+  const [t, c, person, { account, can }] = [useText("operators"), useText("common"), usePerson(), useSession()];
   const [open, setOpen] = useState<{ decision: Decision; proposal: Proposal }>();
   const query = useQuery({
     queryKey: ["aeo", "pending"],
@@ -38,15 +36,15 @@ export function Approvals({ number }: { number?: string }): ReactElement {
   ];
   const table = (rows: Proposal[]): ReactElement => (
     <Table
-      label={t("approvals")}
+      label={c("approvals")}
       rows={rows}
       rowKey={(it) => it.proposal}
       empty={t("noApprovals")}
       columns={[
-        !number && { title: t("operator"), cell: (it) => <OperatorLink of={it} name={it.details?.name} /> },
-        { title: t("change"), text: (it) => t.code("action", it.action) },
-        { title: t("reason"), text: (it) => t.code("class", it.class) },
-        { title: t("proposedBy"), text: (it) => person(it.proposed_by.pseudonym) },
+        !number && { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.details?.name} /> },
+        { title: c("change"), text: (it) => t.code("action", it.action) },
+        { title: c("reason"), text: (it) => t.code("class", it.class) },
+        { title: c("proposedBy"), text: (it) => person(it.proposed_by.pseudonym) },
         { title: t("expires"), cell: (it) => (it.expired ? t("standing.expired") : <Day at={it.expires_ms} />) },
         can("supervisor", "officer") && {
           title: c("actions"),
@@ -54,7 +52,7 @@ export function Approvals({ number }: { number?: string }): ReactElement {
             <Actions>
               {decisions(proposal).map((decision) => (
                 <Button key={decision} onClick={() => setOpen({ decision, proposal })}>
-                  {t(decision)}
+                  {c(decision)}
                 </Button>
               ))}
             </Actions>
@@ -85,7 +83,7 @@ function Decide({
   proposal: Proposal;
   onClose: () => void;
 }): ReactElement {
-  const [t, person] = [useText(messages), usePerson()];
+  const [t, person] = [useText("operators", "common"), usePerson()];
   async function submit(): Promise<void> {
     const body = { number: proposal.number, proposal: proposal.proposal };
     committed(await ok(api.POST(`/v1/aeo/authorizations/${decision}`, { params: WAIT, body })));

@@ -4,8 +4,7 @@ import { type ReactElement, useState } from "react";
 import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
-import { isoDay, type Messages, useFormat, useText } from "../../text";
-import { common } from "../../text/common";
+import { isoDay, useFormat, useText } from "../../text";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Check, Checks, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
@@ -13,23 +12,9 @@ import { Facts, Row } from "../../ui/layout";
 import { Member, Status, useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { allPages, Table } from "../../ui/tables";
-import { messages } from "./messages";
 
 type Mra = Schemas["MraAnswer"];
 type Step = "accept" | "leave";
-
-const rules = {
-  start: [
-    "Once two parties have accepted an arrangement, it applies between them from the agreed first day, even if that day is past.",
-    "Cuando dos partes han aceptado un acuerdo, este se aplica entre ellas desde el primer día acordado, aunque ese día ya haya pasado.",
-    "Quando duas partes aceitam um acordo, ele se aplica entre elas desde o primeiro dia acordado, mesmo que esse dia já tenha passado.",
-    "Dès que deux parties ont accepté un arrangement, il s’applique entre elles à partir du premier jour convenu, même si ce jour est passé.",
-  ],
-} satisfies Messages;
-
-function StartRule(): ReactElement {
-  return <p>{useText(rules)("start")}</p>;
-}
 
 /** The step that a member can take next; undefined if it is not a party or has left. */
 export function nextStep(mra: Mra, member: string): Step | undefined {
@@ -47,7 +32,7 @@ export const ARRANGEMENTS = {
 };
 
 function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => string } {
-  const [t, format, roles] = [useText(messages), useFormat(), useText(messages).options("role")];
+  const [t, format, roles] = [useText("operators", "common"), useFormat(), useText("operators").options("role")];
   const members = useMembers();
   return {
     covers: (it) =>
@@ -63,7 +48,12 @@ function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => strin
 }
 
 export function Arrangements(): ReactElement {
-  const [t, c, { member, can }, { covers, period }] = [useText(messages), useText(common), useSession(), useWords()];
+  const [t, c, { member, can }, { covers, period }] = [
+    useText("operators"),
+    useText("common"),
+    useSession(),
+    useWords(),
+  ];
   const [open, setOpen] = useState<{ mra: Mra; step: Step }>();
   const query = useQuery(ARRANGEMENTS);
   const action = (mra: Mra): ReactElement | undefined => {
@@ -72,7 +62,7 @@ export function Arrangements(): ReactElement {
   };
   return (
     <>
-      <StartRule />
+      <p>{t("startRule")}</p>
       <Loaded query={query}>
         {(rows) => (
           <Table
@@ -81,7 +71,7 @@ export function Arrangements(): ReactElement {
             empty={t("noArrangements")}
             columns={[
               { title: t("arrangement"), cell: (it) => <code>{it.id}</code> },
-              { title: t("parties"), cell: (it) => <Parties mra={it} /> },
+              { title: c("parties"), cell: (it) => <Parties mra={it} /> },
               { title: t("covers"), text: covers },
               { title: t("period"), text: period },
               can("supervisor") && { title: c("actions"), cell: action },
@@ -95,7 +85,7 @@ export function Arrangements(): ReactElement {
 }
 
 function Parties({ mra }: { mra: Mra }): ReactElement[] {
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, members] = [useText("operators"), useFormat(), useMembers()];
   return mra.parties.map((member) => {
     const left = mra.departures.find((it) => it.member === member);
     const removed = members.left(member);
@@ -115,7 +105,7 @@ function Parties({ mra }: { mra: Mra }): ReactElement[] {
 }
 
 function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () => void }): ReactElement {
-  const [t, { covers, period }] = [useText(messages), useWords()];
+  const [t, { covers, period }] = [useText("operators", "common"), useWords()];
   async function submit(): Promise<void> {
     const params = { ...WAIT, path: { id: mra.id } };
     committed(
@@ -144,13 +134,13 @@ function TakeStep({ mra, step, onClose }: { mra: Mra; step: Step; onClose: () =>
         ]}
       />
       <p>{t(`confirm.${step}`)}</p>
-      {step === "accept" && <StartRule />}
+      {step === "accept" && <p>{t("startRule")}</p>}
     </FormDialog>
   );
 }
 
 export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, members, { member }] = [useText(messages), useMembers(), useSession()];
+  const [t, members, { member }] = [useText("operators", "common"), useMembers(), useSession()];
   const draft = useDraft("arrangement", {
     id: "",
     parties: [] as string[],
@@ -173,7 +163,7 @@ export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactE
   }
   return (
     <FormDialog title={t("mra.propose")} submit={t("mra.propose")} draft={draft} onSubmit={submit} onClose={onClose}>
-      <Input label={t("mraId")} hint={t("mraIdHint")} required pattern="[a-z0-9\-]+" {...draft.bind("id")} />
+      <Input label={t("shortName")} hint={t("nameHint")} required pattern="[a-z0-9\-]+" {...draft.bind("id")} />
       <Checks
         label={t("partners")}
         options={members.options.filter(([id]) => id !== member)}
@@ -192,7 +182,7 @@ export function ProposeArrangement({ onClose }: { onClose: () => void }): ReactE
           {...draft.bind("valid_until")}
         />
       </Row>
-      <StartRule />
+      <p>{t("startRule")}</p>
       <Check
         label={t("needsConsent")}
         checked={draft.value.needs_consent}

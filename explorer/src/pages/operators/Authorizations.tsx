@@ -2,17 +2,15 @@
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { DayInput, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { Day, Issuer, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
-import { messages } from "./messages";
 import { identifierText, OperatorLink, Standing } from "./parts";
 
 export function Authorizations(): ReactElement {
-  const [t, c, members] = [useText(messages), useText(common), useMembers()];
+  const [t, c, members] = [useText("operators"), useText("common"), useMembers()];
   const filters = useFilters("member", "standing", "role", "ends_within_days", "effective");
   const periods = ["30", "90", "365"].map((days) => [days, t("within", { days })] as const);
   // Only a proof can leave the issuer unproven.
@@ -38,7 +36,7 @@ export function Authorizations(): ReactElement {
 type Filters = { member?: string; standing?: string; role?: string; ends_within_days?: number; effective?: string };
 
 export function AuthorizationList({ filters, empty }: { filters: Filters; empty: string }): ReactElement {
-  const [t, c, members] = [useText(messages), useText(common), useMembers()];
+  const [t, c, members] = [useText("operators"), useText("common"), useMembers()];
   const identifier = (it: Schemas["StandingAnswer"]): string => {
     const known = it.identifier ?? it.details?.identifiers[0];
     return known ? identifierText(known) : "";
@@ -60,7 +58,7 @@ export function AuthorizationList({ filters, empty }: { filters: Filters; empty:
       }}
       columns={[
         {
-          title: t("operator"),
+          title: c("operator"),
           text: (it) => it.details?.name,
           cell: (it) => <OperatorLink of={it} name={it.details?.name} />,
         },
@@ -76,7 +74,7 @@ export function AuthorizationList({ filters, empty }: { filters: Filters; empty:
         {
           title: t("validUntil"),
           text: (it) => it.valid_until,
-          cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
+          cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : c("noEnd")),
         },
       ]}
     />

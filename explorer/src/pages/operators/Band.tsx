@@ -2,7 +2,6 @@
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import type { Schemas } from "../../api/client";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
-import { messages } from "./messages";
 import css from "./operators.module.css";
 import { Standing, toneOf } from "./parts";
 
@@ -47,7 +46,7 @@ export function Band(props: {
   shownMs: number;
   onChange: (day: string) => void;
 }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("operators"), useFormat()];
   const [dragged, setDragged] = useState<number>();
   const dayOf = (ms: number): number => Math.floor(ms / DAY_MS);
   const [today, all] = [dayOf(Date.now()), withRemoval(periods(props.history), props.leftMs)];

@@ -7,7 +7,6 @@ import { announce } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
-import { messages } from "./messages";
 import { Schedule, scheduledOf, useChangeDraft, type Version } from "./Schedule";
 import { Amend } from "./TermsForms";
 
@@ -30,7 +29,7 @@ export function Changes({
   versions: Version[];
   name: string;
 }): ReactElement | null {
-  const [t, { can }] = [useText(messages), useSession()];
+  const [t, { can }] = [useText("operators"), useSession()];
   const [open, setOpen] = useState<Change | "amend">();
   const close = (): void => setOpen(undefined);
   if (!can("officer")) return null;
@@ -66,7 +65,7 @@ function ChangeStatus({
   name: string;
   onClose: () => void;
 }): ReactElement {
-  const t = useText(messages);
+  const t = useText("operators", "common");
   const initial = { class: change === "withdraw" ? "holder-request" : "", reference: "", effective: "" };
   const { draft, notice, send } = useChangeDraft(`${change}:${number}`, initial, versions);
   const replaces =

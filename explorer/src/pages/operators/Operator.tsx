@@ -6,7 +6,6 @@ import { api, ok, type Schemas } from "../../api/client";
 import { usePerson, useSession } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button, DayInput } from "../../ui/fields";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
@@ -17,7 +16,6 @@ import { OperatorResults } from "../controls/OperatorResults";
 import { Approvals } from "./Approvals";
 import { Band } from "./Band";
 import { Changes } from "./Changes";
-import { messages } from "./messages";
 import css from "./operators.module.css";
 import { identifierText, toneOf } from "./parts";
 import { Schedule, useVersionText } from "./Schedule";
@@ -53,7 +51,7 @@ async function load(path: Id, day: string | undefined) {
 type State = Awaited<ReturnType<typeof load>>;
 
 export function Operator(path: Id): ReactElement {
-  const [t, format, { member, can }] = [useText(messages), useFormat(), useSession()];
+  const [t, format, { member, can }] = [useText("operators", "common"), useFormat(), useSession()];
   const filters = useFilters("on");
   const day = filters.value.on;
   const query = useQuery({
@@ -129,8 +127,8 @@ export function Operator(path: Id): ReactElement {
 }
 
 function Answer({ state: { authorization, arrangements } }: { state: State }): ReactElement {
-  const [t, format, members, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
-  const c = useText(common);
+  const [t, format, members, { member }] = [useText("operators"), useFormat(), useMembers(), useSession()];
+  const c = useText("common");
   const { standing, since_ms, valid_from, issuer_left_ms } = authorization;
   const values = {
     issuer: members.name(authorization.member),
@@ -151,7 +149,7 @@ function Answer({ state: { authorization, arrangements } }: { state: State }): R
 }
 
 function Eligibility({ state }: { state: State }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("operators"), useText("common")];
   return (
     <Section title={t("eligibility")}>
       <Table
@@ -178,7 +176,7 @@ function Eligibility({ state }: { state: State }): ReactElement {
 }
 
 function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("operators"), useText("common")];
   return (
     <Section title={t("terms")}>
       <Facts
@@ -186,7 +184,7 @@ function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
           [t("types"), of.types.map((it) => t.code("type", it)).join(", ")],
           [t("roles"), of.roles.map((it) => t.code("role", it)).join(", ")],
           [t("validFrom"), <Day at={of.valid_from} />],
-          [t("validUntil"), of.valid_until ? <Day at={of.valid_until} /> : t("noEnd")],
+          [t("validUntil"), of.valid_until ? <Day at={of.valid_until} /> : c("noEnd")],
           [t("consent"), c(of.consent ? "yes" : "no")],
         ]}
       />
@@ -195,23 +193,23 @@ function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
 }
 
 function History({ state: { history, versions } }: { state: State }): ReactElement {
-  const [t, c, text] = [useText(messages), useText(common), useVersionText()];
+  const [t, c, text] = [useText("operators"), useText("common"), useVersionText()];
   const entries = history.flatMap((it, at) => (versions[at] ? [{ ...it, ...versions[at] }] : []));
   const isMarked = (phase: string): boolean => phase === "scheduled" || phase === "replaced";
   return (
-    <Section title={t("history")}>
+    <Section title={c("history")}>
       <Table
-        label={t("change")}
+        label={c("change")}
         rows={entries.toReversed()}
         empty=""
         columns={[
           {
-            title: t("change"),
+            title: c("change"),
             text: (it) => text(it) + (isMarked(it.phase) ? ` (${t.code("phase", it.phase)})` : ""),
           },
           { title: t("effective"), cell: (it) => it.phase !== "cancellation" && <Day at={it.effective_ms} /> },
           {
-            title: t("reason"),
+            title: c("reason"),
             text: (it) => [it.class && t.code("class", it.class), it.reference].filter(Boolean).join(", "),
           },
           { title: c("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
@@ -251,7 +249,7 @@ function supports({ claims }: Proven, { authorization: shown, asOf, history }: S
 }
 
 function Provenance({ state }: { state: State }): ReactElement {
-  const [t, c, person, members] = [useText(messages), useText(common), usePerson(), useMembers()];
+  const [t, c, person, members] = [useText("operators"), useText("common"), usePerson(), useMembers()];
   const { member, number } = state.authorization;
   const last = state.history.at(-1);
   return (
@@ -289,7 +287,7 @@ function Provenance({ state }: { state: State }): ReactElement {
               </>
             ),
           ],
-          [t("proposedBy"), person(last?.proposed_by?.pseudonym)],
+          [c("proposedBy"), person(last?.proposed_by?.pseudonym)],
           [t("by"), person(last?.by.pseudonym)],
           [c("transaction"), last && <TransactionId id={last.transaction} />],
         ]}

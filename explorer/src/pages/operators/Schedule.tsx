@@ -3,12 +3,10 @@ import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ApiError, committed, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { type Draft, useDraft } from "../../ui/state";
-import { messages } from "./messages";
 
 export type Version = Schemas["AuthorizationVersion"];
 
@@ -17,7 +15,7 @@ export const scheduledOf = (versions: Version[]): Version[] =>
 
 /** Returns a function that describes changed terms, with their values before and after. */
 export function useChangeText(): (changes: Version["changes"]) => string {
-  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  const [t, c, format] = [useText("operators"), useText("common"), useFormat()];
   const list = (prefix: string) => (value: string) =>
     value
       .split("+")
@@ -27,7 +25,7 @@ export function useChangeText(): (changes: Version["changes"]) => string {
   const terms: Record<string, [string, (value: string) => string]> = {
     types: [t("types"), list("type")],
     roles: [t("roles"), list("role")],
-    valid_until: [t("validUntil"), (value) => (value ? format.day(value) : t("noEnd"))],
+    valid_until: [t("validUntil"), (value) => (value ? format.day(value) : c("noEnd"))],
     consent: [t("consent"), flag],
     publish: [t("published"), flag],
     record: [t("privateRecord"), (value) => value.slice(0, 12) || "–"],
@@ -43,7 +41,7 @@ export function useChangeText(): (changes: Version["changes"]) => string {
 
 /** Returns a function that says what a version did. */
 export function useVersionText(): (version: Version) => string {
-  const [t, changeText] = [useText(messages), useChangeText()];
+  const [t, changeText] = [useText("operators"), useChangeText()];
   return ({ action, phase, changes }) =>
     phase === "cancellation"
       ? t("cancellation")
@@ -52,7 +50,7 @@ export function useVersionText(): (version: Version) => string {
 
 /** Announces the scheduled changes. With `own`, the number of the user's own authorization, they can be cancelled. */
 export function Schedule({ versions, own }: { versions: Version[]; own?: string }): ReactElement {
-  const [t, format, text] = [useText(messages), useFormat(), useVersionText()];
+  const [t, format, text] = [useText("operators", "common"), useFormat(), useVersionText()];
   const [chosen, setChosen] = useState<Version>();
   const line = (it: Version): string => `${t("scheduled", { time: format.time(it.effective_ms) })} ${text(it)}`;
   // Each scheduled amendment builds on the one before it.
@@ -101,7 +99,7 @@ interface ChangeDraft<T> {
 
 /** The input of a change, stored with the version at which the user began. */
 export function useChangeDraft<T extends object>(name: string, initial: T, versions: Version[]): ChangeDraft<T> {
-  const [t, format, text] = [useText(messages), useFormat(), useVersionText()];
+  const [t, format, text] = [useText("operators"), useFormat(), useVersionText()];
   const [opened] = useState(versions.length);
   const draft = useDraft(name, { ...initial, began: opened }, "began");
   const [wasRefused, setRefused] = useState(false);

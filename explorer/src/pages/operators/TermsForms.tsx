@@ -9,7 +9,6 @@ import { Check, Checks, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Row, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { messages } from "./messages";
 import { operatorPath, SCHEMES } from "./parts";
 import { Schedule, useChangeDraft, useChangeText, type Version } from "./Schedule";
 
@@ -20,7 +19,7 @@ interface Terms {
 }
 
 function TermsFields({ value, set }: { value: Terms; set: (changes: Partial<Terms>) => void }): ReactElement {
-  const t = useText(messages);
+  const t = useText("operators");
   return (
     <>
       <Checks
@@ -43,7 +42,7 @@ function TermsFields({ value, set }: { value: Terms; set: (changes: Partial<Term
 }
 
 export function Certify({ onClose }: { onClose: () => void }): ReactElement {
-  const [t, { member, members }, [, navigate]] = [useText(messages), useSession(), useLocation()];
+  const [t, { member, members }, [, navigate]] = [useText("operators", "common"), useSession(), useLocation()];
   const country = members.find((it) => it.id === member)?.country ?? "";
   const draft = useDraft("certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
@@ -148,7 +147,7 @@ export function Amend(props: {
   name: string;
   onClose: () => void;
 }): ReactElement {
-  const [t, changeText, { number }] = [useText(messages), useChangeText(), props.authorization];
+  const [t, changeText, { number }] = [useText("operators", "common"), useChangeText(), props.authorization];
   // The draft has only what the user changed, box by box, so that it applies to a colleague's newer terms too.
   const initial = { ticks: {} as Record<string, boolean>, until: null as string | null, effective: "" };
   const { draft, notice, send } = useChangeDraft(`amendment:${number}`, initial, props.versions);

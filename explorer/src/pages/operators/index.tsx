@@ -8,7 +8,6 @@ import { Import, ImportLink } from "../import";
 import { Approvals } from "./Approvals";
 import { Arrangements, ProposeArrangement } from "./Arrangements";
 import { Authorizations } from "./Authorizations";
-import { messages } from "./messages";
 import { Operator } from "./Operator";
 import { Certify } from "./TermsForms";
 
@@ -42,7 +41,7 @@ export default function Operators(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }, [path]] = [useText(messages), useSession(), useLocation()];
+  const [t, { can }, [path]] = [useText("operators", "common"), useSession(), useLocation()];
   const [open, setOpen] = useState(false);
   const arranging = path === "/operators/arrangements";
   const Create = arranging ? ProposeArrangement : Certify;

@@ -3,7 +3,6 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useText } from "../../text";
 import { Status, type Tone } from "../../ui/marks";
-import { terms } from "./terms";
 
 export const SCHEMES =
   "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
@@ -16,7 +15,7 @@ export function toneOf(standing: string): Tone {
 }
 
 export function Standing({ standing }: { standing: string }): ReactElement {
-  return <Status tone={toneOf(standing)}>{useText(terms).code("standing", standing)}</Status>;
+  return <Status tone={toneOf(standing)}>{useText("operators").code("standing", standing)}</Status>;
 }
 
 export const operatorPath = (of: { member: string; number: string }): string =>

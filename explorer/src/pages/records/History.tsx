@@ -5,14 +5,12 @@ import { Link, useLocation } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
 import { usePerson } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Section } from "../../ui/layout";
 import { Day, Member, Status, Time, TransactionId } from "../../ui/marks";
 import { allPages, Table } from "../../ui/tables";
 import css from "../controls/controls.module.css";
 import { type Json, textAt } from "../controls/json";
-import { messages } from "./messages";
 import type { Shown } from "./record";
 
 export type Version = Schemas["VersionAnswer"];
@@ -24,7 +22,7 @@ interface Props extends Shown {
 }
 
 export function Versions({ subject: { type, section }, record: { member, id }, change }: Props): ReactElement {
-  const [t, c, person, [path]] = [useText(messages), useText(common), usePerson(), useLocation()];
+  const [t, c, person, [path]] = [useText("records"), useText("common"), usePerson(), useLocation()];
   const query = useQuery({
     queryKey: [section, "versions", member, id],
     gcTime: 0,
@@ -36,7 +34,7 @@ export function Versions({ subject: { type, section }, record: { member, id }, c
       }),
   });
   function describe(it: Version, before: Version | undefined): ReactNode {
-    if (it.withdrawn) return `${t("withdrawn")}: ${t.code("withdrawal", it.withdrawn)}`;
+    if (it.withdrawn) return `${c("withdrawn")}: ${t.code("withdrawal", it.withdrawn)}`;
     return before ? change(it, before) : t("firstVersion");
   }
   function author(it: Version): string {
@@ -48,22 +46,22 @@ export function Versions({ subject: { type, section }, record: { member, id }, c
       <Loaded query={query}>
         {(versions) => (
           <Table
-            label={t("change")}
+            label={c("change")}
             rows={versions.toReversed()}
             empty=""
             columns={[
               {
-                title: t("version"),
+                title: c("version"),
                 cell: (it) => (
                   <Link
                     className={css.reference}
                     href={path + (it === versions.at(-1) ? "" : `?version=${it.version}`)}
                   >
-                    {t("versionNo", { version: it.version })}
+                    {c("versionNo", { version: it.version })}
                   </Link>
                 ),
               },
-              { title: t("change"), cell: (it) => describe(it, versions[versions.indexOf(it) - 1]) },
+              { title: c("change"), cell: (it) => describe(it, versions[versions.indexOf(it) - 1]) },
               {
                 title: c("recorded"),
                 cell: (it) => (
@@ -83,7 +81,7 @@ export function Versions({ subject: { type, section }, record: { member, id }, c
 }
 
 export function Holders({ subject: { type, section }, record: { id } }: Shown): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("records"), useText("common")];
   const query = useQuery({
     queryKey: [section, "holders", id],
     gcTime: 0,
@@ -92,7 +90,7 @@ export function Holders({ subject: { type, section }, record: { id } }: Shown): 
   function reads({ readers }: Holder): ReactElement[] | string {
     const counts = new Map<string, number>();
     for (const { training, roles, count } of readers) {
-      const who = training ? t("purpose.risk-model-training") : roles.map((it) => c.code("role", it)).join(", ");
+      const who = training ? t("purpose.risk-model-training") : roles.map((it) => c.code("accountRole", it)).join(", ");
       counts.set(who, (counts.get(who) ?? 0) + count);
     }
     return counts.size === 0
@@ -116,7 +114,7 @@ export function Holders({ subject: { type, section }, record: { id } }: Shown): 
             columns={[
               { title: c("administration"), cell: (it) => <Member id={it.member} /> },
               {
-                title: t("agreement"),
+                title: c("agreement"),
                 cell: (it) => <Link href={`/sharing/agreements/${it.agreement}`}>{it.agreement}</Link>,
               },
               { title: t("delivered"), cell: (it) => <Day at={it.given_ms} /> },

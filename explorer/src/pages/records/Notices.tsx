@@ -2,10 +2,8 @@
 import type { ReactElement, ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
-import { messages } from "./messages";
 import { reload, type Shown } from "./record";
 
 export function Notices({
@@ -14,7 +12,7 @@ export function Notices({
   version,
   children,
 }: Shown & { version?: number; children: ReactNode }): ReactElement {
-  const [t, c, [path]] = [useText(messages), useText(common), useLocation()];
+  const [t, c, [path]] = [useText("records"), useText("common"), useLocation()];
   return (
     <>
       {version && (

@@ -6,10 +6,8 @@ import { api, ok } from "../../api/client";
 import { usePerson } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Facts } from "../../ui/layout";
 import { Day, Member, Time, TransactionId } from "../../ui/marks";
-import { messages } from "./messages";
 import type { Shown } from "./record";
 
 /** Whether the proof has this version, with the facts that the page shows. */
@@ -32,7 +30,7 @@ export function Provenance({
   limits,
   author,
 }: Shown & { limits: string; author?: string }): ReactElement {
-  const [t, c, person] = [useText(messages), useText(common), usePerson()];
+  const [t, c, person] = [useText("records"), useText("common"), usePerson()];
   const { member, id, sharing } = record;
   const agreements = sharing?.agreements.map((it) => (
     <p key={it}>
@@ -60,11 +58,11 @@ export function Provenance({
         items={[
           [c("administration"), <Member id={member} />],
           [t("enteredBy"), person(author)],
-          [t("version"), record.version],
+          [c("version"), record.version],
           [c("recorded"), <Time at={record.recorded_ms} />],
-          [t("approvedBy"), person(record.public.approved_by)],
+          [c("approvedBy"), person(record.public.approved_by)],
           [c("transaction"), <TransactionId id={record.transaction} />],
-          [t("agreement"), agreements?.length ? agreements : undefined],
+          [c("agreement"), agreements?.length ? agreements : undefined],
           [t("purposes"), sharing?.purposes.map((it) => t.code("purpose", it)).join(", ")],
           [t("keepUntil"), sharing?.keep_until_ms && <Day at={sharing.keep_until_ms} />],
         ]}

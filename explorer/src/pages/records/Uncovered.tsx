@@ -3,10 +3,9 @@ import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
 import { useText } from "../../text";
 import { Status } from "../../ui/marks";
-import { messages } from "./messages";
 
 export function Uncovered({ sharing }: { sharing: Schemas["Sharing"] | null | undefined }): ReactElement | null {
-  const t = useText(messages);
+  const t = useText("records");
   if (sharing?.agreements.length !== 0) return null;
   return (
     <div>

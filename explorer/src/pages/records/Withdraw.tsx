@@ -8,13 +8,12 @@ import { Button, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
 import { type Json, textAt } from "../controls/json";
-import { messages } from "./messages";
 import { reload, type Shown } from "./record";
 
 const REASONS = ["mistake", "duplicate", "overturned", "rights"];
 
 export function Withdraw({ subject, record }: Shown): ReactElement {
-  const [t, { can }] = [useText(messages), useSession()];
+  const [t, { can }] = [useText("records", "common"), useSession()];
   // The version that the page showed when the dialog opened.
   const [follows, setFollows] = useState<number>();
   // A withdrawn record can only be withdrawn again for erasure.

@@ -5,23 +5,20 @@ import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { recordPath } from "../../shell/sections";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { Page, Section } from "../../ui/layout";
 import { Issuer, Member } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { messages as operatorMessages } from "../operators/messages";
 import { identifierText, OperatorLink, Standing } from "../operators/parts";
 import { Uncovered } from "../records/Uncovered";
-import { messages } from "./messages";
 
 const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q } } }));
 type Found = Awaited<ReturnType<typeof search>>;
 
 export default function Search(): ReactElement {
-  const t = useText(messages);
+  const t = useText("search");
   const { q = "" } = useFilters("q").value;
   const enabled = /^(\d|.{2,})$/s.test(q);
   const query = useQuery({
@@ -40,7 +37,7 @@ export default function Search(): ReactElement {
 }
 
 function Results({ found }: { found: Found }): ReactElement {
-  const [t, o, c, session] = [useText(messages), useText(operatorMessages), useText(common), useSession()];
+  const [t, o, c, session] = [useText("search"), useText("operators"), useText("common"), useSession()];
   const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
     ...found.records.map(({ type, member, id, reference, sharing }) => ({
       kind: type,
@@ -64,7 +61,7 @@ function Results({ found }: { found: Found }): ReactElement {
             rows={found.operators}
             empty=""
             columns={[
-              { title: o("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+              { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
               { title: c("status"), cell: (it) => <Standing standing={it.standing} /> },
               { title: o("issuer"), cell: (it) => <Issuer id={it.member} /> },
               { title: o("number"), cell: (it) => <code>{it.number}</code> },

@@ -10,7 +10,6 @@ import { Button } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
-import { messages } from "./messages";
 import { AgreementLink, Terms } from "./parts";
 import {
   type Agreement as Found,
@@ -26,7 +25,7 @@ import {
 } from "./status";
 
 export function Agreement({ id }: { id: string }): ReactElement {
-  const t = useText(messages);
+  const t = useText("sharing");
   // The status depends on the agreements that replace this one, so the page reads them all.
   const query = useQuery(AGREEMENTS);
   return (
@@ -56,7 +55,7 @@ export function Agreement({ id }: { id: string }): ReactElement {
 type Props = { agreement: Found; all: Found[] };
 
 function Answer({ agreement, all }: Props): ReactElement {
-  const [t, format, { name }, { member }] = [useText(messages), useFormat(), useMembers(), useSession()];
+  const [t, format, { name }, { member }] = [useText("sharing"), useFormat(), useMembers(), useSession()];
   const { state, parties } = stateOf(agreement, all, member);
   const { valid_from, valid_until } = agreement.terms;
   const own = partyOf(agreement, member);
@@ -79,7 +78,7 @@ function Answer({ agreement, all }: Props): ReactElement {
 }
 
 function Parties({ agreement, all }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("sharing", "common");
   const successors = all.filter((it) => it.terms.replaces === agreement.id);
   return (
     <>
@@ -108,7 +107,7 @@ function Parties({ agreement, all }: Props): ReactElement {
 }
 
 function Steps({ agreement }: { agreement: Found }): ReactElement | null {
-  const [t, { member, can }] = [useText(messages), useSession()];
+  const [t, { member, can }] = [useText("sharing", "common"), useSession()];
   const [open, setOpen] = useState<Step>();
   const steps = stepsOf(agreement, member);
   const signs = (step: Step): boolean => step === "sign" || step === "initial";

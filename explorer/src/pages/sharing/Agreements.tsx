@@ -3,20 +3,18 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { Member, Status, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 import { AgreementLink, Period } from "./parts";
 import css from "./sharing.module.css";
 import { AGREEMENTS, partyOf, stateOf, STATES, TONES } from "./status";
 
 export function Agreements(): ReactElement {
-  const [t, c, members, { member }] = [useText(messages), useText(common), useMembers(), useSession()];
+  const [t, c, members, { member }] = [useText("sharing"), useText("common"), useMembers(), useSession()];
   const query = useQuery(AGREEMENTS);
   const filters = useFilters("party", "status");
   const { party, status } = filters.value;
@@ -37,10 +35,10 @@ export function Agreements(): ReactElement {
             rowKey={(it) => it.id}
             empty={t(all.length > 0 ? "noMatch" : "noAgreements")}
             columns={[
-              { title: t("agreement"), cell: (it) => <AgreementLink id={it.id} /> },
+              { title: c("agreement"), cell: (it) => <AgreementLink id={it.id} /> },
               { title: c("status"), cell: (it) => <Status tone={TONES[it.state]}>{t(`state.${it.state}`)}</Status> },
               {
-                title: t("parties"),
+                title: c("parties"),
                 cell: (it) => (
                   <div className={css.parties}>
                     {it.parties.map((party) => (

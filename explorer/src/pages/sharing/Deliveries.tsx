@@ -2,14 +2,12 @@
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded, Note } from "../../ui/feedback";
 import { Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
 import { Erasures, useExchange } from "./Erasures";
 import { Losses, Recovery } from "./Losses";
-import { messages } from "./messages";
 import { AgreementLink } from "./parts";
 
 type Partner = Schemas["Partner"];
@@ -34,7 +32,7 @@ export function Deliveries(): ReactElement {
 }
 
 function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }): ReactElement {
-  const [t, c, format] = [useText(messages), useText(common), useFormat()];
+  const [t, c, format] = [useText("sharing"), useText("common"), useFormat()];
   const lines = partners.flatMap(({ member, agreements }) =>
     Object.entries(agreements).map(([agreement, counts]): Line => ({ ...counts, member, agreement })),
   );
@@ -60,7 +58,7 @@ function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }
         empty={t("noDeliveries")}
         columns={[
           { title: t("partner"), cell: (it) => <Member id={it.member} /> },
-          { title: t("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
+          { title: c("agreement"), cell: (it) => <AgreementLink id={it.agreement} /> },
           {
             title: c("status"),
             cell: (it) =>
@@ -78,7 +76,7 @@ function Counts({ partners, isWhole }: { partners: Partner[]; isWhole: boolean }
 }
 
 function Reports({ partners }: { partners: Partner[] }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("sharing"), useText("common")];
   const status = ({ untold, told_ms }: Partner): ReactElement =>
     untold > 0 ? (
       <Status tone="suspended">{t("reportsMissing", { count: untold })}</Status>

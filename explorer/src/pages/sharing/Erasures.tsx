@@ -9,8 +9,6 @@ import { ErrorNote, Note } from "../../ui/feedback";
 import { Section } from "../../ui/layout";
 import { Hash, Member, Time, useMembers } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { terms } from "../ledger/terms";
-import { exchange } from "./exchange";
 
 /** Deliveries cause no ledger events, so the status is polled. */
 const POLL_MS = 5_000;
@@ -20,7 +18,7 @@ export const useExchange = (): UseQueryResult<Schemas["ExchangeAnswer"]> =>
 
 /** Shows nothing while no erasure is outstanding. */
 export function OutstandingErasures(): ReactElement | null {
-  const [t, { data, error }] = [useText(exchange), useExchange()];
+  const [t, { data, error }] = [useText("sharing"), useExchange()];
   if (!error) return data?.erasures?.length ? <Erasures of={data.erasures} /> : null;
   return (
     <Section title={t("erasures")}>
@@ -30,7 +28,7 @@ export function OutstandingErasures(): ReactElement | null {
 }
 
 export function Erasures({ of }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
-  const [t, words, members, session] = [useText(exchange), useText(terms), useMembers(), useSession()];
+  const [t, words, members, session] = [useText("sharing", "common"), useText("ledger"), useMembers(), useSession()];
   const rows = of.flatMap(({ member, records }) => records.map((it) => ({ ...it, member })));
   return (
     <Section title={t("erasures")}>

@@ -7,11 +7,9 @@ import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Section, Stack } from "../../ui/layout";
 import { Hash, useMembers } from "../../ui/marks";
-import { terms } from "../ledger/terms";
-import { exchange } from "./exchange";
 
 export function Recovery({ missing, awaited }: Schemas["RecordRecovery"]): ReactElement {
-  const t = useText(exchange);
+  const t = useText("sharing");
   return (
     <Note tone="suspended">
       {t("recovering")} {missing > 0 && t("ownMissing", { count: missing })}{" "}
@@ -21,7 +19,7 @@ export function Recovery({ missing, awaited }: Schemas["RecordRecovery"]): React
 }
 
 export function Losses({ of, kind }: { of: Schemas["LostRecords"][]; kind: "records" | "files" }): ReactElement {
-  const [t, words, members, session] = [useText(exchange), useText(terms), useMembers(), useSession()];
+  const [t, words, members, session] = [useText("sharing"), useText("ledger"), useMembers(), useSession()];
   return (
     <Section title={t(`losses.${kind}`)}>
       {of.map(({ member, count, records }) => (

@@ -8,7 +8,6 @@ import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Member, Status, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 import { agreementPath } from "./parts";
 import css from "./sharing.module.css";
 import { type Agreement, AGREEMENTS, pairsOf, partyOf } from "./status";
@@ -33,7 +32,7 @@ export function Matrix(): ReactElement {
 }
 
 function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
-  const [t, format, { member }, { name, options }] = [useText(messages), useFormat(), useSession(), useMembers()];
+  const [t, format, { member }, { name, options }] = [useText("sharing"), useFormat(), useSession(), useMembers()];
   const ids = options.map(([id]) => id);
   // Access reports are events of the same contract. With the agreements in the key, only a real change refetches.
   const query = useQuery({
@@ -83,7 +82,7 @@ const WAITING: Record<string, "suspended" | "unsigned" | "not-yet-valid"> = {
 };
 
 function Cell({ grants }: { grants: Grant[] }): ReactElement {
-  const t = useText(messages);
+  const t = useText("sharing");
   const shown = grants.filter((it) => it.agreement || it.reason in WAITING);
   if (shown.length === 0) return <small>{t("nothing")}</small>;
   return (

@@ -12,8 +12,6 @@ import { Actions, Page, Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import { FileDigest, type Hashed } from "../documents/FileDigest";
-import { terms as aeoTerms } from "../operators/terms";
-import { messages } from "./messages";
 import { agreementPath } from "./parts";
 import css from "./sharing.module.css";
 import { AGREEMENTS, partyOf } from "./status";
@@ -44,7 +42,7 @@ const FIELDS: Record<string, string[]> = {
 type Rule = Omit<Schemas["ShareForm"], "type" | "chapters"> & { chapters?: string };
 
 export function Propose(): ReactElement {
-  const [t, { can }] = [useText(messages), useSession()];
+  const [t, { can }] = [useText("sharing"), useSession()];
   return (
     <Page title={t("propose")} lead={t("termsLead")}>
       <div className={css.form}>
@@ -55,7 +53,7 @@ export function Propose(): ReactElement {
 }
 
 function Proposal(): ReactElement {
-  const [t, members, { member }] = [useText(messages), useMembers(), useSession()];
+  const [t, members, { member }] = [useText("sharing", "common"), useMembers(), useSession()];
   const [, navigate] = useLocation();
   const replaceable = useQuery(AGREEMENTS).data?.filter((it) => partyOf(it, member)) ?? [];
   const draft = useDraft("agreement", {
@@ -103,7 +101,14 @@ function Proposal(): ReactElement {
       draft={draft}
       onCancel={() => navigate("/sharing/agreements")}
     >
-      <Input label={t("id")} hint={t("idHint")} required pattern="[a-z0-9\-]+" maxLength={32} {...draft.bind("id")} />
+      <Input
+        label={t("shortName")}
+        hint={t("idHint")}
+        required
+        pattern="[a-z0-9\-]+"
+        maxLength={32}
+        {...draft.bind("id")}
+      />
       <Checks
         label={t("partners")}
         options={members.options.filter(([it]) => it !== member)}
@@ -157,7 +162,7 @@ function Proposal(): ReactElement {
 
 function RuleFields(props: { type: string; rule: Rule; onChange: (rule: Rule) => void }): ReactElement {
   const { type, rule, onChange } = props;
-  const [t, aeoOptions] = [useText(messages), useText(aeoTerms).options];
+  const [t, aeoOptions] = [useText("sharing", "codes"), useText("operators").options];
   const checks = (key: Exclude<keyof Rule, "chapters">, choices: Options): ReactElement => (
     <Checks
       label={t(`rule.${key}`)}

@@ -8,7 +8,6 @@ import { Agreement } from "./Agreement";
 import { Agreements } from "./Agreements";
 import { Deliveries } from "./Deliveries";
 import { Matrix } from "./Matrix";
-import { messages } from "./messages";
 import { Propose } from "./Propose";
 
 export default function Sharing(): ReactElement {
@@ -37,7 +36,7 @@ export default function Sharing(): ReactElement {
 }
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
-  const [t, { can }] = [useText(messages), useSession()];
+  const [t, { can }] = [useText("sharing"), useSession()];
   const propose = (
     <LinkButton kind="primary" href="/sharing/propose">
       {t("propose")}

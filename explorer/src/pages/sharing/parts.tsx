@@ -5,8 +5,6 @@ import type { Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { Facts } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
-import { terms as aeoTerms } from "../operators/terms";
-import { messages } from "./messages";
 import type { Agreement } from "./status";
 
 export const agreementPath = (id: string): string => `/sharing/agreements/${encodeURIComponent(id)}`;
@@ -14,13 +12,13 @@ export const agreementPath = (id: string): string => `/sharing/agreements/${enco
 export const AgreementLink = ({ id }: { id: string }): ReactElement => <Link href={agreementPath(id)}>{id}</Link>;
 
 export function Period({ terms }: Pick<Agreement, "terms">): string {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("sharing"), useFormat()];
   const from = format.day(terms.valid_from);
   return terms.valid_until ? `${from} – ${format.day(terms.valid_until)}` : t("openEnded", { day: from });
 }
 
 export function Terms({ terms }: Pick<Agreement, "terms">): ReactElement {
-  const t = useText(messages);
+  const t = useText("sharing", "common");
   return (
     <Facts
       items={[
@@ -39,7 +37,7 @@ export function Terms({ terms }: Pick<Agreement, "terms">): ReactElement {
 
 /** The records and fields of one type that an agreement covers. */
 function Share({ share }: { share: Schemas["ShareForm"] }): ReactElement {
-  const [t, aeo, format] = [useText(messages), useText(aeoTerms), useFormat()];
+  const [t, aeo, format] = [useText("sharing", "codes"), useText("operators"), useFormat()];
   const limits = (
     [
       ["only.chapters", share.chapters?.map((it) => String(it).padStart(2, "0"))],

@@ -6,12 +6,10 @@ import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { CHUNK_BYTES } from "../../api/files";
 import { type Text, useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, ErrorNote, Loaded } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { download } from "../../ui/files";
 import { Table } from "../../ui/tables";
-import { messages } from "./messages";
 import css from "./tables.module.css";
 
 export type TableId = { owner: string; name: string };
@@ -23,7 +21,7 @@ type Chunk = Uint8Array<ArrayBuffer>;
 const MAX_CHUNKS = 1024;
 const PREVIEW = { bytes: 16_384, lines: 12 };
 
-async function readChunk({ table, version }: Props, chunk: number, t: Text<typeof messages>): Promise<Chunk> {
+async function readChunk({ table, version }: Props, chunk: number, t: Text<"tables" | "common">): Promise<Chunk> {
   const params = { path: { ...table, sha256: version.digest, chunk } };
   try {
     const request = api.GET("/v1/tables/{owner}/{name}/files/{sha256}/{chunk}", { params, parseAs: "arrayBuffer" });
@@ -43,7 +41,7 @@ function extensionOf(bytes = new Uint8Array()): string {
   return /^\s*[[{]/.test(start) ? "json" : "csv";
 }
 
-async function save(props: Props, t: Text<typeof messages>): Promise<void> {
+async function save(props: Props, t: Text<"tables" | "common">): Promise<void> {
   const [state, chunks] = [sha256.create(), [] as Chunk[]];
   do {
     if (chunks.length > MAX_CHUNKS) throw new Error(t("tooLarge"));
@@ -58,7 +56,7 @@ async function save(props: Props, t: Text<typeof messages>): Promise<void> {
 }
 
 export function Download({ primary, ...props }: Props & { primary?: boolean }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("tables", "common"), useText("common")];
   const { mutate, isPending, error } = useMutation({ mutationFn: () => save(props, t) });
   return (
     <div className={css.download}>
@@ -76,7 +74,7 @@ export function Download({ primary, ...props }: Props & { primary?: boolean }): 
 }
 
 /** Returns the first rows as the node reads them, or the first lines of a text that is no table, such as a schema. */
-async function readStart(props: Props, t: Text<typeof messages>): Promise<Schemas["TableRowsAnswer"] | string> {
+async function readStart(props: Props, t: Text<"tables" | "common">): Promise<Schemas["TableRowsAnswer"] | string> {
   const start = (await readChunk(props, 0, t)).subarray(0, PREVIEW.bytes);
   const isText = ["csv", "json"].includes(extensionOf(start));
   const lines = new TextDecoder().decode(start, { stream: true }).split(/\r?\n/, PREVIEW.lines).join("\n");
@@ -93,7 +91,7 @@ async function readStart(props: Props, t: Text<typeof messages>): Promise<Schema
 
 /** Loads on request only: the node may have to ask the file's owner. */
 export function Preview(props: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("tables", "common");
   const [open, setOpen] = useState(false);
   const query = useQuery({
     queryKey: ["table-preview", props.table, props.version.number],

@@ -5,7 +5,6 @@ import type { ReactElement } from "react";
 import { api, ApiError, ok } from "../../api/client";
 import { Seal } from "../../proof/Seal";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { Loaded } from "../../ui/feedback";
 import { Button, DayInput } from "../../ui/fields";
 import { Columns, Facts, Page, Row, Section, Stack } from "../../ui/layout";
@@ -13,13 +12,12 @@ import { Day, Hash, Member, Status, Time, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import { Download, Preview, type TableId, type Version } from "./File";
-import { messages } from "./messages";
 
 /** The end of a source that says how nodes read the file. */
 const LAYOUT = /(?:^| )layout=\{(.*)\}$/;
 
 export function Owner({ id }: { id: string }): ReactElement {
-  const t = useText(messages);
+  const t = useText("tables");
   return id === "common" ? <>{t("common")}</> : <Member id={id} />;
 }
 
@@ -34,7 +32,7 @@ async function load(path: TableId, day: string): Promise<{ day: string; version?
 }
 
 export function ReferenceTable(table: TableId): ReactElement {
-  const [t, format, filters] = [useText(messages), useFormat(), useFilters("on")];
+  const [t, format, filters] = [useText("tables", "common"), useFormat(), useFilters("on")];
   const chosen = filters.value.on ?? isoDay();
   const query = useQuery({
     queryKey: ["reference-tables", table, chosen],
@@ -81,7 +79,7 @@ export function ReferenceTable(table: TableId): ReactElement {
 }
 
 function Versions({ table, inForce }: { table: TableId; inForce?: number }): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("tables"), useText("common")];
   const status = ({ number, withdrawn }: Version): ReactElement =>
     typeof withdrawn === "string" ? (
       <>
@@ -95,7 +93,7 @@ function Versions({ table, inForce }: { table: TableId; inForce?: number }): Rea
   return (
     <Section title={t("versions")}>
       <List<Version>
-        label={t("version")}
+        label={c("version")}
         queryKey={["reference-tables", "versions", table]}
         rowKey={(it) => String(it.number)}
         empty={t("noVersions")}
@@ -105,11 +103,11 @@ function Versions({ table, inForce }: { table: TableId; inForce?: number }): Rea
           return { rows: page.versions, next: page.next };
         }}
         columns={[
-          { title: t("version"), text: (it) => it.label },
+          { title: c("version"), text: (it) => it.label },
           { title: c("status"), cell: status },
           { title: t("effective"), cell: (it) => <Day at={it.effective} /> },
           { title: c("recorded"), cell: (it) => <Time at={it.published_ms} /> },
-          { title: t("file"), cell: (it) => <Download table={table} version={it} /> },
+          { title: c("file"), cell: (it) => <Download table={table} version={it} /> },
         ]}
       />
     </Section>
@@ -143,7 +141,7 @@ interface InForce {
 
 function Provenance(shown: InForce): ReactElement {
   const { table, day, version } = shown;
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("tables"), useText("common")];
   const params = { path: table, query: { proof: "bundle" } } as const;
   return (
     <>
@@ -158,7 +156,7 @@ function Provenance(shown: InForce): ReactElement {
         items={[
           [t("owner"), <Owner id={table.owner} />],
           [c("recorded"), version && <Time at={version.published_ms} />],
-          [t("digest"), version && <Hash value={version.digest} />],
+          [c("digest"), version && <Hash value={version.digest} />],
         ]}
       />
     </>

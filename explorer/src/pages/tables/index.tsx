@@ -6,7 +6,6 @@ import { NotFound, Page } from "../../ui/layout";
 import { Time } from "../../ui/marks";
 import { List } from "../../ui/tables";
 import { Import, ImportLink } from "../import";
-import { messages } from "./messages";
 import { Owner, ReferenceTable } from "./ReferenceTable";
 
 export default function Tables(): ReactElement {
@@ -23,7 +22,7 @@ export default function Tables(): ReactElement {
 }
 
 function Overview(): ReactElement {
-  const t = useText(messages);
+  const t = useText("tables");
   return (
     <Page title={t("title")} lead={t("lead")} actions={<ImportLink kind="table" />}>
       <List<Schemas["TableView"]>

@@ -3,18 +3,15 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { usePerson, useSession } from "../../api/session";
 import { useFormat, useText } from "../../text";
-import { common } from "../../text/common";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Section } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
 import { useSummary } from "../governance/Changes";
 import { needsBallot, PENDING, proposalPath } from "../governance/proposal";
-import { terms } from "../ledger/terms";
 import { Approvals } from "../operators/Approvals";
 import { ARRANGEMENTS, nextStep } from "../operators/Arrangements";
 import { AGREEMENTS } from "../sharing/status";
-import { messages } from "./messages";
 import {
   AEO_PROPOSALS,
   candidateModels,
@@ -39,7 +36,7 @@ const APPROVAL_PAGES: Record<string, string> = {
 };
 
 export function Awaiting(): ReactElement {
-  const [t, c, words, format] = [useText(messages), useText(common), useText(terms), useFormat()];
+  const [t, c, words, format] = [useText("today"), useText("common"), useText("ledger"), useFormat()];
   const [{ account, member, can }, members, person] = [useSession(), useMembers(), usePerson()];
   const [open, setOpen] = useState<{ title: string; proposal: RecordProposal }>();
   const enabled = can("supervisor");
@@ -81,7 +78,7 @@ export function Awaiting(): ReactElement {
         id: `proposal-${it.type}-${it.id}`,
         text: t(it.withdrawal ? "withdrawal" : "filing", {
           type: words.code("record", it.type),
-          person: person(it.proposed_by) ?? c.code("role", it.role),
+          person: person(it.proposed_by) ?? c.code("accountRole", it.role),
         }),
         target: APPROVAL_PAGES[it.type] ?? it,
       })),
@@ -97,7 +94,7 @@ export function Awaiting(): ReactElement {
       id: `key-${id}`,
       text: t("key", {
         id: id.slice(0, 8),
-        roles: format.list(roles.map((it) => c.code("role", it))),
+        roles: format.list(roles.map((it) => c.code("accountRole", it))),
         day: format.day(until),
       }),
       target: "/admin/keys",
@@ -121,9 +118,9 @@ export function Awaiting(): ReactElement {
             <li key={id}>
               {text}
               {typeof target === "string" ? (
-                <LinkButton href={target}>{t("review")}</LinkButton>
+                <LinkButton href={target}>{c("review")}</LinkButton>
               ) : (
-                <Button onClick={() => setOpen({ title: text, proposal: target })}>{t("review")}</Button>
+                <Button onClick={() => setOpen({ title: text, proposal: target })}>{c("review")}</Button>
               )}
             </li>
           ))}

@@ -3,12 +3,10 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { Section } from "../../ui/layout";
 import { Time } from "../../ui/marks";
 import { List, type Rows } from "../../ui/tables";
 import { type Listed, Sentence } from "../ledger/parts";
-import { messages } from "./messages";
 
 type Change = Listed & { similar: number };
 
@@ -37,7 +35,7 @@ async function load(): Promise<Rows<Change>> {
 }
 
 export function Latest(): ReactElement {
-  const [t, c] = [useText(messages), useText(common)];
+  const [t, c] = [useText("today"), useText("common")];
   return (
     <Section title={t("latest")} actions={<Link href="/ledger">{t("allChanges")}</Link>}>
       <List<Change>

@@ -4,21 +4,17 @@ import { readFields } from "precinto";
 import type { ReactElement } from "react";
 import { api, filed, ok, queries, WAIT } from "../../api/client";
 import { useText } from "../../text";
-import { common } from "../../text/common";
 import { announce, ErrorNote } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { Actions, Facts } from "../../ui/layout";
 import { Hash, Time } from "../../ui/marks";
 import { Fields } from "../audit/Fields";
-import { messages as auditMessages } from "../audit/messages";
-import { messages as operatorMessages } from "../operators/messages";
-import { messages } from "./messages";
 import { RECORD_PROPOSALS, type RecordProposal } from "./queries";
 
 export function Review(props: { title: string; proposal: RecordProposal; onClose: () => void }): ReactElement {
   const { type, id, proposal, withdrawal, proposed_ms, record } = props.proposal;
-  const [t, o, a, c] = [useText(messages), useText(operatorMessages), useText(auditMessages), useText(common)];
+  const [t, c] = [useText("today"), useText("common")];
   const { mutate, isPending, error } = useMutation({
     async mutationFn(approve: boolean) {
       const [path, body] = [{ type }, { id, proposal }];
@@ -29,7 +25,7 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
         });
         filed((await ok(request)).results[0]);
       } else await ok(api.POST("/v1/records/{type}/decline", { params: { path }, body }));
-      announce(o("done"));
+      announce(c("done"));
       await queries.invalidateQueries({ queryKey: RECORD_PROPOSALS.queryKey });
       props.onClose();
     },
@@ -38,9 +34,9 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
     <Dialog title={props.title} onClose={props.onClose}>
       <Facts
         items={[
-          [o("reason"), withdrawal && t.code("withdrawal", withdrawal)],
-          [t("proposedAt"), <Time at={proposed_ms} />],
-          [a("record"), <Hash value={id} />],
+          [c("reason"), withdrawal && t.code("withdrawal", withdrawal)],
+          [c("proposedAt"), <Time at={proposed_ms} />],
+          [c("record"), <Hash value={id} />],
         ]}
       />
       {record && <Fields of={readFields(JSON.stringify(record))} />}
@@ -52,10 +48,10 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
           aria-disabled={isPending}
           onClick={() => isPending || mutate(true)}
         >
-          {o("approve")}
+          {c("approve")}
         </Button>
         <Button aria-disabled={isPending} onClick={() => isPending || mutate(false)}>
-          {o("decline")}
+          {c("decline")}
         </Button>
         <Button onClick={props.onClose}>{c("cancel")}</Button>
       </Actions>

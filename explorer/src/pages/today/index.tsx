@@ -7,11 +7,10 @@ import { AuthorizationList } from "../operators/Authorizations";
 import { OutstandingErasures } from "../sharing/Erasures";
 import { Awaiting } from "./Awaiting";
 import { Latest } from "./Latest";
-import { messages } from "./messages";
 import { SOON_DAYS } from "./queries";
 
 export default function Today(): ReactElement {
-  const [t, format, { member, members, can }] = [useText(messages), useFormat(), useSession()];
+  const [t, format, { member, members, can }] = [useText("today"), useFormat(), useSession()];
   return (
     <Page title={t("title")} lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}>
       <Awaiting />

@@ -9,7 +9,6 @@ import { Form } from "../../../ui/forms";
 import { Actions, Section } from "../../../ui/layout";
 import { useDraft } from "../../../ui/state";
 import { Losses } from "./Losses";
-import { messages } from "./messages";
 import { objectsOf, ShowButton } from "./Objects";
 import { type ScanData, useAuthor, useConflicts } from "./record";
 import css from "./scan.module.css";
@@ -25,7 +24,12 @@ interface Props {
 }
 
 export function Adjudication({ scan, viewer, onSaved }: Props): ReactElement | null {
-  const [t, { account, can }, author, conflict] = [useText(messages), useSession(), useAuthor(scan), useConflicts()];
+  const [t, { account, can }, author, conflict] = [
+    useText("scan", "common"),
+    useSession(),
+    useAuthor(scan),
+    useConflicts(),
+  ];
   const { id, version, public: published } = scan.record;
   const [again, setAgain] = useState(false);
   const draft = useDraft(`adjudicate:${id}`, { commitment: "", choices: {} as Record<number, string>, reason: "" });

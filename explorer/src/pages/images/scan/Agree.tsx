@@ -5,11 +5,10 @@ import { useText } from "../../../text";
 import { announce } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { FormDialog } from "../../../ui/forms";
-import { messages } from "./messages";
 import { readScan, reload, type Stored } from "./record";
 
 export function Agree({ record }: { record: Stored }): ReactElement {
-  const t = useText(messages);
+  const t = useText("scan");
   const [open, setOpen] = useState(false);
   async function submit(): Promise<void> {
     // The node agrees with the newest version that it holds, which the page may not show yet.

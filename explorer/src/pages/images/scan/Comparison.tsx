@@ -2,7 +2,6 @@
 import { type ReactElement, useState } from "react";
 import { useText } from "../../../text";
 import { LightTable } from "./LightTable";
-import { messages } from "./messages";
 import { isOverruled, type Numbered, objectsOf } from "./Objects";
 import { type Kind, Shapes } from "./Outline";
 import { type Annotation, type ScanData, useAuthor } from "./record";
@@ -14,7 +13,7 @@ function kindOf(object: Numbered, mark: Annotation): Kind {
 }
 
 export function Comparison({ scan, viewer }: { scan: ScanData; viewer: Viewer }): ReactElement {
-  const [t, author] = [useText(messages), useAuthor(scan)];
+  const [t, author] = [useText("scan"), useAuthor(scan)];
   // The record counts an annotator who saw nothing, but does not name that person.
   const authors = (scan.review?.annotators ?? 0) > scan.authors.length ? [...scan.authors, ""] : scan.authors;
   const [chosen, setChosen] = useState([0, 1]);

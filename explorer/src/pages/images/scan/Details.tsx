@@ -4,11 +4,10 @@ import { useFormat, useText } from "../../../text";
 import { Facts, Section } from "../../../ui/layout";
 import { Time, useMembers, Withheld } from "../../../ui/marks";
 import type { Version } from "../../records/History";
-import { messages } from "./messages";
 import { type Content, factsOf, type ScanData } from "./record";
 
 export function Details({ scan: { record, content } }: { scan: ScanData }): ReactElement {
-  const [t, facts] = [useText(messages), factsOf(record)];
+  const [t, facts] = [useText("scan", "images", "codes", "common"), factsOf(record)];
   const { captured, device, goods, taxonomy } = content ?? {};
   /** The schema requires these fields, so only their owner can have removed them. */
   const required = (value: ReactNode): ReactNode => value || (record.partial && <Withheld />);
@@ -28,7 +27,7 @@ export function Details({ scan: { record, content } }: { scan: ScanData }): Reac
           [t("declared"), lines(goods?.declared)],
           [t("found"), lines(goods?.found)],
           [t("confirmed"), goods?.confirmed && t.code("confirmed", goods.confirmed)],
-          [t("identifiers"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
+          [t("consignment"), content?.identifiers?.flatMap((it) => it.value ?? []).join(", ")],
           [t("captured"), required(captured && <Time at={captured} />)],
           [t("scanner"), required([device?.maker, device?.model].filter(Boolean).join(" "))],
           [t("labelTable"), taxonomy && `${taxonomy.table} ${taxonomy.version}`],
@@ -40,7 +39,7 @@ export function Details({ scan: { record, content } }: { scan: ScanData }): Reac
 }
 
 export function useChange(): (version: Version, before: Version) => string {
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, members] = [useText("scan", "records"), useFormat(), useMembers()];
   return (it, before) => {
     const partners = it.public.endorsed_by.filter((member) => !before.public.endorsed_by.includes(member));
     if (partners.length > 0 && it.public.commitment === before.public.commitment)

@@ -16,7 +16,6 @@ import { type Point, polygonThrough, problemOf, type Shape } from "./geometry";
 import { LightTable } from "./LightTable";
 import { Losses } from "./Losses";
 import { MarkList } from "./MarkList";
-import { messages } from "./messages";
 import { objectsOf, standing } from "./Objects";
 import { reload, type ScanData, useConflicts } from "./record";
 import css from "./scan.module.css";
@@ -36,7 +35,7 @@ interface Props {
 }
 
 export function Editor(props: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("scan");
   const query = useQuery({ queryKey: ["label-tables"], queryFn: () => ok(api.GET("/v1/library/labels")) });
   return (
     <Loaded query={query}>
@@ -54,7 +53,7 @@ export function Editor(props: Props): ReactElement {
 const nameOf = (it: { table: string; version: string }): string => `${it.table} ${it.version}`;
 
 function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["LabelTables"]): ReactElement {
-  const [t, { account }, marks] = [useText(messages), useSession(), useMarks(scan)];
+  const [t, { account }, marks] = [useText("scan", "common"), useSession(), useMarks(scan)];
   const [queue, contended] = [useQueue(scan.record, scan.content?.captured), useRef(false)];
   const conflict = useConflicts(() => (contended.current = true));
   const [nextButton, mounted] = [useRef<HTMLButtonElement>(null), useRef(new AbortController())];
@@ -252,7 +251,7 @@ function Workbench({ scan, viewer, onSaved, onClose, tables }: Props & Schemas["
               ref: nextButton,
             }
           }
-          cancel={marks.changed ? t("discard") : undefined}
+          cancel={marks.changed ? t("discardDraft") : undefined}
           onCancel={discard}
         >
           <MarkList {...{ viewer, marks, labels }} onAdd={add} />

@@ -8,7 +8,6 @@ import { Button, Check } from "../../../ui/fields";
 import { Stack } from "../../../ui/layout";
 import { type } from "../library";
 import type { Point } from "./geometry";
-import { messages } from "./messages";
 import { Pane, ZOOM_STEP } from "./Pane";
 import { MAX_CONTRAST, type Pixels, valuesAt, windowOf } from "./pixels";
 import css from "./scan.module.css";
@@ -25,7 +24,7 @@ interface Props {
 }
 
 export function LightTable({ viewer, panes, tools }: Props): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("scan", "images"), useFormat()];
   const { id, view, views, index, pixels: query } = viewer;
   const [pointer, setPointer] = useState<Point>();
   const pixels = query?.data;
@@ -100,7 +99,7 @@ export function LightTable({ viewer, panes, tools }: Props): ReactElement {
 const failure = (pixels: Viewer["pixels"]): string => (pixels?.error instanceof ApiError ? pixels.error.code : "");
 
 function Absent({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElement {
-  const [t, { member }] = [useText(messages), useSession()];
+  const [t, { member }] = [useText("scan"), useSession()];
   if (!pixels) return <p>{t("otherFormat", { format: view.format.toUpperCase() })}</p>;
   if (!pixels.error) return <Loading />;
   if (failure(pixels) === "unknown-file") return <p>{t("notServed")}</p>;
@@ -111,7 +110,7 @@ function Absent({ viewer: { id, pixels, view } }: { viewer: Viewer }): ReactElem
 }
 
 function Controls({ viewer }: { viewer: Viewer }): ReactElement {
-  const [t, format] = [useText(messages), useFormat()];
+  const [t, format] = [useText("scan", "images"), useFormat()];
   const { levels, adjust } = viewer;
   // Inverting keeps the same values visible, so it mirrors the brightness.
   const brighter = levels.invert ? 200 : -200;
@@ -163,7 +162,7 @@ function Controls({ viewer }: { viewer: Viewer }): ReactElement {
 }
 
 function Readings({ viewer, pixels, pointer }: { viewer: Viewer; pixels: Pixels; pointer?: Point }): ReactElement {
-  const [t, { view }] = [useText(messages), viewer];
+  const [t, { view }] = [useText("scan"), viewer];
   const [from = 0, to = 0] = windowOf(pixels, viewer.levels).map(Math.round);
   const inside = pointer && pointer.x >= 0 && pointer.y >= 0 && pointer.x < view.width && pointer.y < view.height;
   return (

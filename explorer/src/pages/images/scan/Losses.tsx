@@ -4,11 +4,10 @@ import { useFormat, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
 import { Check } from "../../../ui/fields";
 import { useMembers } from "../../../ui/marks";
-import { messages } from "./messages";
 import { factsOf, type ScanData } from "./record";
 
 function useLosses({ record, content }: ScanData): string[] {
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, members] = [useText("scan"), useFormat(), useMembers()];
   const partners = format.list(record.public.endorsed_by.map(members.name));
   return [
     ...(content?.adjudication ? [t("dropsAdjudication")] : []),
@@ -17,7 +16,7 @@ function useLosses({ record, content }: ScanData): string[] {
 }
 
 export function Losses({ scan }: { scan: ScanData }): ReactElement | null {
-  const [t, losses] = [useText(messages), useLosses(scan)];
+  const [t, losses] = [useText("scan"), useLosses(scan)];
   if (losses.length === 0) return null;
   return (
     <Note tone="suspended">

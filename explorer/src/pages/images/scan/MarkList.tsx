@@ -7,7 +7,6 @@ import { Button, Input, Select } from "../../../ui/fields";
 import { Actions } from "../../../ui/layout";
 import type { Marks } from "./draft";
 import { boxAround, cornersText, DECIMAL, parseCorners, polygonThrough, problemOf, type Shape, snap } from "./geometry";
-import { messages } from "./messages";
 import { ShowButton } from "./Objects";
 import type { Mark } from "./record";
 import css from "./scan.module.css";
@@ -21,7 +20,7 @@ interface Props {
 }
 
 export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) => void }): ReactElement {
-  const [t, { viewer, marks }] = [useText(messages), props];
+  const [t, { viewer, marks }] = [useText("scan"), props];
   const [added, setAdded] = useState<number>();
   const addBox = useRef<HTMLButtonElement>(null);
   /** Adds a shape in the middle of the visible area. */
@@ -58,7 +57,7 @@ export function MarkList({ onAdd, ...props }: Props & { onAdd: (shape: Shape) =>
 
 function Row(props: Props & { mark: Mark; at: number; focus: boolean; onRemove: () => void }): ReactElement {
   const { viewer, marks, labels, mark, at } = props;
-  const [t, { shape }] = [useText(messages), mark];
+  const [t, { shape }] = [useText("scan", "common"), mark];
   const view = viewer.views[mark.image];
   const problem = view ? problemOf(shape, view) : "outside";
   const error = problem && t(`problem.${problem}`, { width: view?.width ?? 0, height: view?.height ?? 0 });

@@ -1,7 +1,6 @@
 /** The objects of a scan: the annotations that the node matched across annotators, and what holds for each. */
 import type { ReactElement } from "react";
 import { useFormat, useText } from "../../../text";
-import { common } from "../../../text/common";
 import { Note } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { Section } from "../../../ui/layout";
@@ -9,7 +8,6 @@ import { Status } from "../../../ui/marks";
 import { Table } from "../../../ui/tables";
 import { boundsOf, cornersOf } from "./geometry";
 import { TABLE_ID } from "./LightTable";
-import { messages } from "./messages";
 import { type Labelled, Shapes } from "./Outline";
 import { type Annotation, type Mark, type ScanData, type ScanObject, useAuthor } from "./record";
 import css from "./scan.module.css";
@@ -58,7 +56,7 @@ export function Overlay({ scan, viewer }: { scan: ScanData; viewer: Viewer }): R
 
 /** Zooms the light table to some shapes of one view. */
 export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mark[]; text: string }): ReactElement {
-  const t = useText(messages);
+  const t = useText("scan");
   function show(): void {
     viewer.show(marks[0]?.image ?? 0, boundsOf(marks.flatMap((it) => cornersOf(it.shape))));
     document.getElementById(TABLE_ID)?.scrollIntoView({ block: "nearest" });
@@ -71,7 +69,7 @@ export function ShowButton({ viewer, marks, text }: { viewer: Viewer; marks: Mar
 }
 
 export function Objects({ scan, viewer }: { scan: ScanData; viewer: Viewer }): ReactElement {
-  const [t, c, format, author] = [useText(messages), useText(common), useFormat(), useAuthor(scan)];
+  const [t, c, format, author] = [useText("scan", "images"), useText("common"), useFormat(), useAuthor(scan)];
   const compared = (scan.review?.annotators ?? 0) > 1 && Boolean(scan.review?.objects.length);
   function status({ marks, settled, unanimous, consensus }: Numbered): ReactElement {
     if (!settled && !unanimous) return <Status tone="suspended">{t("object.disputed")}</Status>;

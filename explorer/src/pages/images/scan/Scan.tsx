@@ -19,13 +19,12 @@ import { Comparison } from "./Comparison";
 import { Details, useChange } from "./Details";
 import { Editor } from "./Editor";
 import { LightTable } from "./LightTable";
-import { messages } from "./messages";
 import { Objects, Overlay } from "./Objects";
 import { factsOf, type Id, reload, type ScanData, useScan, type View } from "./record";
 import { useViewer } from "./viewer";
 
 export default function Scan({ member, id }: Id): ReactElement {
-  const [t, format, session, members] = [useText(messages), useFormat(), useSession(), useMembers()];
+  const [t, format, session, members] = [useText("scan"), useFormat(), useSession(), useMembers()];
   const filters = useFilters("version", "mode");
   const version = Number(filters.value.version) || undefined;
   const query = useScan({ member, id }, version);
@@ -103,7 +102,7 @@ interface ImagesProps {
 }
 
 function Images({ scan, views, mode, setMode, own }: ImagesProps): ReactElement {
-  const [t, viewer] = [useText(messages), useViewer(scan.record, views)];
+  const [t, viewer] = [useText("scan"), useViewer(scan.record, views)];
   const [{ account, can }, [proposed, setProposed], [revealed, setRevealed]] = [
     useSession(),
     useState(false),
@@ -150,7 +149,7 @@ function Images({ scan, views, mode, setMode, own }: ImagesProps): ReactElement 
 }
 
 function Register({ scan, children }: { scan: ScanData; children?: ReactNode }): ReactElement {
-  const [t, { member }, change] = [useText(messages), useSession(), useChange()];
+  const [t, { member }, change] = [useText("scan"), useSession(), useChange()];
   const shown = { subject: SCANS, record: scan.record };
   return (
     <Columns margin={<Provenance {...shown} limits={t("proofLimits")} author={scan.content?.author} />}>
@@ -168,7 +167,7 @@ function Register({ scan, children }: { scan: ScanData; children?: ReactNode }):
 }
 
 function Summary({ scan, version, viewable }: { scan: ScanData; version?: number; viewable: boolean }): ReactElement {
-  const [t, format, person] = [useText(messages), useFormat(), usePerson()];
+  const [t, format, person] = [useText("scan"), useFormat(), usePerson()];
   const { record, content } = scan;
   const { by, decided, reason } = content?.adjudication ?? {};
   return (
@@ -188,7 +187,7 @@ function Summary({ scan, version, viewable }: { scan: ScanData; version?: number
 }
 
 function Answer({ scan: { record, content, review, annotations } }: { scan: ScanData }): ReactElement {
-  const [t, format, members] = [useText(messages), useFormat(), useMembers()];
+  const [t, format, members] = [useText("scan", "records"), useFormat(), useMembers()];
   if (record.withdrawn) {
     return (
       <Verdict tone="neutral" then={`${t.code("withdrawal", record.withdrawn)}.`}>

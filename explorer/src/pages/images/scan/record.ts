@@ -5,7 +5,6 @@ import { usePerson } from "../../../api/session";
 import { useText } from "../../../text";
 import { SCANS, type } from "../library";
 import type { Shape, Size } from "./geometry";
-import { messages } from "./messages";
 
 export type Id = { member: string; id: string };
 export type Stored = Schemas["RecordAnswer"];
@@ -94,13 +93,13 @@ export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey:
 
 /** Returns the name of an own account, or a number for an annotator whose pseudonym is not resolved. */
 export function useAuthor({ authors }: ScanData): (pseudonym: string | undefined) => string {
-  const [t, person] = [useText(messages), usePerson()];
+  const [t, person] = [useText("scan"), usePerson()];
   return (it) => (it ? (person(it) ?? t("annotatorNo", { number: authors.indexOf(it) + 1 })) : t("unnamed"));
 }
 
 /** Returns a handler for a failed save. It explains a conflict with another person, and loads that person's version. */
 export function useConflicts(onConflict?: () => void): (error: unknown) => Promise<never> {
-  const t = useText(messages);
+  const t = useText("scan");
   return async (error) => {
     const code = error instanceof ApiError && error.code;
     if (code !== "not-newest" && code !== "pending-exists") throw error;

@@ -4,7 +4,6 @@ import { Link, useLocation } from "wouter";
 import { ApiError, queries } from "../../../api/client";
 import { useSession } from "../../../api/session";
 import { useText } from "../../../text";
-import { common as words } from "../../../text/common";
 import { ErrorNote, Note, Progress } from "../../../ui/feedback";
 import { Button, Field } from "../../../ui/fields";
 import { FileDrop } from "../../../ui/FileDrop";
@@ -19,7 +18,6 @@ import { BLANK, MAX_FILE_GIB } from "./document";
 import { Facts } from "./Facts";
 import { FaultLine, FaultList, NewTab, useFaults } from "./Faults";
 import { type Common, isCommon, type Item, referenceOf, startRun, type State } from "./filing";
-import { messages } from "./messages";
 import { UsedDepth } from "./Views";
 
 const MAX_FILES = 1_000;
@@ -28,7 +26,7 @@ const WAITING: State = { is: "waiting" };
 const isDone = ({ state }: Item): boolean => "href" in state;
 
 export default function Batch(): ReactElement {
-  const [t, c, { member, account }, [, navigate]] = [useText(messages), useText(words), useSession(), useLocation()];
+  const [t, c, { member, account }, [, navigate]] = [useText("upload"), useText("common"), useSession(), useLocation()];
   const draft = useDraft<Common>("scans", { ...BLANK, threats: [""], fileTimes: false, used: "" });
   const [faults, running, keys] = [useFaults(), useRef<AbortController>(null), useRef(0)];
   const [items, setItems] = useState<Item[]>([]);
@@ -106,7 +104,7 @@ export default function Batch(): ReactElement {
         <fieldset className={css.fields} disabled={isRunning}>
           <Facts {...{ draft, faults, batch }} />
         </fieldset>
-        <Section title={t("images")}>
+        <Section title={c("images")}>
           <fieldset className={css.fields} disabled={isRunning}>
             <div className={css.grid}>
               <UsedDepth {...draft.bind("used")} />
@@ -136,8 +134,8 @@ export default function Batch(): ReactElement {
                 rows={items}
                 rowKey={(it) => String(it.key)}
                 columns={[
-                  { title: t("fileName"), text: (it) => it.file.name },
-                  { title: t("reference"), cell: (item) => <Reference {...{ item, prefix, isRunning, change }} /> },
+                  { title: c("file"), text: (it) => it.file.name },
+                  { title: c("reference"), cell: (item) => <Reference {...{ item, prefix, isRunning, change }} /> },
                   { title: c("status"), cell: (it) => <Outcome state={it.state} /> },
                   {
                     title: c("actions"),
@@ -145,7 +143,7 @@ export default function Batch(): ReactElement {
                       !isRunning &&
                       !isDone(it) && (
                         <Button kind="link" onClick={() => remove(it.key)}>
-                          {t("remove")}
+                          {c("remove")}
                         </Button>
                       ),
                   },
@@ -158,7 +156,7 @@ export default function Batch(): ReactElement {
           <>
             <Progress label={t("batchProgress", progress)} {...progress} />
             <Actions>
-              <Button onClick={() => running.current?.abort()}>{t("stop")}</Button>
+              <Button onClick={() => running.current?.abort()}>{c("stop")}</Button>
               {/* The file's row can be outside the visible part of the list. */}
               {current && <span className={css.current}>{current.file.name}</span>}
               {current && <Outcome state={current.state} />}
@@ -176,7 +174,7 @@ export default function Batch(): ReactElement {
 }
 
 function Summary(props: { items: Item[]; failed: number; waiting: number; prefix: string }): ReactElement {
-  const [t, { member }, { items, failed, waiting, prefix }] = [useText(messages), useSession(), props];
+  const [t, { member }, { items, failed, waiting, prefix }] = [useText("upload"), useSession(), props];
   const count = (...states: string[]): number => items.filter((it) => states.includes(it.state.is)).length;
   const counts = {
     filed: count("filed"),
@@ -213,7 +211,7 @@ interface ReferenceProps {
 
 // The cells are memoized, because each step of one file's progress renders the whole table.
 const Reference = memo(function Reference({ item, prefix, isRunning, change }: ReferenceProps): ReactElement {
-  const [t, { state }] = [useText(messages), item];
+  const [t, { state }] = [useText("common"), item];
   if ("href" in state) return <NewTab href={state.href}>{state.reference}</NewTab>;
   return (
     <input
@@ -227,7 +225,7 @@ const Reference = memo(function Reference({ item, prefix, isRunning, change }: R
 });
 
 const Outcome = memo(function Outcome({ state }: { state: State }): ReactElement {
-  const t = useText(messages);
+  const t = useText("upload");
   const text = t(`state.${state.is}`);
   if ("share" in state) {
     return (

@@ -7,7 +7,6 @@ import { zoneAt } from "../../controls/draft";
 import css from "../images.module.css";
 import { type Entry, type Field, REFERENCE_CHARACTERS } from "./document";
 import type { Faults } from "./Faults";
-import { messages } from "./messages";
 
 interface Props {
   draft: { value: Entry; set: (changes: Partial<Entry>) => void };
@@ -17,7 +16,7 @@ interface Props {
 }
 
 export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): ReactElement {
-  const [t, language] = [useText(messages), useLanguage()];
+  const [t, language] = [useText("upload", "images", "codes", "common"), useLanguage()];
   const bind = (name: Field): Pick<ComponentProps<typeof Input>, "label" | "value" | "error" | "onChange"> => ({
     label: t(`field.${name}`),
     value: draft.value[name],
@@ -28,7 +27,8 @@ export function Facts({ draft, faults: { errorAt, edit }, batch }: Props): React
     },
   });
   const { threats, "/captured": captured } = draft.value;
-  const sorted = (prefix: string): Options => t.options(prefix).sort((a, b) => a[1].localeCompare(b[1], language));
+  const sorted = (prefix: string): Options =>
+    t.options(prefix).sort((a, b) => a[1].localeCompare(b[1], language.locale));
   function setThreats(changed: string[]): void {
     edit("/goods/irregularities");
     draft.set({ threats: changed[0] === "none" ? ["none"] : changed });

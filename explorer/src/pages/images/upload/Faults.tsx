@@ -6,7 +6,6 @@ import type { Schemas } from "../../../api/client";
 import { type Text, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
 import { isWithin } from "../../controls/json";
-import { messages } from "./messages";
 
 /** `href` leads to the scan or proposal that has the reference already. */
 export type Fault = Schemas["FaultAnswer"] & { href?: string };
@@ -22,11 +21,11 @@ export interface Faults {
   list: RefObject<HTMLDivElement | null>;
 }
 
-const textOf = (t: Text<typeof messages>, { code }: Fault): string =>
-  t.code("fault", `fault.${code}` in messages ? code : "invalid");
+const textOf = (t: Text<"upload" | "resultEntry" | "common">, { code }: Fault): string =>
+  t.code("fault", t.has(`fault.${code}`) ? code : "invalid");
 
 export function useFaults(): Faults {
-  const [t, list] = [useText(messages), useRef<HTMLDivElement>(null)];
+  const [t, list] = [useText("upload", "resultEntry", "common"), useRef<HTMLDivElement>(null)];
   const [all, setAll] = useState<Fault[]>([]);
   return {
     ...{ all, list },
@@ -54,7 +53,7 @@ export function NewTab({ href, children }: { href: string; children: string }): 
 
 /** One error with its field. `files` are the scan's views. */
 export function FaultLine({ fault, files = [] }: { fault: Fault; files?: File[] }): ReactElement {
-  const [t, { pointer, hint, href }] = [useText(messages), fault];
+  const [t, { pointer, hint, href }] = [useText("upload", "resultEntry", "common"), fault];
   const file = files[Number(/^\/images\/(\d+)/.exec(pointer)?.[1])];
   const place = file?.name ?? (isWithin(pointer, "/goods/irregularities") ? t("threat") : t.code("field", pointer));
   return (

@@ -14,7 +14,6 @@ import { scanPath, SCANS, type } from "../library";
 import { BLANK, documentOf, type Entry, send, type View } from "./document";
 import { type Fault, FaultList, useFaults } from "./Faults";
 import { Facts } from "./Facts";
-import { messages } from "./messages";
 import { Views } from "./Views";
 
 /** Finds the scan or proposal that has the reference, so that the user need not upload the files in vain. */
@@ -27,7 +26,7 @@ async function conflicts(member: string, reference: string): Promise<Fault[]> {
 }
 
 export default function Upload(): ReactElement {
-  const [t, { member, account }, [, navigate]] = [useText(messages), useSession(), useLocation()];
+  const [t, { member, account }, [, navigate]] = [useText("upload", "images"), useSession(), useLocation()];
   const draft = useDraft<Entry>("scan", { ...BLANK, threats: [""] });
   const [views, setViews] = useState<View[]>([]);
   const faults = useFaults();

@@ -10,7 +10,6 @@ import { Hash } from "../../../ui/marks";
 import css from "../images.module.css";
 import { MAX_FILE_GIB, type View } from "./document";
 import { readHeader, UNKNOWN } from "./header";
-import { messages } from "./messages";
 
 interface Props {
   views: View[];
@@ -21,7 +20,7 @@ interface Props {
 }
 
 export function Views({ views, setViews, errorAt, onEdit }: Props): ReactElement {
-  const t = useText(messages);
+  const t = useText("upload");
   const [refused, setRefused] = useState<string[]>([]);
   const [reading, count] = [useRef(new Map<number, AbortController>()), useRef(0)];
   useEffect(() => {
@@ -98,7 +97,7 @@ interface ViewProps {
 }
 
 function ViewFields({ view, errorAt, onChange, onRemove }: ViewProps): ReactElement {
-  const t = useText(messages);
+  const t = useText("upload", "images", "common");
   const { file, sha256, format, width, height, bit_depth, typed } = view;
   const bind = (name: "format" | "width" | "height" | "bit_depth" | "view") => ({
     label: t(`image.${name}`),
@@ -147,7 +146,7 @@ export function UsedDepth(props: {
   value: string;
   onChange: (value: string) => void;
 }): ReactElement {
-  const t = useText(messages);
+  const t = useText("upload");
   const options = ["16", "14", "12", "10", "8"].map(
     (bits) => [bits, t("usedBits", { bits, white: 2 ** Number(bits) - 1 })] as const,
   );

@@ -1,0 +1,60 @@
+/** The chosen language. Each file in `locales/` is one language, and the browser loads only the chosen file. */
+import { useSyncExternalStore } from "react";
+import type english from "../../locales/en.json";
+
+/** The messages of one language, by section and key. The English file defines which keys exist. */
+export type Messages = Omit<typeof english, "language">;
+
+/** The object `language` of a file, with the file's name without extension and the address of the file. */
+export type Language = (typeof english)["language"] & { code: string; url: string };
+
+/** `build.ts` defines this constant from the files that it finds. English is first. */
+declare const LOCALES: [Language, ...Language[]];
+export const LANGUAGES = LOCALES;
+
+interface Loaded {
+  language: Language;
+  messages: Messages;
+}
+
+let current: Loaded;
+let requests = 0;
+const listeners = new Set<() => void>();
+
+/** Returns the stored choice, or else the first available language of the browser. "pt-BR" also matches `pt.json`. */
+export function preferredLanguage(): Language {
+  const tags = [localStorage.getItem("language") ?? "", ...navigator.languages];
+  const codes = tags.flatMap((tag) => [tag, tag.split("-")[0]]);
+  return codes.flatMap((code) => LANGUAGES.filter((it) => it.code === code))[0] ?? LANGUAGES[0];
+}
+
+/**
+ * Loads a language and renders the pages in it. If the request fails, the current language stays and the promise is
+ * rejected. If a later call has chosen another language meanwhile, this call has no effect and returns false.
+ */
+export async function loadLanguage(language: Language): Promise<boolean> {
+  const request = ++requests;
+  try {
+    const response = await fetch(language.url);
+    if (!response.ok) throw new Error(`failed to load ${language.url}: status ${response.status}`);
+    const messages = (await response.json()) as Messages;
+    if (request !== requests) return false;
+    current = { language, messages };
+  } catch (error) {
+    if (request !== requests) return false;
+    throw error;
+  }
+  document.documentElement.lang = language.code;
+  for (const listener of listeners) listener();
+  return true;
+}
+
+function subscribe(listener: () => void): () => void {
+  listeners.add(listener);
+  return () => listeners.delete(listener);
+}
+
+/** `main.tsx` renders the application only after a language is loaded. */
+export const useLoaded = (): Loaded => useSyncExternalStore(subscribe, () => current);
+
+export const useLanguage = (): Language => useLoaded().language;
