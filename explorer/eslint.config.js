@@ -1,12 +1,44 @@
+import { dirname, join, relative, sep } from "node:path";
+import { fileURLToPath, URL } from "node:url";
 import js from "@eslint/js";
 import hooks from "eslint-plugin-react-hooks";
 import typescript from "typescript-eslint";
+
+const SOURCES = fileURLToPath(new URL("src", import.meta.url));
+const stepsOf = (path) => relative(SOURCES, path).split(sep);
+
+/** Keeps the sections in `src/pages` apart, so that each is loaded, changed and removed separately. */
+const sectionImports = {
+  meta: {
+    messages: {
+      inner: 'Import only the index of the section "{{section}}", or move the shared part out of src/pages.',
+      shared: 'Shared code must not import the section "{{section}}". Move the shared part out of src/pages.',
+    },
+  },
+  create(context) {
+    const [area, own] = stepsOf(context.filename);
+    function check({ source }) {
+      if (typeof source?.value !== "string" || !source.value.startsWith(".")) return;
+      const [directory, section, ...rest] = stepsOf(join(dirname(context.filename), source.value));
+      if (directory !== "pages" || (area === "pages" && section === own)) return;
+      const report = (messageId) => context.report({ node: source, messageId, data: { section } });
+      if (area !== "pages" && area !== "shell") report("shared");
+      else if (!/^(index(\.tsx?)?)?$/.test(rest.join("/"))) report("inner");
+    }
+    return { "ImportDeclaration, ImportExpression, ExportAllDeclaration, ExportNamedDeclaration": check };
+  },
+};
 
 export default typescript.config(
   { ignores: ["dist", "src/api/schema.d.ts"] },
   js.configs.recommended,
   typescript.configs.strict,
   hooks.configs["recommended-latest"],
+  {
+    files: ["src/**/*.{ts,tsx}"],
+    plugins: { precinto: { rules: { "section-imports": sectionImports } } },
+    rules: { "precinto/section-imports": "error" },
+  },
   {
     rules: {
       "react-hooks/exhaustive-deps": "error",

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { unzipSync } from "fflate";
 import { readTrust, verify } from "precinto";
 import type { Locator, Page } from "playwright-core";
-import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/pages/controls/schema";
+import { choicesAt, CODE_LISTS, fieldsOf, ruleAt } from "../src/records/schema";
 import { csv } from "../src/ui/files";
 import { fits } from "../src/ui/xlsx";
 import { alter, inspect, login, MARKUP, press, see, story, unique } from "./browser";

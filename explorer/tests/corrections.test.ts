@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Locator, Page } from "playwright-core";
-import { merge } from "../src/pages/controls/merge";
+import { merge } from "../src/records/merge";
 import { readNumber } from "../src/text/numbers";
 import { inspect, press, see, story, unique } from "./browser";
 import { LOCALES } from "./locales";

@@ -1,6 +1,7 @@
 /** The sections of the navigation. Each is loaded on first use, and routes everything below its path. */
 import type { ComponentType } from "react";
-import type { Role, Session } from "../api/session";
+import type { Role } from "../api/session";
+import { IMAGE_READERS, READERS } from "../records/paths";
 import type { Key } from "../text";
 
 export interface Section {
@@ -10,9 +11,6 @@ export interface Section {
   /** The roles that may use the section; every role if absent. */
   roles?: Role[];
 }
-
-const READERS: Role[] = ["inspector", "officer", "supervisor", "analyst", "auditor"];
-const IMAGE_READERS: Role[] = ["annotator", "officer", "supervisor", "analyst", "auditor"];
 
 export const SECTIONS: Section[] = [
   { name: "today", path: "/", load: () => import("../pages/today") },
@@ -30,14 +28,3 @@ export const SECTIONS: Section[] = [
 ];
 
 export const SEARCH: Section = { name: "search", path: "/search", load: () => import("../pages/search") };
-
-/** Returns the address of a record's page, if the record has one that the account may open. */
-export function recordPath(
-  session: Session,
-  { type, member, id }: { type: string; member: string; id: string },
-): string | undefined {
-  if (type === "reference-data" && session.can(...IMAGE_READERS)) return `/images/${member}/${id}`;
-  if (!session.can(...READERS)) return undefined;
-  if (type === "model" && member === session.member) return `/analytics/models/${id}`;
-  return type === "control-result" ? `/controls/${member}/${id}` : undefined;
-}

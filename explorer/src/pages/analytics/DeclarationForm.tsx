@@ -1,13 +1,13 @@
 /** A declaration with one line (schemas/declaration/1.json), with the fields that risk models use. */
 import type { ReactElement } from "react";
+import { useDeclarationWords } from "../../import/declarations";
+import type { Json } from "../../records/json";
+import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Input, Select } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import type { Json } from "../controls/json";
-import { useWords } from "../controls/words";
 import css from "./analytics.module.css";
-import { useDeclarationWords } from "./fields";
 import { entriesOf, type Entry } from "./requests";
 
 export interface SourceProps {

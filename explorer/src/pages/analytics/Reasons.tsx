@@ -2,8 +2,8 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
+import { type Json, listAt, textAt } from "../../records/json";
 import { useFormat, useText } from "../../text";
-import { type Json, listAt, textAt } from "../controls/json";
 import css from "./analytics.module.css";
 import type { Scored } from "./requests";
 

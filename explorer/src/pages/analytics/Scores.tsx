@@ -1,5 +1,6 @@
 /** The scores of an input with their reasons, and the declarations that the node refused. */
 import { Fragment, type ReactElement, useMemo, useState } from "react";
+import { DownloadErrors, Errors, Rows } from "../../import/parts";
 import { useFormat, useText } from "../../text";
 import { Export } from "../../ui/Export";
 import { Note } from "../../ui/feedback";
@@ -7,7 +8,6 @@ import { Select } from "../../ui/fields";
 import type { Cell } from "../../ui/files";
 import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
-import { DownloadErrors, Errors, Rows } from "../import/parts";
 import css from "./analytics.module.css";
 import { type RiskCard, useFigures } from "./card";
 import { type Order, ordersOf, OVERALL, ranked, type Stake, threatOf, threatsOf } from "./ranking";

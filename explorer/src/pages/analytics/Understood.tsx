@@ -1,16 +1,16 @@
 /** How the node understood a table of declarations, with the means to change that. */
 import type { ReactElement } from "react";
+import { Columns } from "../../import/Columns";
+import { useDeclarationWords } from "../../import/declarations";
+import { columnsOf, fold, type Mapping, ruleOf } from "../../import/mapping";
+import { MappingFile, Options } from "../../import/Options";
+import { HowRead, Notices, Problem } from "../../import/parts";
+import type { Reading, Upload } from "../../import/reading";
 import { useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
 import { Stack } from "../../ui/layout";
-import { Columns } from "../import/Columns";
-import { columnsOf, fold, type Mapping, ruleOf } from "../import/mapping";
-import { MappingFile, Options } from "../import/Options";
-import { HowRead, Notices, Problem } from "../import/parts";
-import type { Reading, Upload } from "../import/reading";
 import css from "./analytics.module.css";
-import { useDeclarationWords } from "./fields";
 
 export interface Settings {
   mapping: Mapping;

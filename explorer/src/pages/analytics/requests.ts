@@ -1,7 +1,7 @@
 /** Requests that need the node's rates: the wait for them, and scoring in batches. */
 import { api, ApiError, ok, type Schemas } from "../../api/client";
-import { type Json, textAt } from "../controls/json";
-import type { ReadRow, RowError } from "../import/reading";
+import type { ReadRow, RowError } from "../../import/reading";
+import { type Json, textAt } from "../../records/json";
 import type { Warning } from "./card";
 
 const RETRY_MS = 1_000;

@@ -11,12 +11,12 @@ import {
   type Trust,
 } from "precinto";
 import type { ReactElement, ReactNode } from "react";
+import { usePredicate } from "../../shared/ledger";
+import { identifierText, Standing } from "../../shared/operators";
 import { DAY_MS, useFormat, useText } from "../../text";
 import { Facts, Section } from "../../ui/layout";
 import { Day, Hash, Issuer, Member, Status, Time, useMembers } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { usePredicate } from "../ledger/parts";
-import { identifierText, Standing } from "../operators/parts";
 import css from "./audit.module.css";
 import { Arrangement, Declarations } from "./Benefits";
 

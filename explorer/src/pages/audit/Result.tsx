@@ -12,6 +12,7 @@ import {
 } from "precinto";
 import type { ReactElement, ReactNode } from "react";
 import { Ring } from "../../proof/Ring";
+import { Differences, Fields } from "../../records/Fields";
 import { useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Facts, Section, Stack } from "../../ui/layout";
@@ -20,7 +21,6 @@ import css from "./audit.module.css";
 import { Decisions } from "./Benefits";
 import { type Checked, MAX_MEGABYTES } from "./check";
 import { Claim } from "./Claims";
-import { Differences, Fields } from "./Fields";
 
 export function Result({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
   const t = useText("audit");

@@ -2,13 +2,13 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
+import { startOf } from "../../shared/ledger";
 import { DAY_MS, isoDay, useText } from "../../text";
 import { DayInput, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { Hash, Status, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
-import { startOf } from "../ledger/parts";
 import css from "./audit.module.css";
 
 type Entry = Schemas["Entry"];

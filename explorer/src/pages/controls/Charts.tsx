@@ -3,6 +3,7 @@ import * as Plot from "@observablehq/plot";
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
+import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Chart } from "../../ui/Chart";
 import { Empty, Loaded, Note } from "../../ui/feedback";
@@ -12,7 +13,6 @@ import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import css from "./controls.module.css";
-import { useWords } from "./words";
 
 type Summary = Schemas["ControlSummary"];
 type Bar = { name: string; count: number; of?: number };

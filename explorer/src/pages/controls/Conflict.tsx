@@ -2,17 +2,17 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
+import { Changes } from "../../records/Changes";
+import type { Edit } from "../../records/draft";
+import { get, type Json, type JsonObject } from "../../records/json";
+import { type } from "../../records/results";
+import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button, Check } from "../../ui/fields";
 import { Stack } from "../../ui/layout";
 import { allPages } from "../../ui/tables";
-import { Changes } from "./Changes";
-import type { Edit } from "./draft";
 import { useEditor } from "./inputs";
-import { get, type Json, type JsonObject } from "./json";
-import { type } from "./records";
-import { useWords } from "./words";
 
 export function Conflict({ id, edit: { began, follows, base } }: { id: string; edit: Edit }): ReactElement {
   const [t, words, format, { document, clashes, change }] = [

@@ -1,12 +1,12 @@
 /** The content of a control result, in words. */
 import type { ReactElement, ReactNode } from "react";
+import { get, type JsonObject, listAt, steps } from "../../records/json";
+import { fieldsOf } from "../../records/schema";
+import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Facts, Section } from "../../ui/layout";
 import { Withheld } from "../../ui/marks";
 import css from "./controls.module.css";
-import { get, type JsonObject, listAt, steps } from "./json";
-import { fieldsOf } from "./schema";
-import { useWords } from "./words";
 
 const pointers = (names: string): string[] => names.split(" ").map((it) => `/${it}`);
 const CONTROL = pointers("reference result kind controlled entered office place controls seals measures recovered");

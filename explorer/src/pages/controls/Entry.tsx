@@ -4,6 +4,13 @@ import { flushSync } from "react-dom";
 import { useLocation } from "wouter";
 import { api, filed, ok, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
+import { type Edit, now, rebased, tidy, withRows } from "../../records/draft";
+import { get, isEqual, isWithin, type Json, type JsonObject, put, textAt } from "../../records/json";
+import { isProposed } from "../../records/proposals";
+import { documentOf } from "../../records/record";
+import { type Id, pathOf, reload, type, useResult } from "../../records/results";
+import { ruleAt } from "../../records/schema";
+import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { announce, Loaded, Note } from "../../ui/feedback";
 import { Form, FormDialog } from "../../ui/forms";
@@ -11,14 +18,8 @@ import { Page } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { Conflict } from "./Conflict";
 import css from "./controls.module.css";
-import { type Edit, now, rebased, tidy, withRows } from "./draft";
 import { EntryFields } from "./EntryFields";
 import { EditorContext, type Fault, useFaultText } from "./inputs";
-import { get, isEqual, isWithin, type Json, type JsonObject, put, textAt } from "./json";
-import { isProposed } from "./proposals";
-import { documentOf, type Id, pathOf, reload, type, useResult } from "./records";
-import { ruleAt } from "./schema";
-import { useWords } from "./words";
 
 export function NewResult(): ReactElement {
   const t = useText("resultEntry");

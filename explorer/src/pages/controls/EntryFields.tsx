@@ -1,11 +1,11 @@
 /** The fields of the entry form, in the order in which an inspector knows them. */
 import { Fragment, type ReactElement } from "react";
+import { textAt } from "../../records/json";
+import { categoryOf, fieldsOf } from "../../records/schema";
+import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Section, Stack } from "../../ui/layout";
 import { Choices, Entries, Grid, Item, More, useEditor } from "./inputs";
-import { textAt } from "./json";
-import { categoryOf, fieldsOf } from "./schema";
-import { useWords } from "./words";
 
 const below = (at: string, names: string): string[] => names.split(" ").map((name) => `${at}/${name}`);
 const items = (at: string, names: string): ReactElement[] => below(at, names).map((it) => <Item key={it} at={it} />);

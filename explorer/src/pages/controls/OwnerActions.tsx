@@ -2,17 +2,18 @@
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
+import { get, type JsonObject, textAt } from "../../records/json";
+import { documentOf } from "../../records/record";
+import { pathOf, type Result, RESULTS, type } from "../../records/results";
+import { Withdraw } from "../../records/Withdraw";
+import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Button, Checks, LinkButton } from "../../ui/fields";
 import { download } from "../../ui/files";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { Withdraw } from "../records/Withdraw";
 import { useGroups } from "./Content";
-import { get, type JsonObject, textAt } from "./json";
-import { documentOf, pathOf, type Result, RESULTS, type } from "./records";
-import { useWords } from "./words";
 
 /** `current` says whether the page shows the newest version. */
 export function OwnerActions({ result, current }: { result: Result; current: boolean }): ReactElement {

@@ -1,7 +1,7 @@
 /** Form controls that edit the draft at a pointer. The schema decides their kind and their choices. */
 import {
-  createContext,
   type ComponentProps,
+  createContext,
   type ReactElement,
   type ReactNode,
   useContext,
@@ -10,14 +10,14 @@ import {
 } from "react";
 import { flushSync } from "react-dom";
 import type { Schemas } from "../../api/client";
+import { newEntry, zoneAt } from "../../records/draft";
+import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "../../records/json";
+import { DECIMALS, isRequired, ruleAt } from "../../records/schema";
+import { useWords } from "../../records/words";
 import { useFormat, useLanguage, useText } from "../../text";
 import { writeNumber } from "../../text/numbers";
 import { Button, Checks, Input, Select, TextArea, UNREAD } from "../../ui/fields";
 import css from "./controls.module.css";
-import { newEntry, zoneAt } from "./draft";
-import { get, isWithin, type Json, type JsonObject, listAt, nameOf, parentOf, textAt } from "./json";
-import { DECIMALS, isRequired, ruleAt } from "./schema";
-import { useWords } from "./words";
 
 export type Fault = Schemas["FaultAnswer"];
 

@@ -5,10 +5,10 @@ import { refresh } from "../../api/live";
 import { isoDay, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
+import { FileDigest, type Hashed } from "../../ui/FileDigest";
 import { FormDialog } from "../../ui/forms";
 import { Row } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { FileDigest, type Hashed } from "./FileDigest";
 import { useOpenFile } from "./parts";
 
 export function Issue({ onClose }: { onClose: () => void }): ReactElement {

@@ -3,12 +3,12 @@ import { Route, Switch, useLocation } from "wouter";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { Button, Input } from "../../ui/fields";
+import { FileDigest } from "../../ui/FileDigest";
 import { NotFound, Page, Section } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
 import { Issue } from "./Changes";
 import { Document } from "./Document";
 import css from "./documents.module.css";
-import { FileDigest } from "./FileDigest";
 import { Issued } from "./Issued";
 import { isDigest, useOpenFile } from "./parts";
 

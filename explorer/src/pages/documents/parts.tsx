@@ -2,8 +2,8 @@
 import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { useText } from "../../text";
+import type { Hashed } from "../../ui/FileDigest";
 import { Status, type Tone } from "../../ui/marks";
-import type { Hashed } from "./FileDigest";
 
 export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/i.test(text);
 

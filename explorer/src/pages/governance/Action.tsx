@@ -3,12 +3,11 @@ import type { ReactElement, ReactNode } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import type { Governance } from "../../api/governance";
 import type { paths } from "../../api/schema";
+import { PENDING, type Proposal, useSummary } from "../../shared/governance";
 import { useFormat, useText } from "../../text";
 import { Input, type Options, Select } from "../../ui/fields";
 import { Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
-import { useSummary } from "./Changes";
-import { PENDING, type Proposal } from "./proposal";
 
 export type ProposalForm = paths["/v1/proposals"]["post"]["requestBody"]["content"]["application/json"];
 

@@ -1,26 +1,12 @@
 /** The effect of a proposal: in one line, and as a table of values before and after. */
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
+import { type Change, proposalPath } from "../../shared/governance";
+import { usePolicy } from "../../shared/ledger";
 import { useFormat, useText } from "../../text";
 import { Hash, Member } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { usePolicy } from "../ledger/Contracts";
 import css from "./governance.module.css";
-import { type Change, proposalPath } from "./proposal";
-
-/** Returns the first change in words, with the number of the others. The API lists members and nodes first. */
-export function useSummary(): (changes: Change[]) => string {
-  const t = useText("governance");
-  return ([first, ...others]) => {
-    if (!first) return "";
-    const { subject, before, after } = first;
-    const key = `summary.${subject}`;
-    const how = !before ? "add" : !after ? "remove" : "change";
-    const name = subject !== "member" ? first.name : (after ?? before ?? first.name);
-    const text = t.has(key) ? t(key as "summary.node", { how, name, after: after ?? "" }) : `${subject} ${name}`;
-    return others.length > 0 ? t("andMore", { text, count: others.length }) : text;
-  };
-}
 
 /** A parameter's name, with its meaning if the explorer knows it. */
 export function Parameter({ name }: { name: string }): ReactElement {

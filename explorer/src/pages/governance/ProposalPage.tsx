@@ -3,16 +3,25 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { ApiError, channel, PRECINTO } from "../../api/client";
 import { useSession } from "../../api/session";
+import {
+  ballotOf,
+  isPending,
+  loadProposal,
+  needsBallot,
+  outcomeOf,
+  type Proposal,
+  toneOf,
+  useSummary,
+} from "../../shared/governance";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Hash, Member, Status, Time, type Tone, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { Changes, useSummary } from "./Changes";
+import { Changes } from "./Changes";
 import css from "./governance.module.css";
 import { Command, Warnings } from "./parts";
-import { ballotOf, isPending, loadProposal, needsBallot, outcomeOf, type Proposal, toneOf } from "./proposal";
 import { Steps } from "./Steps";
 import { Timeline } from "./Timeline";
 

@@ -3,15 +3,6 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";
-import { useText } from "../../text";
-import { Loaded } from "../../ui/feedback";
-import { Select } from "../../ui/fields";
-import { Row, Section } from "../../ui/layout";
-import { Day, Member, Status, Verdict } from "../../ui/marks";
-import { useFilters } from "../../ui/state";
-import { type Column, List, Table } from "../../ui/tables";
-import { useSummary } from "./Changes";
-import css from "./governance.module.css";
 import {
   FINAL_STATUSES,
   isPending,
@@ -22,7 +13,16 @@ import {
   type Proposal,
   proposalPath,
   toneOf,
-} from "./proposal";
+  useSummary,
+} from "../../shared/governance";
+import { useText } from "../../text";
+import { Loaded } from "../../ui/feedback";
+import { Select } from "../../ui/fields";
+import { Row, Section } from "../../ui/layout";
+import { Day, Member, Status, Verdict } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { type Column, List, Table } from "../../ui/tables";
+import css from "./governance.module.css";
 
 export function Proposals(): ReactElement {
   const [t, c, { member }, summary] = [useText("governance"), useText("common"), useSession(), useSummary()];

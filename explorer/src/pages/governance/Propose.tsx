@@ -6,6 +6,7 @@ import { api, ApiError, ok, PRECINTO } from "../../api/client";
 import { GOVERNANCE } from "../../api/governance";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
+import { proposalPath } from "../../shared/governance";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { announce, ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Button, Input, TextArea } from "../../ui/fields";
@@ -17,7 +18,6 @@ import { ActionFields, actionForm, type Choices, type Drafted, loadChoices, type
 import { Changes } from "./Changes";
 import css from "./governance.module.css";
 import { Command, Notices, Override, Warnings } from "./parts";
-import { proposalPath } from "./proposal";
 
 const MAX_ACTIONS = 16;
 const MAX_REASON_BYTES = 1000;

@@ -1,11 +1,11 @@
 /** The rules in force: quorums, parameters and versions, with the former members and the root statements. */
 import type { ReactElement } from "react";
 import type { Governance } from "../../api/governance";
+import { BlockLink } from "../../shared/ledger";
 import { useFormat, useText } from "../../text";
 import { Facts, Section } from "../../ui/layout";
 import { Hash, Time, useMembers } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { BlockLink } from "../ledger/parts";
 import { Parameter } from "./Changes";
 import css from "./governance.module.css";
 

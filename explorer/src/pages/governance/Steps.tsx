@@ -3,6 +3,7 @@ import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
+import { mayVote, needsBallot, type Proposal } from "../../shared/governance";
 import { useText } from "../../text";
 import { announce } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
@@ -11,7 +12,6 @@ import { Actions } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { Changes } from "./Changes";
 import { Override, Warnings } from "./parts";
-import { mayVote, needsBallot, type Proposal } from "./proposal";
 
 type Step = "yes" | "no" | "withdraw";
 

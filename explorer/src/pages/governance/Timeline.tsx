@@ -1,10 +1,10 @@
 /** The steps of a proposal, oldest first. */
 import type { ReactElement } from "react";
+import { outcomeOf, type Proposal } from "../../shared/governance";
 import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Time, useMembers } from "../../ui/marks";
 import css from "./governance.module.css";
-import { outcomeOf, type Proposal } from "./proposal";
 
 export function Timeline({ of }: { of: Proposal }): ReactElement {
   const [t, { name }] = [useText("governance"), useMembers()];

@@ -2,11 +2,11 @@
 import type { ReactElement, ReactNode } from "react";
 import { PRECINTO } from "../../api/client";
 import type { Governance } from "../../api/governance";
+import type { Proposal } from "../../shared/governance";
 import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Check } from "../../ui/fields";
 import css from "./governance.module.css";
-import type { Proposal } from "./proposal";
 
 export const Command = ({ children }: { children: ReactNode }): ReactElement => (
   <code className={css.command}>{children}</code>

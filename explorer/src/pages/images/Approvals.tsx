@@ -2,12 +2,12 @@
 import { readFields } from "precinto";
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
+import { Approvals } from "../../records/Approvals";
+import { Fields } from "../../records/Fields";
+import { type Json, type JsonObject, listAt, textAt } from "../../records/json";
+import { documentOf } from "../../records/record";
 import { useText } from "../../text";
 import { Facts } from "../../ui/layout";
-import { Fields } from "../audit/Fields";
-import { Approvals } from "../controls/Approvals";
-import { type Json, type JsonObject, listAt, textAt } from "../controls/json";
-import { documentOf } from "../controls/records";
 import css from "./images.module.css";
 import { SCANS } from "./library";
 import { Preview } from "./Preview";

@@ -1,7 +1,7 @@
 /** What the pages of the X-ray library share. */
 import { api, ok, type Schemas } from "../../api/client";
+import type { Subject } from "../../records/proposals";
 import type { Tone } from "../../ui/marks";
-import type { Subject } from "../controls/proposals";
 
 export const type = "reference-data";
 export const SCANS: Subject = { type, section: "library", authors: ["annotator", "officer"] };

@@ -1,10 +1,10 @@
 /** The gallery's list as an annotator's work queue. A scan's address holds the list's filters in the parameter `list`. */
 import { useLocation, useSearchParams } from "wouter";
 import { api, ApiError, ok } from "../../api/client";
+import { allPending } from "../../records/proposals";
 import { useText } from "../../text";
 import { announce } from "../../ui/feedback";
 import { allPages } from "../../ui/tables";
-import { allPending } from "../controls/proposals";
 import { FILTERS, galleryPath, scanPath, type Selection, type } from "./library";
 
 type Scan = { member: string; id: string };

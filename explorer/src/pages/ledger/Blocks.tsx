@@ -2,13 +2,13 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
+import { BlockLink, type Listed } from "../../shared/ledger";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
 import { Columns, Facts, Page } from "../../ui/layout";
 import { Hash, Time } from "../../ui/marks";
 import { List, type Rows } from "../../ui/tables";
-import { BlockLink, type Listed } from "./parts";
 import { useColumns } from "./Transactions";
 
 type Summary = Schemas["BlockAnswer"];

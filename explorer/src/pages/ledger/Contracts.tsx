@@ -2,31 +2,16 @@
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
+import { usePolicy, usePredicate } from "../../shared/ledger";
 import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import css from "./ledger.module.css";
-import { usePredicate } from "./parts";
 
 export const useContracts = (): UseQueryResult<Schemas["ContractsAnswer"]> =>
   useQuery({ queryKey: ["governance", "contracts"], queryFn: () => ok(api.GET("/v1/contracts")) });
-
-/** Returns an endorsement policy in words. Terms without words stay as they are. */
-export function usePolicy(): (policy: string) => string {
-  const [t, c] = [useText("ledger"), useText("common")];
-  return (policy) =>
-    policy === "owner"
-      ? t("anyKey")
-      : policy.replace(
-          /owner\.(\w+)|(\d+) of others(?!\S)|(?<= )(?:or|and)(?= )/g,
-          (word, role?: string, count?: string) => {
-            if (role) return c.code("accountRole", role);
-            return count ? t("others", { count: Number(count) }) : t(word === "or" ? "or" : "and");
-          },
-        );
-}
 
 export function Contracts(): ReactElement {
   const [t, predicate, policy] = [useText("ledger", "common"), usePredicate(), usePolicy()];

@@ -5,12 +5,12 @@ import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
-import { recordPath } from "../../shell/sections";
+import { recordPath } from "../../records/paths";
+import { identifierText, OperatorLink } from "../../shared/operators";
 import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { identifierText, OperatorLink } from "../operators/parts";
 
 type Event = Schemas["EventData"];
 

@@ -3,11 +3,11 @@ import { useQuery } from "@tanstack/react-query";
 import { FIRST_ROOT_SIGNER } from "precinto";
 import type { ReactElement } from "react";
 import { api, ok } from "../../api/client";
+import { BlockLink, Download } from "../../shared/ledger";
 import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Member, Time, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { BlockLink, Download } from "./parts";
 
 const file = (number: number): Promise<unknown> =>
   ok(api.GET("/v1/evidence/{number}", { params: { path: { number } }, parseAs: "arrayBuffer" }));

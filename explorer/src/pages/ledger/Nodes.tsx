@@ -2,12 +2,12 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
+import { BlockLink } from "../../shared/ledger";
 import { useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Facts } from "../../ui/layout";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { BlockLink } from "./parts";
 
 type Node = Schemas["NodeAnswer"];
 

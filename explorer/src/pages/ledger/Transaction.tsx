@@ -5,12 +5,12 @@ import type { ReactElement } from "react";
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { usePerson } from "../../api/session";
 import { Seal } from "../../proof/Seal";
+import { BlockLink, Download, usePredicate } from "../../shared/ledger";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loaded, Note } from "../../ui/feedback";
 import { Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Hash, Member, useMembers, Verdict } from "../../ui/marks";
 import { Events } from "./Events";
-import { BlockLink, Download, usePredicate } from "./parts";
 
 type Shown = Schemas["ShownTransaction"];
 

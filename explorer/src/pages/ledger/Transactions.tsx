@@ -1,6 +1,7 @@
 /** The list of transactions, newest first. */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
+import { BlockLink, type Listed, Outcome, Sentence, startOf, usePredicate } from "../../shared/ledger";
 import { DAY_MS, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { DayInput, Select } from "../../ui/fields";
@@ -9,7 +10,6 @@ import { Hash, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, List } from "../../ui/tables";
 import { useContracts } from "./Contracts";
-import { BlockLink, type Listed, Outcome, Sentence, startOf, usePredicate } from "./parts";
 
 /** The columns that the ledger's list and a block's list share. */
 export function useColumns(): Column<Listed>[] {

@@ -1,9 +1,10 @@
 /** Mutual recognition arrangements (MRAs). */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
-import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
+import { api, committed, ok, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
+import { ARRANGEMENTS, type Mra, nextStep, type Step } from "../../shared/arrangements";
 import { isoDay, useFormat, useText } from "../../text";
 import { announce, Loaded } from "../../ui/feedback";
 import { Button, Check, Checks, Input } from "../../ui/fields";
@@ -11,25 +12,7 @@ import { FormDialog } from "../../ui/forms";
 import { Facts, Row } from "../../ui/layout";
 import { Member, Status, useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
-import { allPages, Table } from "../../ui/tables";
-
-type Mra = Schemas["MraAnswer"];
-type Step = "accept" | "leave";
-
-/** The step that a member can take next; undefined if it is not a party or has left. */
-export function nextStep(mra: Mra, member: string): Step | undefined {
-  if (!mra.parties.includes(member) || mra.departures.some((it) => it.member === member)) return undefined;
-  return mra.acceptances.some((it) => it.member === member) ? "leave" : "accept";
-}
-
-export const ARRANGEMENTS = {
-  queryKey: ["aeo", "mras"],
-  queryFn: (): Promise<Mra[]> =>
-    allPages(async (cursor) => {
-      const page = await ok(api.GET("/v1/aeo/mras", { params: { query: { cursor } } }));
-      return { rows: page.mras, next: page.next };
-    }),
-};
+import { Table } from "../../ui/tables";
 
 function useWords(): { covers: (mra: Mra) => string; period: (mra: Mra) => string } {
   const [t, format, roles] = [useText("operators", "common"), useFormat(), useText("operators").options("role")];

@@ -1,9 +1,9 @@
 /** An authorization's life as a strip coloured by status, with a marker for the day that the page shows. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import type { Schemas } from "../../api/client";
+import { Standing, toneOf } from "../../shared/operators";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import css from "./operators.module.css";
-import { Standing, toneOf } from "./parts";
 
 /** The marker must rest this long before the page asks the node. */
 const REST_MS = 250;

@@ -3,13 +3,13 @@ import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { api, committed, filed, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
+import { operatorPath, SCHEMES } from "../../shared/operators";
 import { isoDay, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Check, Checks, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Row, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
-import { operatorPath, SCHEMES } from "./parts";
 import { Schedule, useChangeDraft, useChangeText, type Version } from "./Schedule";
 
 interface Terms {

@@ -1,11 +1,11 @@
 import { type ReactElement, useState } from "react";
 import { Route, Switch, useLocation } from "wouter";
 import { useSession } from "../../api/session";
+import { Import, ImportLink } from "../../import";
+import { Approvals } from "../../shared/AuthorizationApprovals";
 import { useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
-import { Import, ImportLink } from "../import";
-import { Approvals } from "./Approvals";
 import { Arrangements, ProposeArrangement } from "./Arrangements";
 import { Authorizations } from "./Authorizations";
 import { Operator } from "./Operator";

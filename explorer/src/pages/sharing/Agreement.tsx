@@ -4,16 +4,9 @@ import { type ReactElement, useState } from "react";
 import { api, ApiError, committed, ok, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
-import { useFormat, useText } from "../../text";
-import { announce, Empty, Loaded, Note } from "../../ui/feedback";
-import { Button } from "../../ui/fields";
-import { FormDialog } from "../../ui/forms";
-import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
-import { Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
-import { AgreementLink, Terms } from "./parts";
 import {
-  type Agreement as Found,
   AGREEMENTS,
+  type Agreement as Found,
   INITIALS_MS,
   type Party,
   partyOf,
@@ -22,7 +15,14 @@ import {
   type Step,
   stepsOf,
   TONES,
-} from "./status";
+} from "../../shared/agreements";
+import { useFormat, useText } from "../../text";
+import { announce, Empty, Loaded, Note } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
+import { AgreementLink, Terms } from "./parts";
 
 export function Agreement({ id }: { id: string }): ReactElement {
   const t = useText("sharing");

@@ -2,6 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
+import { AGREEMENTS, partyOf, stateOf, STATES, TONES } from "../../shared/agreements";
 import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
@@ -11,7 +12,6 @@ import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { AgreementLink, Period } from "./parts";
 import css from "./sharing.module.css";
-import { AGREEMENTS, partyOf, stateOf, STATES, TONES } from "./status";
 
 export function Agreements(): ReactElement {
   const [t, c, members, { member }] = [useText("sharing"), useText("common"), useMembers(), useSession()];

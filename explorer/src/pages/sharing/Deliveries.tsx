@@ -1,12 +1,12 @@
 /** Deliveries to and from each partner, outstanding erasures, and the partners' access reports. */
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
+import { Erasures, useExchange } from "../../shared/Erasures";
 import { useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
-import { Erasures, useExchange } from "./Erasures";
 import { Losses, Recovery } from "./Losses";
 import { AgreementLink } from "./parts";
 

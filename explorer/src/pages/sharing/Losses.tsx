@@ -2,7 +2,7 @@
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
-import { recordPath } from "../../shell/sections";
+import { recordPath } from "../../records/paths";
 import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Section, Stack } from "../../ui/layout";

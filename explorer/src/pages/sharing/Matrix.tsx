@@ -4,13 +4,13 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
+import { type Agreement, AGREEMENTS, pairsOf, partyOf } from "../../shared/agreements";
 import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Member, Status, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { agreementPath } from "./parts";
 import css from "./sharing.module.css";
-import { type Agreement, AGREEMENTS, pairsOf, partyOf } from "./status";
 
 type Grant = Schemas["GrantAnswer"];
 type Pair = { members: string[]; grants: Grant[] };

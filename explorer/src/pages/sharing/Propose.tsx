@@ -4,17 +4,17 @@ import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { api, ApiError, committed, ok, queries, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
+import { AGREEMENTS, partyOf } from "../../shared/agreements";
 import { isoDay, useText } from "../../text";
 import { announce, ErrorNote, Note } from "../../ui/feedback";
 import { Button, Check, Checks, Input, type Options, Select } from "../../ui/fields";
+import { FileDigest, type Hashed } from "../../ui/FileDigest";
 import { Form } from "../../ui/forms";
 import { Actions, Page, Row } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
-import { FileDigest, type Hashed } from "../documents/FileDigest";
 import { agreementPath } from "./parts";
 import css from "./sharing.module.css";
-import { AGREEMENTS, partyOf } from "./status";
 
 /** The record types, each with the fields that the form offers to withhold. The command line accepts any field. */
 const FIELDS: Record<string, string[]> = {

@@ -2,10 +2,10 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
+import type { Agreement } from "../../shared/agreements";
 import { useFormat, useText } from "../../text";
 import { Facts } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
-import type { Agreement } from "./status";
 
 export const agreementPath = (id: string): string => `/sharing/agreements/${encodeURIComponent(id)}`;
 

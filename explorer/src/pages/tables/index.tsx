@@ -1,11 +1,11 @@
 import type { ReactElement } from "react";
 import { Link, Route, Switch } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
+import { Import, ImportLink } from "../../import";
 import { useText } from "../../text";
 import { NotFound, Page } from "../../ui/layout";
 import { Time } from "../../ui/marks";
 import { List } from "../../ui/tables";
-import { Import, ImportLink } from "../import";
 import { Owner, ReferenceTable } from "./ReferenceTable";
 
 export default function Tables(): ReactElement {

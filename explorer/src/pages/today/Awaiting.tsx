@@ -2,16 +2,15 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { usePerson, useSession } from "../../api/session";
+import { AGREEMENTS } from "../../shared/agreements";
+import { ARRANGEMENTS, nextStep } from "../../shared/arrangements";
+import { Approvals } from "../../shared/AuthorizationApprovals";
+import { needsBallot, PENDING, proposalPath, useSummary } from "../../shared/governance";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
 import { Section } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
-import { useSummary } from "../governance/Changes";
-import { needsBallot, PENDING, proposalPath } from "../governance/proposal";
-import { Approvals } from "../operators/Approvals";
-import { ARRANGEMENTS, nextStep } from "../operators/Arrangements";
-import { AGREEMENTS } from "../sharing/status";
 import {
   AEO_PROPOSALS,
   candidateModels,

@@ -2,11 +2,11 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
+import { type Listed, Sentence } from "../../shared/ledger";
 import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Time } from "../../ui/marks";
 import { List, type Rows } from "../../ui/tables";
-import { type Listed, Sentence } from "../ledger/parts";
 
 type Change = Listed & { similar: number };
 

@@ -3,13 +3,13 @@ import { useMutation } from "@tanstack/react-query";
 import { readFields } from "precinto";
 import type { ReactElement } from "react";
 import { api, filed, ok, queries, WAIT } from "../../api/client";
+import { Fields } from "../../records/Fields";
 import { useText } from "../../text";
 import { announce, ErrorNote } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { Actions, Facts } from "../../ui/layout";
 import { Hash, Time } from "../../ui/marks";
-import { Fields } from "../audit/Fields";
 import { RECORD_PROPOSALS, type RecordProposal } from "./queries";
 
 export function Review(props: { title: string; proposal: RecordProposal; onClose: () => void }): ReactElement {

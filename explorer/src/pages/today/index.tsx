@@ -1,10 +1,10 @@
 /** The first page after login: what awaits this account, what expires soon, and what has changed. */
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
+import { AuthorizationList } from "../../shared/AuthorizationList";
+import { OutstandingErasures } from "../../shared/Erasures";
 import { useFormat, useText } from "../../text";
 import { Page, Section } from "../../ui/layout";
-import { AuthorizationList } from "../operators/Authorizations";
-import { OutstandingErasures } from "../sharing/Erasures";
 import { Awaiting } from "./Awaiting";
 import { Latest } from "./Latest";
 import { SOON_DAYS } from "./queries";

@@ -1,9 +1,9 @@
 /** What the record says besides its images and annotations, and what each version changed. */
 import type { ReactElement, ReactNode } from "react";
+import type { Version } from "../../../records/History";
 import { useFormat, useText } from "../../../text";
 import { Facts, Section } from "../../../ui/layout";
 import { Time, useMembers, Withheld } from "../../../ui/marks";
-import type { Version } from "../../records/History";
 import { type Content, factsOf, type ScanData } from "./record";
 
 export function Details({ scan: { record, content } }: { scan: ScanData }): ReactElement {

@@ -1,17 +1,17 @@
 /** One scan: what does it show, and how far can its annotations be relied on? */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { usePerson, useSession } from "../../../api/session";
+import { Holders, Versions } from "../../../records/History";
+import { Notices } from "../../../records/Notices";
+import { Provenance } from "../../../records/Provenance";
+import { SameConsignment } from "../../../records/SameConsignment";
+import { Withdraw } from "../../../records/Withdraw";
 import { useFormat, useText } from "../../../text";
 import { announce, Loaded, Note } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { Columns, Page, Stack } from "../../../ui/layout";
 import { useMembers, Verdict } from "../../../ui/marks";
 import { useFilters } from "../../../ui/state";
-import { SameConsignment } from "../../controls/SameConsignment";
-import { Holders, Versions } from "../../records/History";
-import { Notices } from "../../records/Notices";
-import { Provenance } from "../../records/Provenance";
-import { Withdraw } from "../../records/Withdraw";
 import { SCANS, toneOf } from "../library";
 import { Adjudication } from "./Adjudication";
 import { Agree } from "./Agree";

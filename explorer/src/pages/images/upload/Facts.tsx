@@ -1,9 +1,9 @@
 /** The fields of a new scan besides its files. In a batch, they apply to every scan. */
 import type { ComponentProps, ReactElement } from "react";
+import { zoneAt } from "../../../records/draft";
 import { useLanguage, useText } from "../../../text";
 import { Button, Check, Input, type Options, Select } from "../../../ui/fields";
 import { Actions, Section } from "../../../ui/layout";
-import { zoneAt } from "../../controls/draft";
 import css from "../images.module.css";
 import { type Entry, type Field, REFERENCE_CHARACTERS } from "./document";
 import type { Faults } from "./Faults";

@@ -3,9 +3,9 @@ import { type ReactElement, type RefObject, useRef, useState } from "react";
 import { flushSync } from "react-dom";
 import { useRouter } from "wouter";
 import type { Schemas } from "../../../api/client";
+import { isWithin } from "../../../records/json";
 import { type Text, useText } from "../../../text";
 import { Note } from "../../../ui/feedback";
-import { isWithin } from "../../controls/json";
 
 /** `href` leads to the scan or proposal that has the reference already. */
 export type Fault = Schemas["FaultAnswer"] & { href?: string };

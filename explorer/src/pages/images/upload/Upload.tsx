@@ -4,16 +4,16 @@ import { useLocation } from "wouter";
 import { api, ApiError, filed, ok, queries } from "../../../api/client";
 import { upload } from "../../../api/files";
 import { useSession } from "../../../api/session";
+import { isProposed } from "../../../records/proposals";
 import { useText } from "../../../text";
 import { announce, Progress } from "../../../ui/feedback";
 import { Form } from "../../../ui/forms";
 import { useDraft } from "../../../ui/state";
-import { isProposed } from "../../controls/proposals";
 import css from "../images.module.css";
 import { scanPath, SCANS, type } from "../library";
 import { BLANK, documentOf, type Entry, send, type View } from "./document";
-import { type Fault, FaultList, useFaults } from "./Faults";
 import { Facts } from "./Facts";
+import { type Fault, FaultList, useFaults } from "./Faults";
 import { Views } from "./Views";
 
 /** Finds the scan or proposal that has the reference, so that the user need not upload the files in vain. */

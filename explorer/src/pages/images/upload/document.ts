@@ -1,6 +1,6 @@
 /** Builds the record of a new scan from the form, and sends it. */
 import { api, ok, type Schemas, WAIT } from "../../../api/client";
-import { now, zoneAt } from "../../controls/draft";
+import { now, zoneAt } from "../../../records/draft";
 import { type } from "../library";
 import type { Header } from "./header";
 

@@ -1,10 +1,10 @@
 /** Files the scans of a batch, one file each. A file that is in the library or proposed is never filed again. */
 import { api, ApiError, filed, ok } from "../../../api/client";
 import { digestOf, upload } from "../../../api/files";
+import { localTime } from "../../../records/draft";
+import { isWithin } from "../../../records/json";
+import { allPending } from "../../../records/proposals";
 import { pagesOf } from "../../../ui/paging";
-import { localTime } from "../../controls/draft";
-import { isWithin } from "../../controls/json";
-import { allPending } from "../../controls/proposals";
 import { scanPath, type } from "../library";
 import { scansOf } from "../queue";
 import type { Content } from "../scan/record";

@@ -1,0 +1,176 @@
+/** The dialog in which a field's values are translated and reshaped. */
+import { type ReactElement, useId, useState } from "react";
+import { useText } from "../text";
+import { Button, Check, Input, type Options, Select } from "../ui/fields";
+import { FormDialog } from "../ui/forms";
+import { Actions, Row } from "../ui/layout";
+import { Table } from "../ui/tables";
+import css from "./import.module.css";
+import { columnsOf, fieldKey, type Rule, withColumns } from "./mapping";
+
+/** As a value in the file: every other value. As a translation: the value itself. */
+const ANY = "*";
+
+interface CodeProps {
+  label: string;
+  value: string;
+  onChange: (value: string) => void;
+  choices?: Options;
+}
+
+/** A text field in a table, with suggestions. */
+export function CodeInput({ label, value, onChange, choices = [] }: CodeProps): ReactElement {
+  const id = useId();
+  return (
+    <>
+      <input
+        aria-label={label}
+        autoComplete="off"
+        list={id}
+        value={value}
+        onChange={(it) => onChange(it.target.value)}
+      />
+      <datalist id={id}>
+        {choices.map(([code, text]) => (
+          <option key={code} value={code} label={text} />
+        ))}
+      </datalist>
+    </>
+  );
+}
+
+interface Props {
+  title: string;
+  rule: Rule;
+  /** The columns of the file. */
+  columns: Options;
+  /** Values that the column is known to have. */
+  values: string[];
+  choices: Options;
+  /** The other fields. */
+  others: Options;
+  onChange: (rule: Rule) => void;
+  onClose: () => void;
+}
+
+type Pair = [from: string, to: string];
+const isKeepAll = ([from, to]: Pair): boolean => from === ANY && to === ANY;
+
+export function Conversion({ title, values, choices, others, onChange, onClose, ...props }: Props): ReactElement {
+  const t = useText("import", "common");
+  const [rule, setRule] = useState(props.rule);
+  const initial = Object.entries(props.rule.codes ?? {});
+  const [pairs, setPairs] = useState(initial.filter((it) => !isKeepAll(it)));
+  const [keepsOthers, setKeepsOthers] = useState(initial.some(isKeepAll));
+  const unlisted = values.filter((value) => !pairs.some(([from]) => from === value));
+
+  async function apply(): Promise<void> {
+    const all: Pair[] = pairs.map(([from, to]) => [from.trim(), to.trim()]);
+    if (keepsOthers && all.length > 0) all.push([ANY, ANY]);
+    const twice = all.find(([from], at) => all.findIndex((it) => it[0] === from) !== at);
+    if (twice) throw new Error(t("twice", { value: twice[0] }));
+    onChange({ ...rule, codes: all.length > 0 ? Object.fromEntries(all) : undefined });
+  }
+  const count = (step: "pad" | "take" | "round"): ReactElement => (
+    <Input
+      type="number"
+      min={step === "round" ? 0 : 1}
+      max={255}
+      label={t(`rule.${step}`)}
+      value={String(rule[step] ?? "")}
+      onChange={(it) => setRule({ ...rule, [step]: it === "" ? undefined : Number(it) })}
+    />
+  );
+  const side = (title: string, side: 0 | 1, choices?: Options) => ({
+    title,
+    cell: ([at, pair]: [number, Pair]) => (
+      <CodeInput
+        label={`${title} ${at + 1}`}
+        choices={choices}
+        value={pair[side]}
+        onChange={(it) => setPairs(pairs.with(at, pair.with(side, it) as Pair))}
+      />
+    ),
+  });
+  const joined = columnsOf(rule);
+  const appended = (at: number): ReactElement => {
+    const name = joined[at] ?? "";
+    const isListed = !name || props.columns.some(([it]) => it === name);
+    return (
+      <Select
+        key={at}
+        label={t("rule.columns", { count: at + 1 })}
+        blank={t("noColumn")}
+        options={isListed ? props.columns : [[name, name], ...props.columns]}
+        value={name}
+        onChange={(it) => setRule(withColumns(rule, joined.toSpliced(at, 1, it).filter(Boolean)))}
+      />
+    );
+  };
+  const when = others.find(([name]) => fieldKey(name) === fieldKey(rule.when ?? ""))?.[0] ?? "";
+  return (
+    <FormDialog title={`${t("convert")}: ${title}`} submit={t("apply")} onSubmit={apply} onClose={onClose}>
+      {joined.length > 0 && (
+        <>
+          <Row>
+            {joined.map((_, at) => appended(at + 1))}
+            {rule.columns && (
+              <Input label={t("rule.join")} value={rule.join ?? " "} onChange={(join) => setRule({ ...rule, join })} />
+            )}
+          </Row>
+          <div className={css.pairs}>
+            <h3>{t("translations")}</h3>
+            <Table<[number, Pair]>
+              label={t("translations")}
+              empty={t("noTranslations")}
+              rows={[...pairs.entries()]}
+              columns={[
+                side(t("from"), 0),
+                side(t("to"), 1, choices),
+                {
+                  title: t("remove"),
+                  cell: ([at]) => (
+                    <Button
+                      kind="link"
+                      aria-label={`${t("remove")} ${at + 1}`}
+                      onClick={() => setPairs(pairs.toSpliced(at, 1))}
+                    >
+                      {t("remove")}
+                    </Button>
+                  ),
+                },
+              ]}
+            />
+            <Actions>
+              <Button onClick={() => setPairs([...pairs, ...unlisted.map((it): Pair => [it, it])])}>
+                {t("addValues")}
+              </Button>
+              <Button onClick={() => setPairs([...pairs, ["", ""]])}>{t("addValue")}</Button>
+            </Actions>
+            {pairs.length > 0 && <small>{t("translationHint")}</small>}
+            {pairs.length > 0 && <Check label={t("keepOthers")} checked={keepsOthers} onChange={setKeepsOthers} />}
+          </div>
+          <Row>
+            {count("pad")}
+            {count("take")}
+          </Row>
+          <Row>
+            {count("round")}
+            <Input
+              label={t("rule.prefix")}
+              value={rule.prefix ?? ""}
+              onChange={(it) => setRule({ ...rule, prefix: it || undefined })}
+            />
+          </Row>
+        </>
+      )}
+      <Select
+        label={t("rule.when")}
+        blank={t("always")}
+        options={others}
+        value={when}
+        onChange={(it) => setRule({ ...rule, when: it || undefined })}
+      />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,252 @@
+/** The rows as the node understood them, before anything is written. */
+import { type ReactElement, type ReactNode, useMemo, useState } from "react";
+import { Changes } from "../records/Changes";
+import { get, type JsonObject, listAt, textAt } from "../records/json";
+import { fieldsOf } from "../records/schema";
+import { useWords } from "../records/words";
+import { useFormat, useText } from "../text";
+import { Note } from "../ui/feedback";
+import { Button, Check } from "../ui/fields";
+import { Dialog, Form } from "../ui/forms";
+import { Actions, Facts } from "../ui/layout";
+import { Day, Status, type Tone, Verdict } from "../ui/marks";
+import css from "./import.module.css";
+import { DownloadErrors, Errors, Notices, Rows } from "./parts";
+import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
+import { isEarlier, isOpen, plan } from "./writing";
+
+interface Props {
+  kind: RowKind;
+  reading: Reading;
+  onBack: () => void;
+  onImport: (restore: boolean) => void;
+}
+
+function changeOf(row: ReadRow): string {
+  if (isEarlier(row)) return "earlier";
+  // A row whose authorization is unchanged may still bring a name.
+  return row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? row.comparison?.verdict ?? "record");
+}
+
+/** Kinds of rows that need a reading option. Their errors have no code, but the hints name the option's flag. */
+const DECISIONS = ["hidden", "struck", "equal"] as const;
+
+const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
+
+export function Preview({
+  kind,
+  reading: { rows, unread, unknown = [], notices = [] },
+  onBack,
+  onImport,
+}: Props): ReactElement {
+  const [t, format] = [useText("import"), useFormat()];
+  const [skip, setSkip] = useState(false);
+  const [restore, setRestore] = useState(false);
+  const [harmless, setHarmless] = useState<Record<number, boolean>>({});
+  const asked = rows.some((it) => it.verdict === "new") ? unknown : [];
+  const tasks = useMemo(() => plan(rows, restore), [rows, restore]);
+  const writes = countRows(tasks.filter(isOpen));
+  const omitted = countRows(tasks.filter((it) => it.omitted && !isOpen(it)));
+  const earlier = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
+  const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
+  const { bad, good, total, changes } = useMemo(() => {
+    const [bad, good] = [rows.filter(isBad), rows.filter((it) => !isBad(it))];
+    const changes = (["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"] as const)
+      .map((name) => [name, good.filter((it) => changeOf(it) === name).length] as const)
+      .filter(([, count]) => count > 0);
+    return { bad, good: countRows(good), total: countRows(rows), changes };
+  }, [rows]);
+  const list = changes.map(([name, count]) => t(`count.${name}`, { count })).join(", ");
+  const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
+  const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns() }[kind];
+  return (
+    <>
+      <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
+        {good === 0 ? t("noneGood") : t("summary", { good: good - omitted, total, list })}
+      </Verdict>
+      {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
+      {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
+      <Notices notices={notices} />
+      {DECISIONS.filter((name) => bad.some((row) => row.errors.some((it) => it.hint.includes(`--${name}-rows`)))).map(
+        (name) => (
+          <Note key={name} tone="suspended">
+            {t("decideRows", { back: t("back"), section: t("options"), option: t(`option.${name}_rows`) })}
+          </Note>
+        ),
+      )}
+      {[...warnings].map((it) => (
+        <Note key={it} tone="suspended">
+          {t("warning")} <span lang="en">{it}</span>
+        </Note>
+      ))}
+      {earlier > 0 && (
+        <Note tone="suspended">
+          <p>{t("earlierRows", { count: earlier })}</p>
+          <Check label={t("restore")} checked={restore} onChange={setRestore} />
+        </Note>
+      )}
+      {writes > 0 ? (
+        <Form
+          submit={t("import", { count: writes })}
+          onSubmit={async () => onImport(restore)}
+          cancel={t("back")}
+          onCancel={onBack}
+        >
+          {asked.map(({ heading, samples }, at) => (
+            <Check
+              key={at}
+              required
+              label={t("harmless", { column: heading, samples: samples.join(" · ") })}
+              checked={harmless[at] ?? false}
+              onChange={(it) => setHarmless({ ...harmless, [at]: it })}
+            />
+          ))}
+          {bad.length > 0 && (
+            <Check required label={t("skipBad", { count: total - good })} checked={skip} onChange={setSkip} />
+          )}
+        </Form>
+      ) : (
+        <Actions>
+          <Button onClick={onBack}>{t("back")}</Button>
+          {good > 0 && omitted === 0 && t("nothingToImport")}
+        </Actions>
+      )}
+      <ReadRows rows={rows} bad={bad} columns={columns} />
+    </>
+  );
+}
+
+export interface Understood {
+  title: string;
+  cell: (row: ReadRow) => ReactNode;
+}
+
+/** All rows, or only the bad ones. A bad row shows its errors in place of its values. */
+export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Understood[] }): ReactElement {
+  const [t, c] = [useText("import"), useText("common")];
+  const [onlyBad, setOnlyBad] = useState(false);
+  const [onlyChanged, setOnlyChanged] = useState(false);
+  const changed = props.rows.filter((it) => ["amend", "correction", "earlier", "withdrawn"].includes(changeOf(it)));
+  const filtered = [...(onlyBad ? props.bad : []), ...(onlyChanged ? changed : [])];
+  const status = (row: ReadRow): ReactElement =>
+    isBad(row) ? (
+      <Status tone="ended">{t(row.verdict === "conflict" ? "row.conflict" : "row.bad")}</Status>
+    ) : (
+      <Status tone={TONES[changeOf(row)] ?? "valid"}>{t.code("row", changeOf(row))}</Status>
+    );
+  return (
+    <>
+      {props.bad.length > 0 && (
+        <Actions>
+          <Check label={t("onlyBad")} checked={onlyBad} onChange={setOnlyBad} />
+          <DownloadErrors rows={props.bad} />
+        </Actions>
+      )}
+      {changed.length > 0 && <Check label={t("onlyChanged")} checked={onlyChanged} onChange={setOnlyChanged} />}
+      <Rows<ReadRow>
+        key={`${onlyBad} ${onlyChanged}`}
+        label={t("step.preview")}
+        rows={onlyBad || onlyChanged ? filtered : props.rows}
+        columns={[{ title: c("status"), cell: status }, ...props.columns]}
+        span={{ from: 2, cell: (row) => isBad(row) && <Errors {...row} /> }}
+      />
+    </>
+  );
+}
+
+function useAuthorizationColumns(): Understood[] {
+  const [t, c, o] = [useText("import"), useText("common"), useText("operators")];
+  const text = (row: ReadRow, field: string): string => row.understood?.[field] ?? "";
+  const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
+  const answer = (field: "consent" | "publish"): Understood => ({
+    title: t(`short.${field}`),
+    cell: (row) => c(text(row, field) === "yes" ? "yes" : "no"),
+  });
+  return [
+    {
+      title: c("operator"),
+      cell: (row) => (
+        <>
+          {text(row, "name")}
+          <code>{text(row, "identifier")}</code>
+          {row.change && <small lang="en">{row.change}</small>}
+        </>
+      ),
+    },
+    {
+      title: t("field.number"),
+      cell: (row) => (
+        <>
+          <code>{text(row, "number")}</code>
+          <small>{o.code("standing", text(row, "status"))}</small>
+        </>
+      ),
+    },
+    {
+      title: t("typesAndRoles"),
+      cell: (row) => (
+        <>
+          {text(row, "types")}
+          <small>
+            {text(row, "roles")
+              .split("+")
+              .map((it) => o.code("role", it))
+              .join(", ")}
+          </small>
+        </>
+      ),
+    },
+    { title: t("field.valid_from"), cell: (row) => day(row, "valid_from") },
+    { title: t("field.valid_until"), cell: (row) => day(row, "valid_until") || c("noEnd") },
+    answer("consent"),
+    answer("publish"),
+  ];
+}
+
+const MAX_GOODS_SHOWN = 3;
+const documentOf = (row: ReadRow): JsonObject => row.document ?? {};
+
+function useRecordColumns(): Understood[] {
+  const [t, words] = [useText("import"), useWords()];
+  const value = (row: ReadRow, pointer: string): string => words.value(pointer, get(documentOf(row), pointer));
+  const field = (pointer: string): Understood => ({ title: words.label(pointer), cell: (row) => value(row, pointer) });
+  function goods(row: ReadRow): ReactNode {
+    const lines = listAt(documentOf(row), "/lines");
+    return lines.slice(0, MAX_GOODS_SHOWN).map((_, at) => {
+      const [hs, origin, mass, worth] = ["hs", "origin", "net_mass", "value"].map((it) =>
+        value(row, `/lines/${at}/${it}`),
+      );
+      const more = at === MAX_GOODS_SHOWN - 1 && lines.length > MAX_GOODS_SHOWN && "…";
+      return <div key={at}>{[hs, origin, mass && `${mass} kg`, worth, more].filter(Boolean).join(" · ")}</div>;
+    });
+  }
+  return [
+    ...["/reference", "/controlled", "/result"].map(field),
+    { title: words.label("/lines"), cell: goods },
+    { title: t("differences"), cell: ({ comparison }) => comparison?.changes && <Changes of={comparison} /> },
+    { title: t("allFields"), cell: (row) => <WholeRecord document={documentOf(row)} /> },
+  ];
+}
+
+function WholeRecord({ document }: { document: JsonObject }): ReactElement {
+  const [t, c, words] = [useText("import"), useText("common"), useWords()];
+  const [open, setOpen] = useState(false);
+  const reference = textAt(document, "/reference");
+  return (
+    <>
+      <Button kind="link" aria-label={`${t("show")} ${reference}`} onClick={() => setOpen(true)}>
+        {t("show")}
+      </Button>
+      {open && (
+        <Dialog title={reference} onClose={() => setOpen(false)}>
+          <div className={css.record}>
+            <Facts items={fieldsOf("").map((it) => [words.label(it), words.value(it, get(document, it))])} />
+          </div>
+          <Actions>
+            <Button onClick={() => setOpen(false)}>{c("close")}</Button>
+          </Actions>
+        </Dialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,150 @@
+/** The progress and the result of an import. */
+import { type ReactElement, useCallback, useEffect, useRef, useState } from "react";
+import { ApiError } from "../api/client";
+import { useText } from "../text";
+import { ErrorNote, Note, Progress } from "../ui/feedback";
+import { Button, LinkButton } from "../ui/fields";
+import { Actions, Section } from "../ui/layout";
+import { Status, Verdict } from "../ui/marks";
+import { DownloadErrors, Errors, Notices, Rows } from "./parts";
+import { countRows, type Reading, type RowKind } from "./reading";
+import { compare, isOpen, plan, type Task, write } from "./writing";
+
+interface Props {
+  kind: RowKind;
+  reading: Reading;
+  /** Whether rows that repeat an earlier version are imported. */
+  restore: boolean;
+  /** Compares the file with the ledger again. */
+  readAgain: () => Promise<Reading>;
+  /** The page that lists what was imported. */
+  list: string;
+  onRestart: () => void;
+}
+
+interface State {
+  /** Rows that are not confirmed. */
+  open: number;
+  running: boolean;
+  error?: Error;
+}
+
+/** The usual text of these errors asks the user to check the ledger, which continuing does automatically. */
+const isUnconfirmed = (error: Error): boolean =>
+  error instanceof ApiError && ["unreachable", "still-pending"].includes(error.code);
+
+/** Starts the import when it appears, and stops after the current batch when it disappears. */
+export function Run({ kind, reading, restore, readAgain, list, onRestart }: Props): ReactElement {
+  const t = useText("import", "common");
+  const [[tasks, total]] = useState(() => {
+    const tasks = plan(reading.rows, restore);
+    return [tasks, countRows(tasks.filter(isOpen))] as const;
+  });
+  const [{ open, running, error }, setState] = useState<State>({ open: total, running: true });
+  const controller = useRef<AbortController>(null);
+  const run = useCallback(
+    async (compareFirst?: () => Promise<Reading>): Promise<void> => {
+      const { signal } = (controller.current = new AbortController());
+      const report = (running: boolean, error?: Error): void =>
+        setState({ open: countRows(tasks.filter(isOpen)), running, error });
+      try {
+        report(true);
+        if (compareFirst && tasks.some((it) => it.request)) compare(tasks, await compareFirst());
+        await write(kind, tasks, signal, () => report(true));
+        report(false);
+      } catch (error) {
+        report(false, error as Error);
+      }
+    },
+    [kind, tasks],
+  );
+  useEffect(() => {
+    void run();
+    return () => controller.current?.abort();
+  }, [run]);
+  useEffect(() => {
+    const warn = (event: Event): void => event.preventDefault();
+    if (running) addEventListener("beforeunload", warn);
+    return () => removeEventListener("beforeunload", warn);
+  }, [running]);
+
+  const done = total - open;
+  if (running || open > 0) {
+    return (
+      <>
+        {!running && <Verdict tone="suspended">{t("interrupted", { count: open })}</Verdict>}
+        <Progress label={t("progress", { done, total })} done={done} total={total} />
+        {error &&
+          (isUnconfirmed(error) ? <Note tone="suspended">{t("noConfirmation")}</Note> : <ErrorNote error={error} />)}
+        <p>{t(running ? "keepOpen" : "safeToContinue")}</p>
+        <Actions>
+          <Button
+            kind={running ? undefined : "primary"}
+            onClick={() => (running ? controller.current?.abort() : run(readAgain))}
+          >
+            {t(running ? "stop" : "continue")}
+          </Button>
+          {!running && <Button onClick={onRestart}>{t("anotherFile")}</Button>}
+        </Actions>
+        {!running && <Failures tasks={tasks} />}
+      </>
+    );
+  }
+  const count = (outcome: Task["outcome"]): number => countRows(tasks.filter((it) => it.outcome === outcome));
+  const nameless = tasks.filter((it) => it.outcome === "imported" && it.errors.length > 0).length;
+  const others = (["unchanged", "proposed", "refused", "skipped"] as const).filter((it) => count(it) > 0);
+  return (
+    <>
+      <Verdict
+        tone={count("refused") + nameless > 0 || tasks.some((it) => it.omitted) ? "suspended" : "valid"}
+        then={others.map((it) => t(`result.${it}`, { count: count(it) })).join(" ")}
+      >
+        {t("result.imported", { count: count("imported") })}
+      </Verdict>
+      {nameless > 0 && <Note tone="suspended">{t("nameless", { count: nameless })}</Note>}
+      <Notices notices={reading.notices?.filter((it) => ["skipped-rows", "equal-rows", "notes"].includes(it.code))} />
+      <Actions>
+        <LinkButton kind="primary" href={list}>
+          {t("toList")}
+        </LinkButton>
+        <Button onClick={onRestart}>{t("anotherFile")}</Button>
+      </Actions>
+      <Failures tasks={tasks} />
+    </>
+  );
+}
+
+/** The rows that the node refused, then those that the user skipped. */
+function Failures({ tasks }: { tasks: Task[] }): ReactElement | false {
+  const [t, c] = [useText("import"), useText("common")];
+  const rows = tasks
+    .filter((it) => it.errors.length > 0 || it.omitted)
+    .toSorted((a, b) => Number(a.outcome === "skipped") - Number(b.outcome === "skipped"));
+  return (
+    rows.length > 0 && (
+      <Section
+        title={t("failures")}
+        actions={rows.some((it) => it.errors.length > 0) && <DownloadErrors rows={rows} />}
+      >
+        <Rows<Task>
+          label={t("failures")}
+          rows={rows}
+          columns={[
+            {
+              title: c("status"),
+              cell: (it) => (
+                <Status tone={it.outcome === "refused" ? "ended" : "suspended"}>
+                  {t.code("failure", it.errors.length > 0 ? it.outcome : "skipped")}
+                </Status>
+              ),
+            },
+            {
+              title: t("cause"),
+              cell: (it) => (it.omitted && it.errors.length === 0 ? t(`omitted.${it.omitted}`) : <Errors {...it} />),
+            },
+          ]}
+        />
+      </Section>
+    )
+  );
+}

@@ -1,0 +1,128 @@
+/** The mapping of an import, and its TOML file, which the command line takes as `--mapping` (docs/using/IMPORT.md). */
+import { isObject } from "../records/json";
+
+/** A column or a constant, and the steps that convert its values. */
+export interface Rule {
+  column?: string;
+  columns?: string[];
+  join?: string;
+  value?: string | number | boolean;
+  codes?: Record<string, string>;
+  pad?: number;
+  take?: number;
+  round?: number;
+  prefix?: string;
+  when?: string;
+}
+
+export interface Mapping {
+  encoding?: string;
+  separator?: string;
+  sheet?: string;
+  heading_row?: number;
+  days?: string;
+  date_format?: string;
+  zone?: string;
+  decimal?: string;
+  hidden_rows?: string;
+  struck_rows?: string;
+  equal_rows?: string;
+  empty?: string[];
+  ignore?: string[];
+  /** A string is the heading of a column. */
+  fields?: Record<string, Rule | string>;
+}
+
+/** Returns the form in which the node compares headings and field names. */
+export const fold = (text: string): string =>
+  text
+    .normalize("NFD")
+    .replace(/[^\p{L}\p{N}]/gu, "")
+    .toLowerCase() || text;
+
+/** Returns the name of each column in a mapping: its heading, or its position if the heading is empty or repeated. */
+export function columnNames(columns: { heading: string }[]): [name: string, label: string][] {
+  const counts = new Map<string, number>();
+  for (const { heading } of columns) counts.set(heading, (counts.get(heading) ?? 0) + 1);
+  return columns.map(({ heading }, at) =>
+    heading && counts.get(heading) === 1 ? [heading, heading] : [`#${at + 1}`, `${heading} #${at + 1}`.trim()],
+  );
+}
+
+/** Returns the columns of a rule; none for a constant. */
+export const columnsOf = ({ column, columns }: Rule): string[] => columns ?? (column === undefined ? [] : [column]);
+
+export const withColumns = (rule: Rule, columns: string[]): Rule =>
+  columns.length > 1
+    ? { ...rule, value: undefined, column: undefined, columns }
+    : { ...rule, value: undefined, column: columns[0], columns: undefined, join: undefined };
+
+/** A mapping file may leave out entry 0 of a list, and separate steps with dots. */
+export const fieldKey = (name: string): string =>
+  name
+    .split(/[/.]/)
+    .filter((it) => it && it !== "0")
+    .map(fold)
+    .join("/");
+
+export function ruleOf({ fields = {} }: Mapping, field: string): Rule | undefined {
+  const source = Object.entries(fields).find(([name]) => fieldKey(name) === fieldKey(field))?.[1];
+  return typeof source === "string" ? { column: source } : source;
+}
+
+/** Whether the rule converts its values. */
+export const hasSteps = (rule: Rule = {}): boolean =>
+  Object.entries(rule).some(([key, it]) => key !== "column" && key !== "value" && it !== undefined);
+
+/** Returns the mapping with another rule for a field. Without a rule, the node matches the field by its heading. */
+export function withRule(mapping: Mapping, field: string, rule: Rule | undefined): Mapping {
+  const entries = Object.entries(mapping.fields ?? {}).filter(([name]) => fieldKey(name) !== fieldKey(field));
+  if (rule) entries.push([field, rule.column !== undefined && !hasSteps(rule) ? rule.column : rule]);
+  return { ...mapping, fields: entries.length > 0 ? Object.fromEntries(entries) : undefined };
+}
+
+export async function toToml(mapping: Mapping): Promise<string> {
+  return (await import("smol-toml")).stringify(mapping);
+}
+
+type Test = (value: unknown) => boolean;
+const isText: Test = (it) => typeof it === "string";
+const isCount: Test = (it) => Number.isInteger(it) && Number(it) >= 0;
+const isTexts: Test = (it) => Array.isArray(it) && it.every(isText);
+const isDecision: Test = (it) => it === "read" || it === "skip";
+const RULE: Record<keyof Rule, Test> = {
+  ...{ column: isText, prefix: isText, when: isText, pad: isCount, take: isCount, round: isCount },
+  ...{ columns: isTexts, join: isText },
+  value: (it) => ["string", "number", "boolean"].includes(typeof it),
+  codes: (it) => isObject(it) && Object.values(it).every(isText),
+};
+const MAPPING: Record<keyof Mapping, Test> = {
+  ...{ encoding: isText, separator: isText, sheet: isText, heading_row: isCount, date_format: isText, zone: isText },
+  days: (it) => ["year-first", "day-first", "month-first"].includes(it as string),
+  decimal: (it) => it === "point" || it === "comma",
+  ...{ hidden_rows: isDecision, struck_rows: isDecision, equal_rows: isDecision, empty: isTexts, ignore: isTexts },
+  fields: isObject,
+};
+
+function check(table: unknown, tests: Record<string, Test>, path: string): void {
+  if (!isObject(table)) throw new Error(`${path} must be a heading or a table`);
+  for (const [key, value] of Object.entries(table)) {
+    const name = path ? `${path}.${key}` : key;
+    if (!Object.hasOwn(tests, key)) throw new Error(`${name} is an unknown key`);
+    if (!tests[key]?.(value)) throw new Error(`${name} has an invalid value`);
+  }
+}
+
+const MAX_MAPPING_BYTES = 1 << 20;
+
+/** Reads a mapping file. The file is checked here because the form, which shows it, could not correct a wrong key. */
+export async function fromToml(file: File): Promise<Mapping> {
+  if (file.size > MAX_MAPPING_BYTES) throw new Error("the file is larger than 1 MiB");
+  const text = new TextDecoder("utf-8", { fatal: true }).decode(await file.arrayBuffer());
+  const mapping: Mapping = (await import("smol-toml")).parse(text);
+  check(mapping, MAPPING, "");
+  for (const [name, source] of Object.entries(mapping.fields ?? {})) {
+    if (!isText(source)) check(source, RULE, `fields.${name}`);
+  }
+  return mapping;
+}

@@ -1,0 +1,187 @@
+/** The parts that all imports show: the steps, the file, and the rows with their errors. */
+import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
+import { useFormat, useText } from "../text";
+import { Export } from "../ui/Export";
+import { Note } from "../ui/feedback";
+import { Button, Field } from "../ui/fields";
+import { FileDrop } from "../ui/FileDrop";
+import type { Cell } from "../ui/files";
+import { Actions, Facts } from "../ui/layout";
+import { type Column, type Span, Table } from "../ui/tables";
+import css from "./import.module.css";
+import { MAX_FILE_MIB, type Reading, type ReadRow, type RowError, type Upload } from "./reading";
+
+export type Step = "file" | "columns" | "preview" | "write" | "publish";
+
+/** The list of steps. It takes the focus when the step changes, because the button that was pressed is gone. */
+export function Steps({ steps, current }: { steps: Step[]; current: Step }): ReactElement {
+  const [t, list] = [useText("import"), useRef<HTMLOListElement>(null)];
+  useEffect(() => {
+    if (document.activeElement === document.body) list.current?.focus();
+  }, [current, list]);
+  return (
+    <ol ref={list} className={css.steps} aria-label={t("steps")} tabIndex={-1}>
+      {steps.map((it) => (
+        <li key={it} aria-current={it === current ? "step" : undefined}>
+          {t(`step.${it}`)}
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+export function FileField(props: { value?: Upload; onChange: (file: Upload | undefined) => void }): ReactElement {
+  const t = useText("import", "common");
+  const [problem, setProblem] = useState<"tooLarge" | "unreadable">();
+  async function take(file: File | undefined): Promise<void> {
+    if (!file) return;
+    const isTooLarge = file.size > MAX_FILE_MIB << 20;
+    // The bytes are copied now, because a browser refuses to read a file that was saved again after it was chosen.
+    const buffer = isTooLarge ? undefined : await file.arrayBuffer().catch(() => undefined);
+    setProblem(buffer ? undefined : isTooLarge ? "tooLarge" : "unreadable");
+    props.onChange(buffer && { name: file.name, bytes: new Uint8Array(buffer) });
+  }
+  const limit = { size: MAX_FILE_MIB };
+  return (
+    <Field label={t("file")} hint={t("fileHint", limit)} error={problem && t(problem, limit)}>
+      {(control) => (
+        <FileDrop {...control} onFile={take} ref={(it) => it?.setCustomValidity(props.value ? "" : t("chooseFile"))}>
+          <p role="status">{props.value && <strong>{props.value.name}</strong>}</p>
+          <span>{t("drop")}</span>
+        </FileDrop>
+      )}
+    </Field>
+  );
+}
+
+/** Says how the node read the file. */
+export function HowRead({ file, reading }: { file: Upload; reading: Reading }): ReactElement {
+  const t = useText("import", "common");
+  const { format, encoding, sheet, heading_line } = reading;
+  return (
+    <div className={css.read}>
+      <Facts
+        items={[
+          [t("file"), file.name],
+          [t("format"), t.code("format", format)],
+          [t("option.encoding"), encoding],
+          [t("option.sheet"), sheet],
+          [t("option.heading_row"), !format.startsWith("JSON") && heading_line],
+        ]}
+      />
+    </div>
+  );
+}
+
+/** A translated sentence, and the node's own detail in English. */
+export function Problem({ detail, children }: { detail: string; children: ReactNode }): ReactElement {
+  return (
+    <div role="alert">
+      <Note tone="suspended">
+        <p>{children}</p>
+        <p lang="en" className={css.detail}>
+          <small>{detail}</small>
+        </p>
+      </Note>
+    </div>
+  );
+}
+
+export function Notices({ notices = [] }: Pick<Reading, "notices">): ReactElement {
+  const t = useText("import");
+  return (
+    <>
+      {notices.map(({ code, detail }) => (
+        <Note key={detail} tone="suspended">
+          <p>{t.code("notice", code)}</p>
+          <small lang="en">{detail}</small>
+        </Note>
+      ))}
+    </>
+  );
+}
+
+const MAX_ERRORS_SHOWN = 5;
+
+/** The errors of a row: the column, the value and the cause, and the line if the record has several. */
+export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
+  const t = useText("import");
+  return (
+    <ul className={css.errors}>
+      {errors.slice(0, MAX_ERRORS_SHOWN).map(({ line, position, field, value, reason, hint }, at) => (
+        <li key={at}>
+          {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
+          {field && <strong>{field} </strong>}
+          {value && <q>{value}</q>} <span lang="en">{reason}</span>
+          <small lang="en">{hint}</small>
+        </li>
+      ))}
+      {errors.length > MAX_ERRORS_SHOWN && <li>{t("moreErrors", { count: errors.length - MAX_ERRORS_SHOWN })}</li>}
+    </ul>
+  );
+}
+
+export function DownloadErrors({ rows }: { rows: readonly Pick<ReadRow, "errors" | "reference">[] }): ReactElement {
+  const t = useText("import");
+  function cells(): Cell[][] {
+    const errors = rows.flatMap(({ errors, reference }) => errors.map((it) => ({ ...it, reference })));
+    const names: (keyof RowError | "reference")[] = ["line", "field", "value", "reason", "hint"];
+    if (errors[0]?.position) names.push("position");
+    if (errors.some((it) => it.reference)) names.unshift("reference");
+    return [names, ...errors.map((it) => names.map((name) => it[name] ?? ""))];
+  }
+  return <Export label={t("downloadErrors")} name="errors" rows={cells} />;
+}
+
+const PAGE_ROWS = 50;
+
+interface RowsProps<T> {
+  label: string;
+  rows: readonly T[];
+  columns: (Column<T> | false)[];
+  span?: Span<T>;
+}
+
+/** Rows of the file with their lines, or their positions if they share a line, one page at a time. */
+export function Rows<T extends Pick<ReadRow, "lines" | "position">>({
+  label,
+  rows,
+  columns,
+  span,
+}: RowsProps<T>): ReactElement {
+  const [t, format] = [useText("import"), useFormat()];
+  const [page, setPage] = useState(0);
+  const last = Math.ceil(rows.length / PAGE_ROWS) - 1;
+  const lines = ({ lines, position }: T): string => {
+    const [from, to] = position ? [position, position + lines.length - 1] : [lines[0], lines.at(-1)];
+    return lines.length > 1 ? `${from}–${to}` : String(from);
+  };
+  const go = (name: "first" | "previous" | "next" | "last", to: number): ReactElement => {
+    const target = Math.max(0, Math.min(to, last));
+    return (
+      <Button aria-disabled={target === page} onClick={() => setPage(target)}>
+        {t(`page.${name}`)}
+      </Button>
+    );
+  };
+  return (
+    <div className={css.rows}>
+      <Table
+        label={label}
+        empty={t("noRows")}
+        rows={rows.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)}
+        span={span}
+        columns={[{ title: t(rows[0]?.position ? "position" : "line"), text: lines }, ...columns]}
+      />
+      {last > 0 && (
+        <Actions>
+          {go("first", 0)}
+          {go("previous", page - 1)}
+          <span role="status">{t("page", { page: format.number(page + 1), pages: format.number(last + 1) })}</span>
+          {go("next", page + 1)}
+          {go("last", last)}
+        </Actions>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,50 @@
+/** Has the node read a file. Reading changes nothing. */
+import { api, ApiError, ok, type Schemas } from "../api/client";
+import type { Mapping } from "./mapping";
+
+export type Reading = Schemas["ImportPreviewAnswer"];
+export type ReadRow = Schemas["ImportRowAnswer"];
+export type RowError = Schemas["ImportErrorAnswer"];
+
+/** The imports that have a mapping, and write rows. */
+export type RowKind = "authorizations" | "control-result";
+
+/** The tables that have a mapping. Declarations are scored, not written. */
+export type MappedKind = RowKind | "declarations";
+
+export interface Upload {
+  name: string;
+  bytes: Uint8Array<ArrayBuffer>;
+}
+
+type Settings = Omit<Schemas["ImportForm"], "file" | "mapping"> & { mapping?: Mapping };
+
+/** The node's limit. */
+export const MAX_FILE_MIB = 32;
+
+function base64(bytes: Upload["bytes"]): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(String(reader.result).split(",")[1] ?? "");
+    reader.onerror = () => reject(reader.error);
+    reader.readAsDataURL(new Blob([bytes]));
+  });
+}
+
+export async function read(kind: MappedKind | "table", file: Upload, settings: Settings): Promise<Reading> {
+  const body = { ...settings, file: await base64(file.bytes) };
+  return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
+    (error: unknown) => {
+      // The hint names the option that settles the cause, and pages show only the detail of a translated error.
+      throw error instanceof ApiError && error.code === "bad-file"
+        ? new ApiError(error.code, `${error.message}; ${error.hint}`)
+        : error;
+    },
+  );
+}
+
+export const isBad = (row: ReadRow): boolean => row.errors.length > 0;
+
+/** Counts the file's rows. A record may be merged from several. */
+export const countRows = (rows: readonly { lines: number[] }[]): number =>
+  rows.reduce((sum, it) => sum + it.lines.length, 0);

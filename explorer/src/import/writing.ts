@@ -1,0 +1,157 @@
+/** Writes the rows of an import in batches. An interrupted import continues with the rows that are not confirmed. */
+import { api, ApiError, ok, type Schemas, WAIT } from "../api/client";
+import { isBad, type Reading, type ReadRow, type RowError, type RowKind } from "./reading";
+
+export type Outcome = "imported" | "proposed" | "unchanged" | "refused" | "skipped";
+
+/** One authorization or record. Its `request` and its `document` are removed when their outcome is known. */
+export interface Task extends Pick<ReadRow, "lines" | "position" | "errors" | "request" | "document"> {
+  outcome: Outcome;
+  /** The version of the record with which the preview compared `document`. */
+  follows?: number;
+  /** The reason why a valid row is left out, in whole or in part. */
+  omitted?: "earlier" | "withdrawn";
+  /** Whether the request was sent without a final result, so that the ledger may have the change. */
+  doubtful?: boolean;
+}
+
+const BATCH_ROWS = 200;
+/** A request has at most 4 MiB, and a character has at most three bytes. */
+const BATCH_CHARACTERS = 1_000_000;
+/** Rows that the node could not take yet, for example because of its rate limit, are sent this often. */
+const ATTEMPTS = 5;
+const PAUSE_MS = 1_000;
+/** An earlier attempt may have made the change. */
+const PERHAPS_DONE = ["number-taken", "nothing-to-amend", "duplicate"];
+
+export const isOpen = (task: Pick<Task, "request" | "document">): boolean => Boolean(task.request ?? task.document);
+
+/** Whether the row would undo a later change. */
+export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === "earlier";
+
+/** `restore` is the user's consent to rows that repeat an earlier version. */
+export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
+  rows.map((row) => {
+    const { lines, position, errors, request, comparison } = row;
+    if (isBad(row)) return { lines, position, errors, outcome: "skipped" };
+    const verdict = comparison?.verdict;
+    const omitted = verdict === "withdrawn" || (verdict === "earlier" && !restore) ? verdict : undefined;
+    const document = omitted || verdict === "unchanged" ? undefined : row.document;
+    return {
+      lines,
+      position,
+      errors,
+      request,
+      document,
+      follows: comparison?.newest,
+      omitted,
+      outcome: omitted ? "skipped" : "unchanged",
+    };
+  });
+
+/** Closes the open requests that a new comparison finds on the ledger. The others still follow the previewed version. */
+export function compare(tasks: Task[], { rows, problem }: Reading): void {
+  if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
+  for (const [at, task] of tasks.entries()) {
+    // The same file gives the same rows in the same order. Lines do not identify rows: JSON may be one line.
+    const row = rows[at];
+    if (!task.request || !row) continue;
+    if (isBad(row)) refuse(task, row.errors);
+    else {
+      if (task.doubtful && !row.request) task.outcome = "imported";
+      Object.assign(task, { request: row.request && task.request, doubtful: false });
+    }
+  }
+}
+
+/** If only the name of an imported authorization is refused, the row stays imported and has an error. */
+function refuse(task: Task, errors: RowError[]): void {
+  const outcome = task.outcome === "imported" ? "imported" : "refused";
+  Object.assign(task, { outcome, errors, request: undefined, document: undefined });
+}
+
+const errorAt = (task: Task, field: string, reason: string, hint = ""): RowError => ({
+  line: task.lines[0] ?? 0,
+  position: task.position,
+  field,
+  value: "",
+  reason,
+  hint,
+});
+
+const refuseWith = (task: Task, { code, detail, hint }: Schemas["Problem"]): void =>
+  refuse(task, [errorAt(task, "", `${detail} [${code}]`, hint)]);
+
+async function sendRequests(tasks: Task[]): Promise<void> {
+  if (tasks.length === 0) return;
+  for (const task of tasks) task.doubtful = true;
+  const body = { mode: "skip-bad" as const, rows: tasks.map((it) => it.request as never) };
+  const { results } = await ok(api.POST("/v1/aeo/authorizations/batch", { params: WAIT, body }));
+  tasks.forEach((task, at) => {
+    const result = results[at];
+    if (!result) return;
+    if (!("error" in result)) {
+      if (result.status === "committed") Object.assign(task, { outcome: "imported", request: undefined });
+    } else if (result.error.retryable) task.doubtful = false;
+    else if (!PERHAPS_DONE.includes(result.error.code)) refuseWith(task, result.error);
+  });
+}
+
+async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
+  if (tasks.length === 0) return;
+  const [type, complete] = kind === "authorizations" ? ["aeo", undefined] : [kind, true];
+  const params = { path: { type }, query: { ...WAIT.query, complete } };
+  const body = {
+    mode: "skip-bad" as const,
+    records: tasks.map((it) => it.document as never),
+    follows: tasks.map((it) => it.follows ?? null),
+  };
+  for (const task of tasks) task.doubtful = true;
+  const { results } = await ok(api.POST("/v1/records/{type}", { params, body }));
+  tasks.forEach((task, at) => {
+    const { outcome, faults = [], error, transaction } = results[at] ?? {};
+    if (faults.length > 0)
+      refuse(
+        task,
+        faults.map((it) => errorAt(task, it.pointer.slice(1), it.hint)),
+      );
+    else if (error?.retryable) task.doubtful = false;
+    else if (error) refuseWith(task, error);
+    else if (outcome === "proposed") Object.assign(task, { outcome, document: undefined });
+    else if (outcome === "unchanged") task.document = undefined;
+    else if (transaction?.status === "committed") Object.assign(task, { outcome: "imported", document: undefined });
+  });
+}
+
+function* batches(tasks: Task[]): Generator<Task[]> {
+  let [batch, size] = [[] as Task[], 0];
+  for (const task of tasks) {
+    const length = JSON.stringify([task.request, task.document]).length;
+    if (batch.length === BATCH_ROWS || (batch.length > 0 && size + length > BATCH_CHARACTERS)) {
+      yield batch;
+      [batch, size] = [[], 0];
+    }
+    batch.push(task);
+    size += length;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** Writes the open tasks until `signal` stops it. Throws at the first batch that is not confirmed. */
+export async function write(kind: RowKind, tasks: Task[], signal: AbortSignal, onProgress: () => void): Promise<void> {
+  for (const batch of batches(tasks.filter(isOpen))) {
+    for (let attempt = 1; batch.some(isOpen); attempt++) {
+      if (signal.aborted) return;
+      if (attempt > ATTEMPTS) throw new ApiError("overloaded");
+      if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      await sendRequests(batch.filter((it) => it.request));
+      // The node files a name only for an authorization that is on the ledger.
+      await sendDocuments(
+        kind,
+        batch.filter((it) => it.document && !it.request),
+      );
+      onProgress();
+      if (batch.some((it) => isOpen(it) && it.doubtful)) throw new ApiError("still-pending");
+    }
+  }
+}

@@ -1,0 +1,38 @@
+/** The notes around a page's verdict: an earlier version, an ended agreement, and missing content. */
+import type { ReactElement, ReactNode } from "react";
+import { Link, useLocation } from "wouter";
+import { useText } from "../text";
+import { Note } from "../ui/feedback";
+import { Button } from "../ui/fields";
+import { reload, type Shown } from "./record";
+
+export function Notices({
+  subject,
+  record,
+  version,
+  children,
+}: Shown & { version?: number; children: ReactNode }): ReactElement {
+  const [t, c, [path]] = [useText("records"), useText("common"), useLocation()];
+  return (
+    <>
+      {version && (
+        <Note tone="suspended">
+          {t("earlier", { version })} <Link href={path}>{t("showCurrent")}</Link>
+        </Note>
+      )}
+      {children}
+      {record.sharing?.agreements.length === 0 && <Note tone="suspended">{t("uncovered")}</Note>}
+      {record.partial && <p>{t("partial")}</p>}
+      {!record.record && (
+        <Note>
+          <p>{t(record.lost ? "lost" : "notHeld")}</p>
+          {!record.withdrawn && !record.lost && (
+            <Button kind="link" onClick={() => reload(subject)}>
+              {c("retry")}
+            </Button>
+          )}
+        </Note>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,78 @@
+/** The list of the control results that this node holds. It reads outlines, so no read is reported to the owners. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { api, ok } from "../api/client";
+import { useText } from "../text";
+import { Day, Member, Status } from "../ui/marks";
+import { List } from "../ui/tables";
+import css from "./records.module.css";
+import { factsOf, pathOf, type Result, toneOf, type } from "./results";
+import { Uncovered } from "./Uncovered";
+import { useWords } from "./words";
+
+const PAGE = 50;
+/** The largest page of outlines. */
+const MAX_PAGE = 1000;
+
+export function ResultList({
+  query,
+  empty,
+  narrow,
+}: {
+  query: { identifier?: string; limit?: number };
+  empty: string;
+  /** Whether the list has room only for the number of a chapter. */
+  narrow?: boolean;
+}): ReactElement {
+  const [t, c, words] = [useText("controls", "resultFields", "codes"), useText("common"), useWords()];
+  const finding = (it: Result): string => (it.withdrawn ? c("withdrawn") : t.code("finding", factsOf(it).finding));
+  const categories = (it: Result): string =>
+    factsOf(it)
+      .categories.map((code) => t.code("category", code))
+      .join(", ");
+  return (
+    <List<Result>
+      label={t("results")}
+      queryKey={["controls", "list", query]}
+      exportAs="control-results"
+      empty={empty}
+      load={async (cursor, forExport) => {
+        const limit = forExport ? MAX_PAGE : (query.limit ?? PAGE);
+        const params = { path: { type }, query: { ...query, limit, cursor, outline: true } };
+        const page = await ok(api.GET("/v1/records/{type}", { params }));
+        return { rows: page.records, next: page.next };
+      }}
+      columns={[
+        {
+          title: t("field.reference"),
+          text: (it) => it.reference ?? it.id,
+          cell: (it) => (
+            <Link className={css.reference} href={pathOf(it)}>
+              {it.reference ?? `${it.id.slice(0, 8)}…`}
+            </Link>
+          ),
+        },
+        { title: c("date"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
+        {
+          title: c("administration"),
+          text: (it) => it.member,
+          cell: (it) => (
+            <>
+              <Member id={it.member} />
+              <Uncovered sharing={it.sharing} />
+            </>
+          ),
+        },
+        { title: t("finding"), text: finding, cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status> },
+        { title: t("category"), text: categories },
+        {
+          title: t("hsChapter"),
+          text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
+          cell: (it) =>
+            factsOf(it).chapter > 0 &&
+            (narrow ? factsOf(it).chapter : <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>),
+        },
+      ]}
+    />
+  );
+}

@@ -1,0 +1,15 @@
+/** The mark in a list for a partner's record that no agreement covers any longer. */
+import type { ReactElement } from "react";
+import type { Schemas } from "../api/client";
+import { useText } from "../text";
+import { Status } from "../ui/marks";
+
+export function Uncovered({ sharing }: { sharing: Schemas["Sharing"] | null | undefined }): ReactElement | null {
+  const t = useText("records");
+  if (sharing?.agreements.length !== 0) return null;
+  return (
+    <div>
+      <Status tone="suspended">{t("noAgreementInForce")}</Status>
+    </div>
+  );
+}

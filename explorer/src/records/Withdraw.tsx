@@ -1,0 +1,58 @@
+/** A supervisor's button that withdraws the newest version of an own record, or erases a withdrawn one. */
+import { type ReactElement, useState } from "react";
+import { api, filed, ok, WAIT } from "../api/client";
+import { useSession } from "../api/session";
+import { useText } from "../text";
+import { announce, Note } from "../ui/feedback";
+import { Button, Select } from "../ui/fields";
+import { FormDialog } from "../ui/forms";
+import { useDraft } from "../ui/state";
+import { type Json, textAt } from "./json";
+import { reload, type Shown } from "./record";
+
+const REASONS = ["mistake", "duplicate", "overturned", "rights"];
+
+export function Withdraw({ subject, record }: Shown): ReactElement {
+  const [t, { can }] = [useText("records", "common"), useSession()];
+  // The version that the page showed when the dialog opened.
+  const [follows, setFollows] = useState<number>();
+  // A withdrawn record can only be withdrawn again for erasure.
+  const [reasons, action] = record.withdrawn ? [["rights"], t("erase")] : [REASONS, t("withdraw")];
+  const draft = useDraft(`withdraw:${record.id}`, { reason: "" });
+  async function submit(): Promise<void> {
+    const params = { ...WAIT, path: { type: subject.type, id: record.id } };
+    const sent = api.POST("/v1/records/{type}/{id}/withdraw", { params, body: { ...draft.value, follows } });
+    if ((await sent.catch(() => undefined))?.error?.code === "not-newest") await reload(subject);
+    const { outcome } = filed(await ok(sent));
+    draft.clear();
+    announce(t(outcome === "proposed" ? "proposed" : "withdrew"));
+    await reload(subject);
+  }
+  const title = `${action}: ${textAt(record.record as Json, "/reference") || `${record.id.slice(0, 8)}…`}`;
+  return (
+    <>
+      {record.withdrawn !== "rights" && can("supervisor") && (
+        <Button onClick={() => setFollows(record.version)}>{action}</Button>
+      )}
+      {follows !== undefined && (
+        <FormDialog
+          title={title}
+          submit={action}
+          draft={draft}
+          danger
+          onSubmit={submit}
+          onClose={() => setFollows(undefined)}
+        >
+          <p>{t("withdrawHint")}</p>
+          <Select
+            label={t("reason")}
+            options={reasons.map((it) => [it, t.code("withdrawal", it)])}
+            required
+            {...draft.bind("reason")}
+          />
+          {draft.value.reason === "rights" && <Note tone="ended">{t("eraseHint")}</Note>}
+        </FormDialog>
+      )}
+    </>
+  );
+}

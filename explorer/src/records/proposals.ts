@@ -1,0 +1,37 @@
+/** Proposals that await four-eyes approval. */
+import { useQuery } from "@tanstack/react-query";
+import { api, ok, type Schemas } from "../api/client";
+import { type Role, useSession } from "../api/session";
+import { allPages } from "../ui/tables";
+
+/** The records of one section. */
+export interface Subject {
+  type: string;
+  /** The first element of the section's query keys. */
+  section: string;
+  /** The roles that file these records. */
+  authors: Role[];
+}
+
+export const pending = (type: string, query: { cursor?: string; limit?: number }): Promise<Schemas["WaitingAnswer"]> =>
+  ok(api.GET("/v1/records/{type}/pending", { params: { path: { type }, query } }));
+
+export const allPending = (type: string): Promise<Schemas["WaitingProposal"][]> =>
+  allPages((cursor) => pending(type, { cursor, limit: 100 }).then((page) => ({ rows: page.pending, next: page.next })));
+
+/** Whether a proposal has this reference. Authors may replace their own proposals, which a new entry does not intend. */
+export async function isProposed(type: string, reference: string): Promise<boolean> {
+  return (await allPending(type)).some((it) => it.record?.reference === reference);
+}
+
+/** Whether any proposal awaits approval. The API does not say whether the node requires approvals. */
+export function useHasProposals({ type, section, authors }: Subject): boolean {
+  const { can } = useSession();
+  const { data } = useQuery({
+    queryKey: [section, "has-proposals"],
+    queryFn: () => pending(type, { limit: 1 }).then((page) => page.pending.length > 0 || Boolean(page.next)),
+    enabled: can("supervisor", ...authors),
+    staleTime: 60_000,
+  });
+  return data ?? false;
+}

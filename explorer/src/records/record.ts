@@ -1,0 +1,14 @@
+/** One version of a private record, as its page passes it to the shared parts. */
+import { queries, type Schemas } from "../api/client";
+import { isObject, type JsonObject } from "./json";
+import type { Subject } from "./proposals";
+
+export interface Shown {
+  subject: Subject;
+  record: Schemas["RecordAnswer"];
+}
+
+export const documentOf = ({ record }: { record?: unknown }): JsonObject | undefined =>
+  isObject(record) ? record : undefined;
+
+export const reload = ({ section }: Subject): Promise<void> => queries.invalidateQueries({ queryKey: [section] });

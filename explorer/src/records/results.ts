@@ -1,0 +1,39 @@
+/** Control results as the API returns them. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import { api, ok, queries, type Schemas } from "../api/client";
+import type { Tone } from "../ui/marks";
+import type { Subject } from "./proposals";
+
+export const type = "control-result";
+export const RESULTS: Subject = { type, section: "controls", authors: ["inspector", "officer"] };
+export const FINDINGS = ["conforming", "minor", "discrepancy", "not-verified"] as const;
+
+export type Id = { member: string; id: string };
+export type Result = Schemas["RecordAnswer"];
+type Facts = Extract<Schemas["FactsAnswer"], { finding: string }>;
+
+export const factsOf = (result: Result): Facts => result.public.facts as Facts;
+export const pathOf = ({ member, id }: Id): string => `/controls/${member}/${id}`;
+
+const TONES: Record<string, Tone> = { conforming: "valid", minor: "suspended", discrepancy: "ended" };
+export const toneOf = (result: Result): Tone =>
+  (result.withdrawn ? undefined : TONES[factsOf(result).finding]) ?? "neutral";
+
+const [ARRIVAL_MS, MAX_READS] = [2_000, 10];
+
+/** Reads one version, by default the newest. With `follows`, a change of this result repeats the read. */
+export function useResult({ member, id }: Id, version?: number, follows = false): UseQueryResult<Result> {
+  return useQuery({
+    queryKey: ["controls", "result", member, id, version],
+    queryFn: () =>
+      ok(api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query: { member, version } } })),
+    gcTime: 0,
+    meta: { follows },
+    // A partner's new version arrives shortly after its event. A response without content is not reported as a read.
+    refetchInterval: ({ state: { data, dataUpdateCount } }) =>
+      Boolean(data && !data.record && !data.withdrawn && dataUpdateCount < MAX_READS) && ARRIVAL_MS,
+  });
+}
+
+/** Reloads what the section shows, after the user changed a result or a proposal. */
+export const reload = (): Promise<void> => queries.invalidateQueries({ queryKey: ["controls"] });

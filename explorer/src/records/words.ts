@@ -1,0 +1,97 @@
+/** Puts the fields and values of a control result into words. */
+import chapters from "../../../schemas/codes/hs-chapters.json";
+import { usePerson } from "../api/session";
+import { useFormat, useLanguage, useText } from "../text";
+import type { Options } from "../ui/fields";
+import { get, isIndex, isObject, type Json, nameOf, names, steps, textAt } from "./json";
+import { choicesAt, CODE_LISTS, DECIMALS, fieldsOf, ruleAt } from "./schema";
+
+export interface Words {
+  /** The title of a field, or of an entry of a list. */
+  label: (pointer: string) => string;
+  /** The titles that lead to a field, such as "Irregularity 1 › Severity". */
+  path: (pointer: string) => string;
+  value: (pointer: string, value: Json | undefined) => string;
+  options: (pointer: string) => Options | undefined;
+  /** A chapter of the Harmonized System. */
+  chapter: (number: number) => string;
+}
+
+export function useWords(): Words {
+  const [t, format, language, person] = [useText("resultFields", "codes"), useFormat(), useLanguage(), usePerson()];
+
+  function label(pointer: string): string {
+    const [name, last = ""] = [nameOf(pointer), steps(pointer).at(-1)];
+    if (isIndex(last) && t.has(`entry.${name}`)) return t(`entry.${name}` as "entry.lines", { n: Number(last) + 1 });
+    const qualified = names(pointer).slice(-2).join(".");
+    return t.code("field", t.has(`field.${qualified}`) ? qualified : name);
+  }
+
+  function path(pointer: string): string {
+    const all = steps(pointer);
+    const titles = all.flatMap((_, at) =>
+      isIndex(all[at + 1] ?? "") ? [] : label(`/${all.slice(0, at + 1).join("/")}`),
+    );
+    return [...new Set(titles)].join(" › ");
+  }
+
+  function choice(prefix: string, code: string): string {
+    // A code that is newer than its translation has the English text of its list.
+    const fallback = CODE_LISTS[prefix]?.find((it) => it.code === code)?.text ?? code.toUpperCase().replace("-", " ");
+    const text = t.has(`${prefix}.${code}`) ? t.code(prefix, code) : fallback;
+    return prefix === "control-results" ? `${code} ${text}` : text;
+  }
+
+  /** Formats a decimal without rounding it. */
+  function decimal(text: string): string {
+    const [, whole, fraction] = /^(\d+)(?:\.(\d+))?$/.exec(text) ?? [];
+    if (!whole) return text;
+    return BigInt(whole).toLocaleString(language.locale) + (fraction ? format.number(0.5).charAt(1) + fraction : "");
+  }
+
+  function scalar(pointer: string, text: string): string {
+    const [choices, { kind = "" }] = [choicesAt(pointer), ruleAt(pointer)];
+    if (choices) return choice(choices.prefix, text);
+    if (kind === "country") return format.country(text);
+    if (kind === "time") return format.time(text);
+    if (kind === "pseudonym") return person(text) ?? `${text.slice(0, 8)}…`;
+    if (kind === "hs") return text.replace(/^(\d{4})(\d\d)$/, "$1.$2");
+    if (kind === "unit" && t.has(`units.${text}`)) return text === "KGM" ? "kg" : t.code("units", text).toLowerCase();
+    return DECIMALS.includes(kind) ? decimal(text) : text;
+  }
+
+  function value(pointer: string, json: Json | undefined): string {
+    if (json === undefined || json === null) return "";
+    if (Array.isArray(json)) {
+      const entries = json.map((it, at) => value(`${pointer}/${at}`, it));
+      return entries.filter(Boolean).join(json.some(isObject) ? "\n" : ", ");
+    }
+    if (!isObject(json)) return scalar(pointer, String(json));
+    const part = (name: string): string => value(`${pointer}/${name}`, json[name]);
+    const joined = (separator: string, ...parts: string[]): string => parts.filter(Boolean).join(separator);
+    if ("amount" in json) return joined(" ", part("amount"), part("unit"), part("currency"));
+    if ("scheme" in json) return joined(": ", part("role"), joined(" ", part("scheme"), textAt(json, "/value")));
+    if ("verdict" in json) {
+      const line = part("line") && `${t("field.line")} ${part("line")}`;
+      return joined(": ", joined(", ", part("type"), line), joined(" → ", part("verdict"), part("found")));
+    }
+    const present = fieldsOf(pointer).filter((it) => get(json, `/${nameOf(it)}`) !== undefined);
+    return present.map((it) => `${label(it)}: ${part(nameOf(it))}`).join("\n");
+  }
+
+  function options(pointer: string): Options | undefined {
+    const choices = choicesAt(pointer);
+    const all = choices?.values.map((it) => [it, choice(choices.prefix, it)] as const);
+    // A long list is easier to search, and to type into, in alphabetical order.
+    return all && all.length > 12 ? all.toSorted((a, b) => a[1].localeCompare(b[1], language.locale)) : all;
+  }
+
+  function chapter(number: number): string {
+    const code = String(number).padStart(2, "0");
+    // The titles of the chapters exist only in English.
+    const title = language.code === "en" && chapters.codes.find((it) => it.code === code)?.text.split(/[;,]/)[0];
+    return title ? `${code} ${title}` : t("chapter", { number: code });
+  }
+
+  return { label, path, value, options, chapter };
+}

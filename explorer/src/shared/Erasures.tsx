@@ -1,0 +1,65 @@
+/** Own records that were withdrawn for erasure, and whose erasure a partner has not yet confirmed. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../api/client";
+import { useSession } from "../api/session";
+import { recordPath } from "../records/paths";
+import { useText } from "../text";
+import { ErrorNote, Note } from "../ui/feedback";
+import { Section } from "../ui/layout";
+import { Hash, Member, Time, useMembers } from "../ui/marks";
+import { Table } from "../ui/tables";
+
+/** Deliveries cause no ledger events, so the status is polled. */
+const POLL_MS = 5_000;
+
+export const useExchange = (): UseQueryResult<Schemas["ExchangeAnswer"]> =>
+  useQuery({ queryKey: ["exchange"], queryFn: () => ok(api.GET("/v1/exchange")), refetchInterval: POLL_MS, gcTime: 0 });
+
+/** Shows nothing while no erasure is outstanding. */
+export function OutstandingErasures(): ReactElement | null {
+  const [t, { data, error }] = [useText("sharing"), useExchange()];
+  if (!error) return data?.erasures?.length ? <Erasures of={data.erasures} /> : null;
+  return (
+    <Section title={t("erasures")}>
+      <ErrorNote error={error} />
+    </Section>
+  );
+}
+
+export function Erasures({ of }: { of: Schemas["OutstandingErasures"][] }): ReactElement {
+  const [t, words, members, session] = [useText("sharing", "common"), useText("ledger"), useMembers(), useSession()];
+  const rows = of.flatMap(({ member, records }) => records.map((it) => ({ ...it, member })));
+  return (
+    <Section title={t("erasures")}>
+      {of.length > 0 && (
+        <Note tone="suspended">
+          {of.map(({ member, count, records }) => (
+            <p key={member}>
+              {t("unerased", { partner: members.name(member), count })}{" "}
+              {count > records.length && t("someListed", { count: records.length })}
+            </p>
+          ))}
+        </Note>
+      )}
+      <Table
+        label={t("unerasedRecords")}
+        rows={rows.sort((a, b) => a.since_ms - b.since_ms)}
+        empty={t("noErasures")}
+        columns={[
+          {
+            title: t("record"),
+            cell: ({ type, id }) => (
+              <>
+                {words.code("record", type)}{" "}
+                <Hash value={id} href={recordPath(session, { type, member: session.member, id })} />
+              </>
+            ),
+          },
+          { title: t("partner"), cell: (it) => <Member id={it.member} /> },
+          { title: t("withdrawnAt"), cell: (it) => <Time at={it.since_ms} /> },
+        ]}
+      />
+    </Section>
+  );
+}

@@ -1,0 +1,53 @@
+/** A field that takes a file, dropped or chosen, and yields its digest. The file never leaves the browser. */
+import { type ReactElement, useEffect, useRef, useState } from "react";
+import { digestOf } from "../api/files";
+import { useText } from "../text";
+import { Field } from "./fields";
+import { FileDrop } from "./FileDrop";
+
+export interface Hashed {
+  name: string;
+  digest: string;
+}
+
+interface Props {
+  label: string;
+  value?: Hashed | null;
+  onChange: (file: Hashed) => void;
+  optional?: boolean;
+}
+
+export function FileDigest({ label, value, onChange, optional }: Props): ReactElement {
+  const t = useText("documents", "common");
+  const [share, setShare] = useState<number>();
+  const [failed, setFailed] = useState(false);
+  const running = useRef<AbortController>(null);
+  useEffect(() => () => running.current?.abort(), []);
+
+  async function take(file: File | undefined): Promise<void> {
+    if (!file) return;
+    running.current?.abort();
+    const { signal } = (running.current = new AbortController());
+    const digest = await digestOf(file, signal, setShare).catch(() => undefined);
+    if (signal.aborted) return;
+    setShare(undefined);
+    setFailed(!digest);
+    if (digest) onChange({ name: file.name, digest });
+  }
+  // A form must not submit the previous file's digest while the next file is read.
+  const incomplete = share !== undefined || (!optional && !value);
+  return (
+    <Field label={label} optional={optional} hint={t("staysHere")} error={failed ? t("unreadable") : undefined}>
+      {(control) => (
+        <FileDrop
+          {...control}
+          onFile={take}
+          ref={(input) => input?.setCustomValidity(incomplete ? t("chooseFile") : "")}
+        >
+          <p role="status">{share === undefined ? value && <strong>{value.name}</strong> : t("reading", { share })}</p>
+          <span>{t("drop")}</span>
+        </FileDrop>
+      )}
+    </Field>
+  );
+}
