@@ -10,7 +10,7 @@ use precinto_client::{
 };
 use precinto_import::{
     Place,
-    aeo::{Row, renamed},
+    aeo::{NameRefusal, NamedRecord, Naming, Row},
 };
 use serde::Serialize;
 use serde_json::{
@@ -79,8 +79,8 @@ pub struct NotKept {
     cause: String,
 }
 
-/// A row whose name is to be filed, with the version and the changed document of the operator's record, if any.
-type Wanted<'a> = (&'a Row, Option<(u32, Value)>);
+/// A row whose name is to be filed, with the document and the version that the document follows (0 for a new record).
+type Wanted<'a> = (&'a Row, (u32, Value));
 
 impl Names {
     /// Compares the names of `rows` with the member's records, and files the difference unless this is a dry run.
@@ -134,17 +134,10 @@ impl Names {
             let page = client.find_records(AEO, &filter, cursor.as_deref(), limit).await?;
             for kept in &page.records {
                 let Some((row, record)) = take(&mut open, kept.record.as_deref()) else { continue };
-                let to = row.name.clone().unwrap_or_default();
-                let Some(changed) = renamed(&record, &to) else {
-                    self.unchanged += 1;
-                    continue;
-                };
-                let from = record["names"][0]["name"].as_str().unwrap_or_default().to_owned();
-                let number = row.number.clone();
-                self.to_amend.push(Renaming { place: row.place, number, from, to });
-                if !options.no_amend {
-                    wanted.push((row, Some((kept.version, changed))));
-                }
+                let document = self.decide(row, NamedRecord::Filed(&record));
+                wanted.extend(
+                    document.filter(|_| !options.no_amend).map(|it| (row, (kept.version, it))),
+                );
             }
             cursor = page.next;
             if cursor.is_none() {
@@ -154,22 +147,33 @@ impl Names {
         let mut new: Vec<&'a Row> = open.into_values().collect();
         new.sort_unstable_by_key(|row| row.place);
         for row in new {
-            if row.identifier.is_none() {
-                let reason = "a new record needs the operator's identifier";
-                self.skip(row, reason, reason, "add scheme and identifier");
-            } else if is_behind {
-                // The missing record may be this operator's, and must not be overwritten.
-                let reason = "this node does not have all of your administration's aeo records";
-                self.skip(row, reason, reason, "import the file again later, or at another node");
-            } else {
-                self.new += 1;
-                wanted.push((row, None));
-            }
+            wanted.extend(
+                self.decide(row, NamedRecord::Absent { is_behind }).map(|it| (row, (0, it))),
+            );
         }
         self.to_amend.sort_unstable_by_key(|it| it.place);
         wanted.sort_unstable_by_key(|(row, _)| row.place);
         self.skip_earlier(client, &mut wanted, options.restore).await?;
         Ok(wanted)
+    }
+
+    /// Counts the decision on a row's name, and returns the document to file.
+    fn decide(&mut self, row: &Row, record: NamedRecord<'_>) -> Option<Value> {
+        match Naming::of(row, record) {
+            Ok(Naming::Unchanged) => self.unchanged += 1,
+            Ok(Naming::Proposed) => self.proposed += 1,
+            Ok(Naming::New(document)) => {
+                self.new += 1;
+                return Some(document);
+            }
+            Ok(Naming::Renamed { from, document }) => {
+                let (number, to) = (row.number.clone(), row.name.clone().unwrap_or_default());
+                self.to_amend.push(Renaming { place: row.place, number, from, to });
+                return Some(document);
+            }
+            Err(NameRefusal { reason, hint }) => self.skip(row, &reason, &reason, hint),
+        }
+        None
     }
 
     /// Removes the rows whose name, as the node finds, a later version of the record has replaced, unless `restore` is set.
@@ -210,14 +214,10 @@ impl Names {
             let page = client.pending_records(AEO, cursor.as_deref()).await?;
             for pending in &page.pending {
                 let Some((row, record)) = take(open, pending.record.as_deref()) else { continue };
-                let name = row.name.as_deref().unwrap_or_default();
-                if pending.withdrawal.is_none() && renamed(&record, name).is_none() {
-                    self.proposed += 1;
-                } else {
-                    let reason = "another change of the operator's record awaits approval";
-                    let hint = "approve or decline that change, then import the file again";
-                    self.skip(row, reason, reason, hint);
-                }
+                match pending.withdrawal {
+                    None => self.decide(row, NamedRecord::Proposed(&record)),
+                    Some(_) => self.decide(row, NamedRecord::Withdrawing),
+                };
             }
             cursor = page.next;
             if cursor.is_none() {
@@ -231,7 +231,7 @@ impl Names {
         let mut open: Vec<&Wanted<'_>> = batch.iter().collect();
         for _ in 0..=MAX_STALLED {
             let documents: Vec<Box<RawValue>> = open.iter().map(|it| document(it)).collect();
-            let versions = open.iter().map(|(_, changed)| changed.as_ref().map_or(0, |it| it.0));
+            let versions = open.iter().map(|(_, (version, _))| *version);
             let follows = versions.map(|it| self.node_compares.then_some(it)).collect();
             let options = FilingOptions::new(BatchMode::SkipBad, follows);
             match client.file_records_with(AEO, &documents, &options, Some(WAIT)).await {
@@ -255,16 +255,7 @@ impl Names {
         let is_committed =
             filing.transaction.as_ref().is_some_and(|it| it.status == Status::Committed);
         if let Some(fault) = filing.faults.first() {
-            let (reason, hint) = if fault.pointer == "/addresses" {
-                let reason =
-                    "this network files records under the schema aeo/1, which requires an address";
-                (reason.to_owned(), "add the columns city and country, such as Salto and UY")
-            } else {
-                (
-                    format!("{}: {}", fault.pointer, fault.hint),
-                    "correct the file and import it again",
-                )
-            };
+            let NameRefusal { reason, hint } = NameRefusal::of_invalid(&fault.pointer, &fault.hint);
             self.skip(row, &fault.pointer, &reason, hint);
         } else if let Some(problem) = filing.error.as_ref().filter(|it| !it.retryable) {
             self.skip(row, &problem.code, &problem.detail, &problem.hint);
@@ -317,8 +308,6 @@ fn take<'a>(
     Some((row, record))
 }
 
-fn document((row, changed): &Wanted<'_>) -> Box<RawValue> {
-    let record = changed.as_ref().map(|it| it.1.clone()).or_else(|| row.details());
-    to_raw_value(&record.expect("wanted rows have a name and an identifier"))
-        .expect("JSON serializes")
+fn document((_, (_, document)): &Wanted<'_>) -> Box<RawValue> {
+    to_raw_value(document).expect("JSON serializes")
 }

@@ -33,7 +33,7 @@ impl Row {
 
 /// Returns an existing `aeo` record with another legal name and all its other fields, or `None` if the record
 /// already has that name.
-pub fn renamed(existing: &Value, name: &str) -> Option<Value> {
+pub(super) fn renamed(existing: &Value, name: &str) -> Option<Value> {
     let mut record = existing.clone();
     let legal = record.pointer_mut("/names/0/name")?;
     if legal.as_str().is_some_and(|it| it.split_whitespace().eq(name.split_whitespace())) {

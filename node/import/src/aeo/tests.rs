@@ -183,6 +183,21 @@ fn a_misspelt_json_field_does_not_remove_the_end_date() {
 }
 
 #[test]
+fn a_name_is_not_filed_over_a_change_that_awaits_approval_or_a_missing_record() {
+    let mut row = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
+    let (same, other) = (row.details().unwrap(), json!({ "names": [{ "name": "Hilos SA" }] }));
+    let reason = |row: &Row, record| Naming::of(row, record).unwrap_err().reason;
+    let absent = NamedRecord::Absent { is_behind: false };
+    assert_eq!(Naming::of(&row, absent), Ok(Naming::New(same.clone())));
+    assert_eq!(Naming::of(&row, NamedRecord::Proposed(&same)), Ok(Naming::Proposed));
+    assert!(reason(&row, NamedRecord::Proposed(&other)).contains("awaits approval"));
+    assert!(reason(&row, NamedRecord::Withdrawing).contains("awaits approval"));
+    row.identifier = None;
+    assert!(reason(&row, absent).contains("needs the operator's identifier"));
+    assert!(reason(&row, NamedRecord::Absent { is_behind: true }).contains("does not have all"));
+}
+
+#[test]
 fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
     let text = csv(",Grupo,Name,Ciudad,País", &format!("{GOOD},Group,Lanas  del Sur SA,Salto,uy"));
     let record = only_row(&text).details().unwrap();
@@ -195,8 +210,14 @@ fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
     assert_eq!(record, expected);
     let decomposed = only_row(&csv(",Name", &format!("{GOOD},Pen\u{303}a")));
     assert_eq!(decomposed.name.as_deref(), Some("Peña"));
-    assert_eq!(renamed(&record, "Lanas del Sur SA"), None);
-    let changed = renamed(&record, "Lanas SA").unwrap();
+    assert_eq!(Naming::of(&only_row(&text), NamedRecord::Filed(&record)), Ok(Naming::Unchanged));
+    let other = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
+    let Ok(Naming::Renamed { from, document: changed }) =
+        Naming::of(&other, NamedRecord::Filed(&record))
+    else {
+        panic!("the name is not changed")
+    };
+    assert_eq!(from, "Lanas del Sur SA");
     assert_eq!(changed["names"][0]["name"], "Lanas SA");
     assert_eq!(changed["addresses"], record["addresses"]);
 

@@ -19,7 +19,7 @@ pub struct Loaded {
 
 /// Reads the codes of a published table.
 ///
-/// A table with errors is used only if release 8103445 checked records by it. It then accepts
+/// A table with errors is used only if release 0.1 checked records by it. It then accepts
 /// every code that it accepted in that release, and the codes that its bad rows may have meant.
 ///
 /// # Errors
@@ -65,7 +65,7 @@ fn lenient(list: List, cell: &str) -> Vec<String> {
     })
 }
 
-/// Reads the column `code` exactly as release 8103445 did, which accepted some CSV files that
+/// Reads the column `code` exactly as release 0.1 did, which accepted some CSV files that
 /// the table reader refuses, such as one with an unclosed quote.
 fn plain_cells(bytes: &[u8]) -> Option<Vec<String>> {
     let text = std::str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}');

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_import::aeo::{Row, renamed};
+use precinto_import::aeo::{NameRefusal, NamedRecord, Naming, Row};
 use precinto_records::{RecordType, Terms};
 use serde_json::Value;
 
@@ -58,42 +58,33 @@ impl<'a> Names<'a> {
     ) -> Result<(), ApiError> {
         let Some(name) = &row.name else { return Ok(()) };
         let (version, existing) = self.existing(&row.number).await?.unzip();
-        let record = match self.wanted(row, name, existing.as_ref()) {
-            Ok(Some(record)) => self.checked(&record, version).await?.map(|it| (record, it)),
-            Ok(None) => return Ok(()),
-            Err(reason) => Err(reason.to_owned()),
+        let known = match (self.pending.get(&row.number), &existing) {
+            (Some(Some(proposed)), _) => NamedRecord::Proposed(proposed),
+            (Some(None), _) => NamedRecord::Withdrawing,
+            (None, Some(filed)) => NamedRecord::Filed(filed),
+            (None, None) => NamedRecord::Absent { is_behind: self.is_behind },
         };
-        let change = match (record, existing) {
-            (Ok((record, comparison)), existing) => {
+        let (document, change) = match Naming::of(row, known) {
+            Ok(Naming::Unchanged | Naming::Proposed) => return Ok(()),
+            Ok(Naming::New(document)) => (document, None),
+            Ok(Naming::Renamed { from, document }) => {
+                (document, Some(format!("name: {from:?} to {name:?}")))
+            }
+            Err(refusal) => {
+                add_change(answer, Some(not_stored(refusal)));
+                return Ok(());
+            }
+        };
+        let change = match self.checked(&document, version).await? {
+            Ok(comparison) => {
                 answer.comparison = Some(comparison.into());
-                answer.document = Some(raw(&record));
-                existing.map(|it| format!("name: {} to {name:?}", it["names"][0]["name"]))
+                answer.document = Some(raw(&document));
+                change
             }
-            (Err(reason), _) => Some(format!("the name is not stored: {reason}")),
+            Err(refusal) => Some(not_stored(refusal)),
         };
-        answer.change = answer.change.take().into_iter().chain(change).reduce(|a, b| a + "; " + &b);
+        add_change(answer, change);
         Ok(())
-    }
-
-    /// Returns the record to file; `None` if the name is already stored or proposed.
-    fn wanted(
-        &self,
-        row: &Row,
-        name: &str,
-        existing: Option<&Value>,
-    ) -> Result<Option<Value>, &'static str> {
-        match (self.pending.get(&row.number), existing) {
-            (Some(Some(proposed)), _) if renamed(proposed, name).is_none() => Ok(None),
-            (Some(_), _) => Err("another change of the operator's record awaits approval"),
-            (None, Some(record)) => Ok(renamed(record, name)),
-            // The missing record may be this operator's, and must not be overwritten.
-            (None, None) if self.is_behind => {
-                Err("this node does not have all of your administration's aeo records")
-            }
-            (None, None) => {
-                row.details().map(Some).ok_or("a new record needs the operator's identifier")
-            }
-        }
     }
 
     /// Returns the number and the document of the newest version of an operator's record.
@@ -128,18 +119,28 @@ impl<'a> Names<'a> {
         &self,
         record: &Value,
         version: Option<u32>,
-    ) -> Result<Result<Comparison, String>, ApiError> {
+    ) -> Result<Result<Comparison, NameRefusal>, ApiError> {
         let submitted = Submission::new(AEO, &record.to_string(), None, version.or(Some(0)));
         let checked = self.keeper.check(AEO, vec![submitted]).await?.pop();
         let checked = checked.expect("the node returns one result for each document");
         Ok(checked.map_err(|unfiled| match unfiled {
-            Unfiled::Invalid(faults) if faults[0].pointer == "/addresses" => {
-                "this network's schema requires an address; add the columns city and country".into()
+            Unfiled::Invalid(faults) => {
+                NameRefusal::of_invalid(&faults[0].pointer, &faults[0].hint)
             }
-            Unfiled::Invalid(faults) => format!("{}: {}", faults[0].pointer, faults[0].hint),
-            other => ApiError::from(other).problem().detail,
+            other => NameRefusal {
+                reason: ApiError::from(other).problem().detail,
+                hint: "remove the cause, then import the file again",
+            },
         }))
     }
+}
+
+fn not_stored(NameRefusal { reason, hint }: NameRefusal) -> String {
+    format!("the name is not stored: {reason} ({hint})")
+}
+
+fn add_change(answer: &mut ImportRowAnswer, change: Option<String>) {
+    answer.change = answer.change.take().into_iter().chain(change).reduce(|a, b| a + "; " + &b);
 }
 
 /// Returns the authorization number of an `aeo` record, and the record.

@@ -1,0 +1,95 @@
+//! The decision on an imported company name: whether the operator's `aeo` record is filed, and why not.
+
+use serde_json::Value;
+
+use super::{details::renamed, row::Row};
+
+/// What the node has of an operator's `aeo` record.
+#[derive(Clone, Copy, Debug)]
+pub enum NamedRecord<'a> {
+    /// A version with this document awaits approval.
+    Proposed(&'a Value),
+    /// A withdrawal awaits approval.
+    Withdrawing,
+    /// The newest version has this document, and nothing awaits approval.
+    Filed(&'a Value),
+    /// The node has no such record.
+    Absent {
+        /// Whether some of the member's `aeo` records have not reached the node.
+        is_behind: bool,
+    },
+}
+
+/// What the name in a row means for the operator's record.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Naming {
+    /// The record already has the name.
+    Unchanged,
+    /// The name already awaits approval.
+    Proposed,
+    /// This document is filed as the operator's first record.
+    New(Value),
+    /// This document replaces the record.
+    Renamed {
+        /// The legal name in the record.
+        from: String,
+        /// The record with the row's name.
+        document: Value,
+    },
+}
+
+/// The reason why a name is not filed. The row's authorization is imported nevertheless.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct NameRefusal {
+    /// The cause.
+    pub reason: String,
+    /// The remedy.
+    pub hint: &'static str,
+}
+
+impl Naming {
+    /// Decides on the name of a row; a row without a name changes nothing.
+    ///
+    /// # Errors
+    /// If filing the name is impossible, or could overwrite another change.
+    pub fn of(row: &Row, record: NamedRecord<'_>) -> Result<Naming, NameRefusal> {
+        let Some(name) = &row.name else { return Ok(Naming::Unchanged) };
+        let refuse = |reason: &str, hint| Err(NameRefusal { reason: reason.into(), hint });
+        match (record, row.details()) {
+            (NamedRecord::Proposed(it), _) if renamed(it, name).is_none() => Ok(Naming::Proposed),
+            (NamedRecord::Proposed(_) | NamedRecord::Withdrawing, _) => refuse(
+                "another change of the operator's record awaits approval",
+                "approve or decline that change, then import the file again",
+            ),
+            (NamedRecord::Filed(filed), _) => {
+                let from = filed["names"][0]["name"].as_str().unwrap_or_default().to_owned();
+                let changed = renamed(filed, name);
+                Ok(changed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
+            }
+            // The missing record may be this operator's. It must not be overwritten, and needs no identifier.
+            (NamedRecord::Absent { is_behind: true }, _) => refuse(
+                "this node does not have all of your administration's aeo records",
+                "import the file again later, or at another node",
+            ),
+            (NamedRecord::Absent { .. }, Some(document)) => Ok(Naming::New(document)),
+            (NamedRecord::Absent { .. }, None) => {
+                refuse("a new record needs the operator's identifier", "add scheme and identifier")
+            }
+        }
+    }
+}
+
+impl NameRefusal {
+    /// Explains the first validation error of the record, by its JSON pointer and its hint.
+    pub fn of_invalid(pointer: &str, hint: &str) -> NameRefusal {
+        let (reason, hint) = match pointer {
+            "/addresses" => (
+                "this network files records under the schema aeo/1, which requires an address"
+                    .into(),
+                "add the columns city and country, such as Salto and UY",
+            ),
+            _ => (format!("{pointer}: {hint}"), "correct the file and import it again"),
+        };
+        NameRefusal { reason, hint }
+    }
+}
