@@ -17,16 +17,15 @@ use precinto_records::{FILED, Schema};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::aeo::{
-    commands::{Answer, run},
+use super::common::{
+    calls::{Answer, ask_contract, run},
     fields::{Wrong, bounded, date, hash, named, set},
-    queries::ask_contract,
 };
 use crate::{
     auth::Caller,
     clock::now_ms,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{ConsistencyParam, TransactionAnswer, WaitParams},
     port::{NodePort, OfficerCall},
@@ -217,7 +216,6 @@ impl From<Share> for ShareForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn propose(
@@ -245,7 +243,6 @@ pub(crate) async fn propose(
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn change(
@@ -320,10 +317,7 @@ pub(crate) struct AgreementsAnswer {
 /// Lists all agreements of the network.
 #[utoipa::path(
     get, path = "/v1/agreements", operation_id = "list_agreements", tag = "agreements",
-    responses(
-        (status = 200, description = "The agreements", body = AgreementsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The agreements", body = AgreementsAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
@@ -352,10 +346,7 @@ async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
 #[utoipa::path(
     get, path = "/v1/agreements/{id}", operation_id = "show_agreement", tag = "agreements",
     params(("id" = String, Path, description = "Id of the agreement")),
-    responses(
-        (status = 200, description = "The agreement", body = AgreementAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The agreement", body = AgreementAnswer)),
 )]
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,
@@ -412,10 +403,7 @@ struct GrantAnswer {
 /// For each record type that is not shared, the response gives the reason.
 #[utoipa::path(
     get, path = "/v1/grants", operation_id = "list_grants", tag = "agreements", params(GrantsParams),
-    responses(
-        (status = 200, description = "One result for each record type", body = GrantsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One result for each record type", body = GrantsAnswer)),
 )]
 pub(crate) async fn grants(
     State(node): State<Arc<dyn NodePort>>,

@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::aeo::queries::read_limit;
+use super::common::fields::read_limit;
 use crate::{
     audit::{Entry, Kind, Search},
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     reading::Reading,
     state::AppState,
@@ -55,10 +55,7 @@ pub(crate) struct AuditAnswer {
 /// The entries show which account read which records. Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/audit/reads", operation_id = "list_reads", tag = "audit", params(AuditParams),
-    responses(
-        (status = 200, description = "One page of results", body = AuditAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = AuditAnswer)),
 )]
 pub(crate) async fn reads(
     state: State<AppState>,
@@ -74,10 +71,7 @@ pub(crate) async fn reads(
 /// Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/audit/accounts", operation_id = "list_account_acts", tag = "audit", params(AuditParams),
-    responses(
-        (status = 200, description = "One page of results", body = AuditAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = AuditAnswer)),
 )]
 pub(crate) async fn accounts(
     state: State<AppState>,

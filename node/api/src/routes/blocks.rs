@@ -7,10 +7,10 @@ use precinto_protocol::outcome::{Outcome, Status};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::aeo::queries::read_limit;
+use super::common::fields::read_limit;
 use crate::{
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     model::AsOf,
     port::{BlockDetail, BlockItem, BlockSummary, NodePort},
@@ -90,10 +90,7 @@ impl From<BlockSummary> for BlockAnswer {
 /// Lists blocks, one page at a time.
 #[utoipa::path(
     get, path = "/v1/blocks", operation_id = "list_blocks", tag = "ledger", params(BlocksParams),
-    responses(
-        (status = 200, description = "One page of results", body = BlocksAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = BlocksAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
@@ -145,10 +142,7 @@ impl From<BlockItem> for BlockItemAnswer {
 #[utoipa::path(
     get, path = "/v1/blocks/{height}", operation_id = "show_block", tag = "ledger",
     params(("height" = u64, Path, description = "Block height, starting at 1")),
-    responses(
-        (status = 200, description = "The block", body = BlockDetailAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The block", body = BlockDetailAnswer)),
 )]
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,

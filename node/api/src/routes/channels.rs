@@ -4,7 +4,7 @@ use axum::{Json, extract::State};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{error::Problem, state::AppState};
+use crate::state::AppState;
 
 /// This node's channels other than `main`.
 #[derive(Serialize, ToSchema)]
@@ -29,10 +29,7 @@ pub(crate) struct ChannelAnswer {
 /// Lists this node's channels other than `main`.
 #[utoipa::path(
     get, path = "/v1/channels", tag = "network",
-    responses(
-        (status = 200, description = "The channels", body = ChannelsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The channels", body = ChannelsAnswer)),
 )]
 pub(crate) async fn list(State(state): State<AppState>) -> Json<ChannelsAnswer> {
     let channels = state.channels.borrow();

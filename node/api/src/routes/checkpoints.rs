@@ -11,12 +11,7 @@ use axum::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{
-    codes,
-    error::{ApiError, Problem},
-    model::AsOf,
-    port::NodePort,
-};
+use crate::{codes, error::ApiError, model::AsOf, port::NodePort};
 
 /// The newest checkpoint of each node.
 #[derive(Serialize, ToSchema)]
@@ -47,10 +42,7 @@ pub(crate) struct CheckpointAnswer {
 /// Lists the newest checkpoint of each node, as known to this node.
 #[utoipa::path(
     get, path = "/v1/checkpoints", operation_id = "list_checkpoints", tag = "ledger",
-    responses(
-        (status = 200, description = "The checkpoints", body = CheckpointsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The checkpoints", body = CheckpointsAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
@@ -70,10 +62,7 @@ pub(crate) async fn list(
 /// Returns this node's newest checkpoint as a signed note.
 #[utoipa::path(
     get, path = "/v1/checkpoint", operation_id = "own_checkpoint", tag = "ledger",
-    responses(
-        (status = 200, description = "The signed note", body = String, content_type = "text/plain"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The signed note", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn own(State(node): State<Arc<dyn NodePort>>) -> Result<Response, ApiError> {
     let this = node.status().await?.node;

@@ -15,7 +15,7 @@ use utoipa::IntoParams;
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     limits::MAX_BLOCKS_BYTES,
     port::NodePort,
@@ -39,10 +39,7 @@ pub(crate) struct CopyParams {
 /// The encoding is CBOR (docs/assurance/FORMATS.md). Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/ledger/genesis", operation_id = "copy_genesis", tag = "ledger",
-    responses(
-        (status = 200, description = "The genesis", body = Vec<u8>, content_type = "application/cbor"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The genesis", body = Vec<u8>, content_type = "application/cbor")),
 )]
 pub(crate) async fn genesis(
     State(node): State<Arc<dyn NodePort>>,
@@ -58,10 +55,7 @@ pub(crate) async fn genesis(
 #[utoipa::path(
     get, path = "/v1/ledger/modules/{hash}", operation_id = "copy_module", tag = "ledger",
     params(("hash" = String, Path, description = "SHA-256 of the module")),
-    responses(
-        (status = 200, description = "The module", body = Vec<u8>, content_type = "application/wasm"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The module", body = Vec<u8>, content_type = "application/wasm")),
 )]
 pub(crate) async fn module(
     State(node): State<Arc<dyn NodePort>>,
@@ -82,10 +76,7 @@ pub(crate) async fn module(
 /// blocks. Requires the role `auditor`.
 #[utoipa::path(
     get, path = "/v1/ledger/blocks", operation_id = "copy_blocks", tag = "ledger", params(CopyParams),
-    responses(
-        (status = 200, description = "The blocks", body = Vec<u8>, content_type = "application/cbor"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The blocks", body = Vec<u8>, content_type = "application/cbor")),
 )]
 pub(crate) async fn blocks(
     State(node): State<Arc<dyn NodePort>>,

@@ -15,7 +15,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::identities::of_member;
 use crate::{
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     state::{AppState, Shared},
 };
@@ -58,10 +58,7 @@ struct ChannelDifference {
 #[utoipa::path(
     get, path = "/v1/channels/differences", operation_id = "list_channel_differences", tag = "network",
     params(DifferencesParams),
-    responses(
-        (status = 200, description = "The differences", body = DifferencesAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The differences", body = DifferencesAnswer)),
 )]
 pub(crate) async fn list(
     State(app): State<AppState>,

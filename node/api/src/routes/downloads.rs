@@ -23,7 +23,7 @@ use super::{
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     reader::Reader,
     reading::Reading,
@@ -78,7 +78,6 @@ impl DownloadParams {
         (status = 200, description = "The file, or its preview", content(
             (Vec<u8> = "application/octet-stream"), (Vec<u8> = "image/png"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn download(

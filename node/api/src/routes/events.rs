@@ -31,7 +31,7 @@ use crate::{
     accounts::{Accounts, Credential},
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     feed::{Feed, is_of_topic},
     limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, LOGIN_CHECK, SLOW_CLIENT},
@@ -157,10 +157,7 @@ pub(crate) struct ClosedData {
         EventsParams,
         ("Last-Event-ID" = Option<String>, Header, description = "Id of the last event received"),
     ),
-    responses(
-        (status = 200, description = "A stream of events", content_type = "text/event-stream", body = EventData),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "A stream of events", content_type = "text/event-stream", body = EventData)),
 )]
 pub(crate) async fn follow(
     State(state): State<AppState>,

@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 
 use crate::{
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiPath,
     model::AsOf,
     port::{EvidenceView, NodePort},
@@ -66,10 +66,7 @@ impl From<EvidenceView> for EvidenceItem {
 /// Lists the evidence of node misconduct that this node holds.
 #[utoipa::path(
     get, path = "/v1/evidence", operation_id = "list_evidence", tag = "network",
-    responses(
-        (status = 200, description = "The evidence entries", body = EvidenceAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The evidence entries", body = EvidenceAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
@@ -88,10 +85,7 @@ pub(crate) async fn list(
 #[utoipa::path(
     get, path = "/v1/evidence/{number}", operation_id = "download_evidence", tag = "network",
     params(("number" = u64, Path, description = "Number of the evidence entry at this node, as listed by /v1/evidence")),
-    responses(
-        (status = 200, description = "The evidence file (docs/assurance/FORMATS.md)", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The evidence file (docs/assurance/FORMATS.md)", body = Vec<u8>, content_type = "application/vnd.precinto.proof")),
 )]
 pub(crate) async fn file(
     State(node): State<Arc<dyn NodePort>>,

@@ -12,7 +12,7 @@ use super::records::{check_reader, read_id, read_type};
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiPath,
     reading::Reading,
     records::{
@@ -48,10 +48,7 @@ pub(crate) struct ExchangeAnswer {
 /// (`lacking`).
 #[utoipa::path(
     get, path = "/v1/exchange", operation_id = "show_exchange", tag = "records",
-    responses(
-        (status = 200, description = "The exchange status for each member", body = ExchangeAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The exchange status for each member", body = ExchangeAnswer)),
 )]
 pub(crate) async fn show(
     State(keeper): State<Arc<dyn RecordsPort>>,
@@ -67,10 +64,7 @@ pub(crate) async fn show(
 /// the source that its configuration specifies (`vault.key`). Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/vault/key", operation_id = "rotate_vault_key", tag = "records",
-    responses(
-        (status = 204, description = "The vault has the new key; the node now re-wraps the keys of individual records"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The vault has the new key; the node now re-wraps the keys of individual records")),
 )]
 pub(crate) async fn rotate_key(
     State(keeper): State<Arc<dyn RecordsPort>>,
@@ -175,10 +169,7 @@ impl From<Holder> for HolderAnswer {
         ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
         ("id" = String, Path, description = "Id of the record"),
     ),
-    responses(
-        (status = 200, description = "The holders of the record", body = HoldersAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The holders of the record", body = HoldersAnswer)),
 )]
 pub(crate) async fn holders(
     State(keeper): State<Arc<dyn RecordsPort>>,
@@ -254,10 +245,7 @@ impl From<Told> for ToldAnswer {
 #[utoipa::path(
     get, path = "/v1/exchange/reading/{id}", operation_id = "show_reading", tag = "records",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
-    responses(
-        (status = 200, description = "The access report with its proof", body = ToldAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The access report with its proof", body = ToldAnswer)),
 )]
 pub(crate) async fn told(
     State(keeper): State<Arc<dyn RecordsPort>>,

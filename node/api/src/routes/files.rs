@@ -15,13 +15,13 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::fields::{Wrong, hash},
+    common::fields::{Wrong, hash},
     records::{check_reader, read_id, read_type},
 };
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiBytes, ApiPath, ApiQuery},
     reader::Reader,
     reading::Reading,
@@ -69,10 +69,7 @@ pub(super) fn check_author(caller: &Caller) -> Result<(), ApiError> {
 #[utoipa::path(
     get, path = "/v1/files/{sha256}", operation_id = "show_file", tag = "records",
     params(("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters")),
-    responses(
-        (status = 200, description = "The upload status", body = FileAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The upload status", body = FileAnswer)),
 )]
 pub(crate) async fn show(
     State(keeper): State<Arc<dyn RecordsPort>>,
@@ -107,10 +104,7 @@ pub(crate) struct ChunkParams {
         ChunkParams,
     ),
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
-    responses(
-        (status = 200, description = "The upload status after this chunk", body = FileAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The upload status after this chunk", body = FileAnswer)),
 )]
 pub(crate) async fn add(
     State(keeper): State<Arc<dyn RecordsPort>>,
@@ -160,10 +154,7 @@ pub(crate) struct ReadParams {
         ("chunk" = u32, Path, description = "Chunk number, starting at 0"),
         ReadParams,
     ),
-    responses(
-        (status = 200, description = "The chunk", body = Vec<u8>, content_type = "application/octet-stream"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The chunk", body = Vec<u8>, content_type = "application/octet-stream")),
 )]
 pub(crate) async fn read(
     State(state): State<AppState>,

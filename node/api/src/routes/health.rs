@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 
 use crate::{
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     limits::MAX_READY_LAG,
     port::{Health, NodePort},
     state::AppState,
@@ -104,10 +104,7 @@ pub(crate) async fn ready(State(node): State<Arc<dyn NodePort>>) -> (StatusCode,
 /// configuration allows this.
 #[utoipa::path(
     get, path = "/metrics", tag = "operation", security(("token" = []), ()),
-    responses(
-        (status = 200, description = "Metrics", body = String, content_type = "text/plain"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "Metrics", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn metrics(State(state): State<AppState>) -> Result<Response, ApiError> {
     let text = TextEncoder::new().encode_to_string(&state.registry.gather()).map_err(|error| {

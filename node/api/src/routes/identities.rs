@@ -14,17 +14,10 @@ use precinto_protocol::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{aeo::queries::ask_contract, receipts::SealsParams};
+use super::{common::calls::ask_contract, receipts::SealsParams};
 use crate::{
-    auth::Caller,
-    codes,
-    error::{ApiError, Problem},
-    extract::ApiQuery,
-    limits::MAX_PAGE,
-    model::ConsistencyParam,
-    port::NodePort,
-    state::AppState,
-    trust::TrustFile,
+    auth::Caller, codes, error::ApiError, extract::ApiQuery, limits::MAX_PAGE,
+    model::ConsistencyParam, port::NodePort, state::AppState, trust::TrustFile,
 };
 
 /// Maximum number of identities in a response.
@@ -39,10 +32,7 @@ const OVERSEERS: [Role; 3] = [Role::Admin, Role::Supervisor, Role::Auditor];
 /// trust this node must compare the file, or its fingerprint, with another member's.
 #[utoipa::path(
     get, path = "/v1/trust", operation_id = "show_trust", tag = "network", params(SealsParams),
-    responses(
-        (status = 200, description = "The trust file", body = TrustFile),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The trust file", body = TrustFile)),
 )]
 pub(crate) async fn trust(
     State(node): State<Arc<dyn NodePort>>,
@@ -79,10 +69,7 @@ struct PseudonymAnswer {
 /// The roles `admin`, `supervisor` and `auditor` get all accounts. Other roles get only their own account.
 #[utoipa::path(
     get, path = "/v1/pseudonyms", operation_id = "list_pseudonyms", tag = "session",
-    responses(
-        (status = 200, description = "The accounts", body = PseudonymsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The accounts", body = PseudonymsAnswer)),
 )]
 pub(crate) async fn pseudonyms(
     State(state): State<AppState>,
@@ -141,10 +128,7 @@ impl From<Identity> for IdentityAnswer {
 /// Lists the identities of this node's member.
 #[utoipa::path(
     get, path = "/v1/identities", operation_id = "list_identities", tag = "network",
-    responses(
-        (status = 200, description = "The identities", body = IdentitiesAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The identities", body = IdentitiesAnswer)),
 )]
 pub(crate) async fn identities(
     State(node): State<Arc<dyn NodePort>>,

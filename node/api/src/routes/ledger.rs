@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiJson,
     limits::MAX_PAGE,
     model::{AsOf, ConsistencyParam},
@@ -51,10 +51,7 @@ pub(crate) struct QueryResult {
 /// The query is not ordered by consensus and writes nothing.
 #[utoipa::path(
     post, path = "/v1/query", tag = "ledger", request_body = QueryForm,
-    responses(
-        (status = 200, description = "The query result", body = QueryResult),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The query result", body = QueryResult)),
 )]
 pub(crate) async fn query(
     State(node): State<Arc<dyn NodePort>>,
@@ -126,10 +123,7 @@ pub(crate) struct MethodAnswer {
 /// method.
 #[utoipa::path(
     get, path = "/v1/contracts", tag = "ledger",
-    responses(
-        (status = 200, description = "The active contracts", body = ContractsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The active contracts", body = ContractsAnswer)),
 )]
 pub(crate) async fn contracts(
     State(node): State<Arc<dyn NodePort>>,

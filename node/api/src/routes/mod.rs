@@ -7,6 +7,7 @@ mod audit;
 mod blocks;
 mod channels;
 mod checkpoints;
+mod common;
 mod copy;
 mod differences;
 mod documents;
@@ -39,7 +40,7 @@ pub(crate) mod uploads;
 mod users;
 mod webhooks;
 
-pub use aeo::read_time;
+pub use common::times::read_time;
 pub(crate) use events::EventData;
 
 use std::sync::LazyLock;
@@ -52,7 +53,10 @@ use axum::{
 };
 use utoipa::{
     Modify, OpenApi,
-    openapi::security::{Http, HttpAuthScheme, SecurityScheme},
+    openapi::{
+        Content, Ref, ResponseBuilder,
+        security::{Http, HttpAuthScheme, SecurityScheme},
+    },
 };
 use utoipa_axum::{router::OpenApiRouter, routes};
 
@@ -60,7 +64,7 @@ pub use self::governance::cautions::no_fault_tolerance;
 use crate::{
     auth::require_metrics_access,
     codes,
-    error::ApiError,
+    error::{ApiError, Problem},
     limits::{MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
     middleware::{
         bound, bound_strangers, for_account, for_preview, for_reader, for_writer, observe,
@@ -75,7 +79,7 @@ use crate::{
         title = "Precinto node",
         description = "HTTP API of one member's node for one channel: transactions, Authorized Economic Operators (AEO), private records, data-sharing agreements, risk models, the X-ray library, documents, reference tables, blocks, the network and events. Hashes, keys and encoded bytes are lower-case hexadecimal unless stated otherwise. Times are Unix time in milliseconds. Dates are YYYY-MM-DD. Errors are problem documents (RFC 9457) with a stable code and a hint.",
     ),
-    components(schemas(events::ClosedData)),
+    components(schemas(events::ClosedData, Problem)),
     servers(
         (url = "/", description = "The channel `main`"),
         (
@@ -291,15 +295,29 @@ static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
 
 /// Makes the OpenAPI document of the interface.
 pub fn openapi() -> utoipa::openapi::OpenApi {
-    OpenApiRouter::<AppState>::with_openapi(Document::openapi())
+    let mut document = OpenApiRouter::<AppState>::with_openapi(Document::openapi())
         .merge(write_routes())
         .merge(account_routes())
         .merge(record_routes())
         .merge(import_routes())
         .merge(login_routes())
-        .merge(open_routes())
         .merge(metrics_routes())
-        .into_openapi()
+        .into_openapi();
+    let problem = ResponseBuilder::new()
+        .description("Error, as a problem document (RFC 9457)")
+        .content("application/problem+json", Content::new(Some(Ref::from_schema_name("Problem"))))
+        .build();
+    for path in document.paths.paths.values_mut() {
+        for operation in
+            [&mut path.get, &mut path.post, &mut path.put, &mut path.patch, &mut path.delete]
+                .into_iter()
+                .flatten()
+        {
+            operation.responses.responses.insert("default".into(), problem.clone().into());
+        }
+    }
+    // The health checks have no error response.
+    document.merge_from(open_routes().into_openapi())
 }
 
 /// The whole interface over one node.

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 
 use crate::{
     clock::now_ms,
-    error::{ApiError, Problem},
+    error::ApiError,
     governance::PendingSeal,
     model::AsOf,
     port::{NodePort, RaftRole},
@@ -38,10 +38,7 @@ pub(crate) struct MemberAnswer {
 /// Lists the channel's members.
 #[utoipa::path(
     get, path = "/v1/members", tag = "network",
-    responses(
-        (status = 200, description = "Members", body = MembersAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "Members", body = MembersAnswer)),
 )]
 pub(crate) async fn members(
     State(node): State<Arc<dyn NodePort>>,
@@ -110,10 +107,7 @@ pub(crate) struct NodeAnswer {
 /// Lists the channel's nodes, as seen by this node.
 #[utoipa::path(
     get, path = "/v1/nodes", tag = "network",
-    responses(
-        (status = 200, description = "Nodes", body = NodesAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "Nodes", body = NodesAnswer)),
 )]
 pub(crate) async fn nodes(
     State(node): State<Arc<dyn NodePort>>,
@@ -193,10 +187,7 @@ pub(crate) struct StatusAnswer {
 /// Returns the current status of this node.
 #[utoipa::path(
     get, path = "/v1/status", tag = "network",
-    responses(
-        (status = 200, description = "The node's status", body = StatusAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The node's status", body = StatusAnswer)),
 )]
 pub(crate) async fn status(State(app): State<AppState>) -> Result<Json<StatusAnswer>, ApiError> {
     let status = app.node.status().await?;

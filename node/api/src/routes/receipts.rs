@@ -14,7 +14,7 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     port::NodePort,
     reading::Reading,
@@ -55,10 +55,7 @@ impl SealsParams {
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/receipt", operation_id = "transaction_receipt", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), SealsParams),
-    responses(
-        (status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose")),
 )]
 pub(crate) async fn of_transaction(
     State(tlog): State<Arc<dyn TlogPort>>,
@@ -80,10 +77,7 @@ pub(crate) async fn of_transaction(
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/receipts", operation_id = "transaction_receipts", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters"), SealsParams),
-    responses(
-        (status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The transparent statement", body = Vec<u8>, content_type = "application/cose")),
 )]
 pub(crate) async fn of_all_nodes(
     State(tlog): State<Arc<dyn TlogPort>>,
@@ -114,10 +108,7 @@ pub(crate) struct ConsistencyParams {
 /// checkpoint exists.
 #[utoipa::path(
     get, path = "/v1/consistency", operation_id = "consistency_receipt", tag = "ledger", params(ConsistencyParams),
-    responses(
-        (status = 200, description = "The receipt", body = Vec<u8>, content_type = "application/cose"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The receipt", body = Vec<u8>, content_type = "application/cose")),
 )]
 pub(crate) async fn of_consistency(
     State(tlog): State<Arc<dyn TlogPort>>,
@@ -153,10 +144,7 @@ pub(crate) struct ConsistencyProofAnswer {
 /// Returns the unsigned consistency proof between two checkpoints that the caller already has.
 #[utoipa::path(
     get, path = "/v1/consistency-proof", operation_id = "consistency_proof", tag = "ledger", params(SizesParams),
-    responses(
-        (status = 200, description = "The proof", body = ConsistencyProofAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The proof", body = ConsistencyProofAnswer)),
 )]
 pub(crate) async fn consistency_proof(
     State(node): State<Arc<dyn NodePort>>,

@@ -25,15 +25,15 @@ use super::{
         IdentifierAnswer, fields,
         list::next_change,
         names::{Names, key, may_read},
-        queries::{ask, ask_contract},
     },
+    common::calls::{ask, ask_contract},
     filters,
     records::note_reads,
 };
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     model::{AsOf, ConsistencyParam::Local},
     reader::Reader,
@@ -128,10 +128,7 @@ struct RecordHit {
 /// these reads are reported to the records' owners.
 #[utoipa::path(
     get, path = "/v1/search", operation_id = "search", tag = "search", params(SearchParams),
-    responses(
-        (status = 200, description = "The matches", body = SearchAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The matches", body = SearchAnswer)),
 )]
 pub(crate) async fn search(
     State(state): State<AppState>,

@@ -18,7 +18,7 @@ use crate::{
     auth::{Caller, source},
     clock::now_ms,
     codes, cookie,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiJson,
     reading::anonymous_act,
     state::AppState,
@@ -89,10 +89,7 @@ impl WhoAnswer {
 /// Failed attempts are rate limited per account and per address.
 #[utoipa::path(
     post, path = "/v1/session", operation_id = "log_in", tag = "session", security(()), request_body = LoginForm,
-    responses(
-        (status = 200, description = "The new session", body = SessionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The new session", body = SessionAnswer)),
 )]
 pub(crate) async fn log_in(
     State(state): State<AppState>,
@@ -109,10 +106,7 @@ pub(crate) async fn log_in(
 /// A request with the header `Precinto-Background: 1` does not extend the session's idle time.
 #[utoipa::path(
     post, path = "/v1/session/cookie", operation_id = "log_in_with_cookie", tag = "session", security(()), request_body = LoginForm,
-    responses(
-        (status = 200, description = "The account of the new session", body = WhoAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account of the new session", body = WhoAnswer)),
 )]
 pub(crate) async fn log_in_with_cookie(
     State(state): State<AppState>,
@@ -168,10 +162,7 @@ async fn begin(state: &AppState, parts: &Parts, form: LoginForm) -> Result<NewSe
 /// Returns the account and roles of the caller's credentials.
 #[utoipa::path(
     get, path = "/v1/session", operation_id = "show_session", tag = "session",
-    responses(
-        (status = 200, description = "The account in use", body = WhoAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account in use", body = WhoAnswer)),
 )]
 pub(crate) async fn show(State(state): State<AppState>, caller: Caller) -> Json<WhoAnswer> {
     Json(WhoAnswer::new(&state, caller.login()))
@@ -180,10 +171,7 @@ pub(crate) async fn show(State(state): State<AppState>, caller: Caller) -> Json<
 /// Logs out, and removes the session cookie if the request used one.
 #[utoipa::path(
     delete, path = "/v1/session", operation_id = "log_out", tag = "session",
-    responses(
-        (status = 204, description = "The session has ended"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The session has ended")),
 )]
 pub(crate) async fn log_out(
     State(state): State<AppState>,
@@ -219,10 +207,7 @@ pub(crate) struct PasswordForm {
 /// The caller's other sessions end.
 #[utoipa::path(
     put, path = "/v1/session/password", operation_id = "change_password", tag = "session", request_body = PasswordForm,
-    responses(
-        (status = 204, description = "The password is changed"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The password is changed")),
 )]
 pub(crate) async fn change_password(
     State(state): State<AppState>,

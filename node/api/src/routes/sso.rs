@@ -19,7 +19,7 @@ use crate::{
     audit::{Act, Kind},
     auth::source,
     codes, cookie,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiJson,
     reading::anonymous_act,
     sso::{Failure, Person, Sso},
@@ -62,10 +62,7 @@ pub(crate) struct SsoFinishForm {
 /// Returns whether the node offers single sign-on.
 #[utoipa::path(
     get, path = "/v1/sso", operation_id = "show_sso", tag = "session", security(()),
-    responses(
-        (status = 200, description = "The node's single sign-on", body = SsoAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The node's single sign-on", body = SsoAnswer)),
 )]
 pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
     let settings = state.sso.as_ref().map(Sso::settings);
@@ -82,10 +79,7 @@ pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
 /// node's own origin.
 #[utoipa::path(
     post, path = "/v1/sso/start", operation_id = "start_sso", tag = "session", security(()),
-    responses(
-        (status = 200, description = "Where the browser continues", body = SsoStartAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "Where the browser continues", body = SsoStartAnswer)),
 )]
 pub(crate) async fn start(
     State(state): State<AppState>,
@@ -104,10 +98,7 @@ pub(crate) async fn start(
 /// origin. Failed attempts are rate limited per address.
 #[utoipa::path(
     post, path = "/v1/sso/finish", operation_id = "finish_sso", tag = "session", security(()), request_body = SsoFinishForm,
-    responses(
-        (status = 200, description = "The account of the new session", body = WhoAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account of the new session", body = WhoAnswer)),
 )]
 pub(crate) async fn finish(
     State(state): State<AppState>,

@@ -13,13 +13,13 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::queries::ask_contract,
+    common::calls::ask_contract,
     tables::{first_published, read_owner},
 };
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
     port::NodePort,
@@ -105,10 +105,7 @@ pub(crate) struct TableRowsAnswer {
 #[utoipa::path(
     get, path = "/v1/tables/{owner}/{name}/versions/{number}/rows", operation_id = "table_rows", tag = "tables",
     params(VersionPath, RowsParams),
-    responses(
-        (status = 200, description = "One page of results", body = TableRowsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = TableRowsAnswer)),
 )]
 pub(crate) async fn rows(
     State(node): State<Arc<dyn NodePort>>,
@@ -196,10 +193,7 @@ pub(crate) struct CorrelatedCode {
 #[utoipa::path(
     post, path = "/v1/tables/{owner}/{name}/versions/{number}/correlate", operation_id = "correlate_codes", tag = "tables",
     params(VersionPath), request_body = CorrelateForm,
-    responses(
-        (status = 200, description = "The converted codes", body = CorrelationAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The converted codes", body = CorrelationAnswer)),
 )]
 pub(crate) async fn correlate(
     State(node): State<Arc<dyn NodePort>>,

@@ -8,13 +8,13 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::commands::{Answer, run},
+    common::calls::{Answer, run},
     files::digest,
     transactions::{miscounted, settle_each},
 };
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     limits::DEFAULT_WAIT,
     model::{TransactionAnswer, WaitParams},
@@ -86,10 +86,7 @@ pub(crate) struct TableReceiversAnswer {
 #[utoipa::path(
     get, path = "/v1/table-files/{sha256}/receivers", operation_id = "table_receivers", tag = "tables",
     params(("sha256" = String, Path, description = "SHA-256 of the version's file, 64 hexadecimal characters"), ReceiversParams),
-    responses(
-        (status = 200, description = "The members, or the reason why there are none", body = TableReceiversAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The members, or the reason why there are none", body = TableReceiversAnswer)),
 )]
 pub(crate) async fn receivers(
     State(keeper): State<Arc<dyn RecordsPort>>,

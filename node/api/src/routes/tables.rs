@@ -22,15 +22,14 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::aeo::{
-    commands::{Answer, run},
-    fields::{Wrong, bounded, date, hash, named},
-    queries::{ask_contract, read_limit},
+use super::common::{
+    calls::{Answer, ask_contract, run},
+    fields::{Wrong, bounded, date, hash, named, read_limit},
 };
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
     port::{NodePort, OfficerCall, ProofOf},
@@ -90,7 +89,6 @@ pub(crate) struct PublishForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn publish(
@@ -141,7 +139,6 @@ pub(crate) struct WithdrawTableForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn withdraw(
@@ -233,7 +230,6 @@ pub(crate) struct InForceParams {
         (status = 200, description = "The version, or a proof of the version", content(
             (TableVersionView = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn in_force(
@@ -280,10 +276,7 @@ pub(crate) async fn in_force(
         ("sha256" = String, Path, description = "SHA-256 of the version's file, 64 hexadecimal characters"),
         ("chunk" = u32, Path, description = "Chunk number, starting at 0"),
     ),
-    responses(
-        (status = 200, description = "The chunk", body = Vec<u8>, content_type = "application/octet-stream"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The chunk", body = Vec<u8>, content_type = "application/octet-stream")),
 )]
 pub(crate) async fn read(
     State(node): State<Arc<dyn NodePort>>,
@@ -363,10 +356,7 @@ pub(crate) struct TableVersionsAnswer {
         ("name" = String, Path, description = "The table's name"),
         PageParams,
     ),
-    responses(
-        (status = 200, description = "One page of results", body = TableVersionsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = TableVersionsAnswer)),
 )]
 pub(crate) async fn versions(
     State(node): State<Arc<dyn NodePort>>,
@@ -415,10 +405,7 @@ pub(crate) struct TableView {
 /// Lists the reference tables of all members.
 #[utoipa::path(
     get, path = "/v1/tables", operation_id = "list_tables", tag = "tables", params(PageParams),
-    responses(
-        (status = 200, description = "One page of results", body = TablesAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = TablesAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,

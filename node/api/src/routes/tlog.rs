@@ -13,7 +13,7 @@ use axum::{
 use serde_json::json;
 
 use crate::{
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiPath,
     reading::Reading,
     state::AppState,
@@ -66,10 +66,7 @@ async fn tile(
 #[utoipa::path(
     get, path = "/v1/transactions/{id}/tlog-proof", operation_id = "transaction_tlog_proof", tag = "transactions",
     params(("id" = String, Path, description = "Transaction id, 64 hexadecimal characters")),
-    responses(
-        (status = 200, description = "The proof", body = String, content_type = "text/plain"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The proof", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn proof(
     State(tlog): State<Arc<dyn TlogPort>>,

@@ -7,11 +7,11 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::queries::read_limit,
+    common::fields::read_limit,
     filters::{check_contract, check_member, check_range},
 };
 use crate::{
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     reading::Reading,
     search::{TransactionFilter, TransactionOutline},
@@ -96,10 +96,7 @@ impl From<TransactionOutline> for ListedTransaction {
 /// fetched the earlier history.
 #[utoipa::path(
     get, path = "/v1/transactions", operation_id = "list_transactions", tag = "transactions", params(TransactionListParams),
-    responses(
-        (status = 200, description = "One page of results", body = TransactionListAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = TransactionListAnswer)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,

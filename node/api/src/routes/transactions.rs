@@ -159,7 +159,6 @@ enum Submission {
     responses(
         (status = 200, description = "One transaction with its final status", body = TransactionAnswer),
         (status = 202, description = "One transaction: the transaction is accepted. Several transactions: the result of each", body = SubmitAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn submit(
@@ -377,7 +376,6 @@ async fn events_of(
         (status = 200, description = "The status of the transaction, or a proof of its outcome", content(
             (ShownTransaction = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize, Serializer};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    aeo::fields::{Wrong, hash},
+    common::fields::{Wrong, hash},
     files::digest,
 };
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     records::RecordsPort,
 };
@@ -65,10 +65,7 @@ pub(crate) struct UploadsAnswer {
 /// The node erases such a file after seven days. Requires the role `admin`.
 #[utoipa::path(
     get, path = "/v1/uploads", operation_id = "list_uploads", tag = "records", params(UploadsParams),
-    responses(
-        (status = 200, description = "One page of uploads", body = UploadsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of uploads", body = UploadsAnswer)),
 )]
 pub(crate) async fn list(
     State(records): State<Arc<dyn RecordsPort>>,
@@ -89,10 +86,7 @@ pub(crate) async fn list(
 #[utoipa::path(
     delete, path = "/v1/uploads/{sha256}", operation_id = "remove_upload", tag = "records",
     params(("sha256" = String, Path, description = "SHA-256 of the file, 64 hexadecimal characters")),
-    responses(
-        (status = 204, description = "The file is deleted, and the node now wipes its key"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The file is deleted, and the node now wipes its key")),
 )]
 pub(crate) async fn remove(
     State(records): State<Arc<dyn RecordsPort>>,

@@ -13,7 +13,7 @@ use crate::{
     accounts::{Account, AccountError, ApiToken},
     audit::{Act, Kind},
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath},
     reading::act,
     state::AppState,
@@ -125,10 +125,7 @@ fn answer(state: &AppState, name: &str) -> Answer {
 /// Requires the role `admin`.
 #[utoipa::path(
     get, path = "/v1/users", operation_id = "list_users", tag = "users",
-    responses(
-        (status = 200, description = "All accounts", body = UsersAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "All accounts", body = UsersAnswer)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,
@@ -161,10 +158,7 @@ pub(crate) struct NewUserForm {
 /// Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/users", operation_id = "add_user", tag = "users", request_body = NewUserForm,
-    responses(
-        (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account", body = UserAnswer)),
 )]
 pub(crate) async fn add(
     State(state): State<AppState>,
@@ -195,10 +189,7 @@ pub(crate) struct RolesForm {
 #[utoipa::path(
     put, path = "/v1/users/{name}/roles", operation_id = "set_user_roles", tag = "users", request_body = RolesForm,
     params(("name" = String, Path, description = "Name of the account")),
-    responses(
-        (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account", body = UserAnswer)),
 )]
 pub(crate) async fn set_roles(
     State(state): State<AppState>,
@@ -221,10 +212,7 @@ pub(crate) async fn set_roles(
 #[utoipa::path(
     post, path = "/v1/users/{name}/disable", operation_id = "disable_user", tag = "users",
     params(("name" = String, Path, description = "Name of the account")),
-    responses(
-        (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account", body = UserAnswer)),
 )]
 pub(crate) async fn disable(
     State(state): State<AppState>,
@@ -241,10 +229,7 @@ pub(crate) async fn disable(
 #[utoipa::path(
     post, path = "/v1/users/{name}/enable", operation_id = "enable_user", tag = "users",
     params(("name" = String, Path, description = "Name of the account")),
-    responses(
-        (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account", body = UserAnswer)),
 )]
 pub(crate) async fn enable(
     State(state): State<AppState>,
@@ -283,10 +268,7 @@ pub(crate) struct ResetForm {
 #[utoipa::path(
     put, path = "/v1/users/{name}/password", operation_id = "reset_password", tag = "users", request_body = ResetForm,
     params(("name" = String, Path, description = "Name of the account")),
-    responses(
-        (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account", body = UserAnswer)),
 )]
 pub(crate) async fn reset_password(
     State(state): State<AppState>,
@@ -335,10 +317,7 @@ pub(crate) struct NewTokenAnswer {
 #[utoipa::path(
     post, path = "/v1/users/{name}/tokens", operation_id = "add_token", tag = "users", request_body = NewTokenForm,
     params(("name" = String, Path, description = "Name of the account")),
-    responses(
-        (status = 200, description = "The token", body = NewTokenAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The token", body = NewTokenAnswer)),
 )]
 pub(crate) async fn add_token(
     State(state): State<AppState>,
@@ -377,10 +356,7 @@ pub(crate) async fn add_token(
         ("name" = String, Path, description = "Name of the account"),
         ("token" = String, Path, description = "Name of the token"),
     ),
-    responses(
-        (status = 200, description = "The account", body = UserAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The account", body = UserAnswer)),
 )]
 pub(crate) async fn revoke_token(
     State(state): State<AppState>,

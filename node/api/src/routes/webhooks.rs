@@ -10,7 +10,7 @@ use crate::{
     auth::Caller,
     clock::now_ms,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath},
     port::Cursor,
     state::AppState,
@@ -103,10 +103,7 @@ pub(crate) struct WebhookAnswer {
 /// signed according to the Standard Webhooks specification. Requires the role `admin`.
 #[utoipa::path(
     post, path = "/v1/webhooks", operation_id = "add_webhook", tag = "events", request_body = WebhookForm,
-    responses(
-        (status = 201, description = "The webhook is created", body = NewWebhookAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 201, description = "The webhook is created", body = NewWebhookAnswer)),
 )]
 pub(crate) async fn add(
     State(state): State<AppState>,
@@ -133,10 +130,7 @@ pub(crate) async fn add(
 /// Requires the role `admin`.
 #[utoipa::path(
     get, path = "/v1/webhooks", operation_id = "list_webhooks", tag = "events",
-    responses(
-        (status = 200, description = "Webhooks", body = WebhooksAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "Webhooks", body = WebhooksAnswer)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,
@@ -153,10 +147,7 @@ pub(crate) async fn list(
 #[utoipa::path(
     delete, path = "/v1/webhooks/{id}", operation_id = "remove_webhook", tag = "events",
     params(("id" = String, Path, description = "Id of the webhook")),
-    responses(
-        (status = 204, description = "The webhook is deleted"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The webhook is deleted")),
 )]
 pub(crate) async fn remove(
     State(state): State<AppState>,
@@ -193,10 +184,7 @@ pub(crate) struct WebhookSecretAnswer {
 #[utoipa::path(
     post, path = "/v1/webhooks/{id}/secret", operation_id = "rotate_webhook_secret", tag = "events", request_body = WebhookSecretForm,
     params(("id" = String, Path, description = "Id of the webhook")),
-    responses(
-        (status = 200, description = "The new secret", body = WebhookSecretAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The new secret", body = WebhookSecretAnswer)),
 )]
 pub(crate) async fn rotate(
     State(state): State<AppState>,

@@ -9,20 +9,20 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
-    answers::AliasAnswer,
-    commands::{Answer, ROLE, run},
-    fields::{self, Operator, Wrong},
-    forms::call,
-    queries::{ask, read_operator},
-    times,
+    answers::AliasAnswer, commands::ROLE, fields::Operator, forms::call, queries::read_operator,
 };
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
     port::NodePort,
     reading::Reading,
+    routes::common::{
+        calls::{Answer, ask, run},
+        fields::{self, Wrong},
+        times,
+    },
 };
 
 /// An operator identifier in its usual written form.
@@ -79,7 +79,6 @@ pub(crate) struct RetireForm {
     responses(
         (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn declare(
@@ -107,7 +106,6 @@ pub(crate) async fn declare(
     responses(
         (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn retire(
@@ -154,10 +152,7 @@ pub(crate) struct AliasesAnswer {
         ("identifier" = String, Path, description = "The identifier, percent-encoded; separators are ignored"),
         AliasesParams,
     ),
-    responses(
-        (status = 200, description = "The alias declarations", body = AliasesAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The alias declarations", body = AliasesAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiQuery},
     model::{TransactionAnswer, WaitParams},
     port::{NodePort, OfficerCall},
@@ -66,10 +66,7 @@ pub(crate) struct BatchAnswer {
 /// rows.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/batch", operation_id = "authorization_batch", tag = "aeo", params(WaitParams), request_body = BatchForm,
-    responses(
-        (status = 200, description = "The result of each row", body = BatchAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The result of each row", body = BatchAnswer)),
 )]
 pub(crate) async fn run(
     State(node): State<Arc<dyn NodePort>>,

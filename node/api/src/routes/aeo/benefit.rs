@@ -20,18 +20,23 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
-    fields::{self, Wrong},
-    queries::{ask, read_operator},
-    times,
+    queries::read_operator,
 };
 use crate::{
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     model::ConsistencyParam,
     port::NodePort,
     proof::{self, ProofParam},
     reading::Reading,
-    routes::filters,
+    routes::{
+        common::{
+            calls::ask,
+            fields::{self, Wrong},
+            times,
+        },
+        filters,
+    },
 };
 
 /// Which benefit.
@@ -109,7 +114,6 @@ pub(crate) struct BenefitAnswer {
         (status = 200, description = "The decision with its reason, or a proof of the inputs of the decision", content(
             (BenefitAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn benefit(

@@ -10,19 +10,14 @@ use precinto_protocol::aeo::{
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::{
-    commands::{Answer, ROLE, run},
-    fields,
-    forms::own_authorization,
-    guarding,
-    versions::History,
-};
+use super::{commands::ROLE, fields, forms::own_authorization, guarding, versions::History};
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiQuery},
     model::{ConsistencyParam, TransactionAnswer, WaitParams},
     port::{NodePort, OfficerCall},
+    routes::common::calls::{Answer, run},
 };
 
 /// A scheduled change to cancel.
@@ -49,7 +44,6 @@ pub(crate) struct CancelScheduledForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn cancel(

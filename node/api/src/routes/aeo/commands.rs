@@ -3,22 +3,19 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use precinto_protocol::{aeo::Action, identity::Role, statement::OnBehalf};
+use precinto_protocol::{aeo::Action, identity::Role};
 
 use super::forms::{AmendForm, CertifyForm, ChangeForm};
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
     extract::{ApiJson, ApiQuery},
     model::{TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall},
-    routes::transactions::{miscounted, settle_each},
+    port::NodePort,
+    routes::common::calls::{Answer, run},
 };
 
 /// The role in which the officers of a member change its authorizations.
 pub(super) const ROLE: Role = Role::Officer;
-
-pub(in crate::routes) type Answer = Result<TransactionAnswer, ApiError>;
 
 /// Grants an authorization to an operator, on behalf of the caller's member.
 #[utoipa::path(
@@ -26,7 +23,6 @@ pub(in crate::routes) type Answer = Result<TransactionAnswer, ApiError>;
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn certify(
@@ -45,7 +41,6 @@ pub(crate) async fn certify(
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn amend(
@@ -67,7 +62,6 @@ macro_rules! change {
             responses(
                 (status = 200, description = "The transaction is committed", body = TransactionAnswer),
                 (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-                (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
             ),
         )]
         pub(crate) async fn $name(
@@ -113,23 +107,4 @@ change! {
     /// The change takes effect when a second person approves it (four-eyes approval). The id of this
     /// transaction identifies the proposal.
     annul, "/v1/aeo/authorizations/annul", Action::Annul
-}
-
-/// Has the node sign and submit a call for the officer. The handlers check the role before the form,
-/// so that nobody learns more than that it is missing.
-pub(in crate::routes) async fn run(
-    node: &dyn NodePort,
-    officer: OnBehalf,
-    wait: &WaitParams,
-    call: OfficerCall,
-) -> Answer {
-    let limit = wait.limit()?;
-    let accepted = node.call_as(officer, vec![call]).await.pop();
-    let accepted = accepted.ok_or_else(miscounted)?.map_err(ApiError::from);
-    let settled = settle_each(node, vec![accepted], limit).await.pop();
-    let view = settled.ok_or_else(miscounted)??;
-    match ApiError::of_transaction(&view) {
-        Some(refused) => Err(refused.explain_older_contract()),
-        None => Ok(view.into()),
-    }
 }

@@ -14,18 +14,20 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::AsKnown,
-    queries::{aeo_now, ask, by_number},
-    times,
+    queries::{aeo_now, by_number},
 };
 use crate::{
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     limits::{MAX_LIST_CALLS, MAX_PAGE},
     model::ConsistencyParam,
     port::NodePort,
     reading::Reading,
-    routes::filters::removals,
+    routes::{
+        common::{calls::ask, times},
+        filters::removals,
+    },
 };
 
 /// Maximum number of arrangements between two members that one request evaluates.
@@ -88,10 +90,7 @@ struct ArrangementEligibility {
         ("number" = String, Path, description = "Authorization number"),
         EligibilityParams,
     ),
-    responses(
-        (status = 200, description = "The decision under each arrangement", body = EligibilityAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The decision under each arrangement", body = EligibilityAnswer)),
 )]
 pub(crate) async fn eligibility(
     State(node): State<Arc<dyn NodePort>>,

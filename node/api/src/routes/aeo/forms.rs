@@ -13,15 +13,18 @@ use serde_json::{Map, Value};
 use utoipa::ToSchema;
 
 use super::{
-    fields::{self, Operator, Wrong},
+    fields::{self, Operator},
     guarding,
     queries::by_number,
-    times::{self, TimeForm},
 };
 use crate::{
     error::ApiError,
     model::ConsistencyParam,
     port::{NodePort, OfficerCall},
+    routes::common::{
+        fields::{Wrong, date, hash, named, set},
+        times::{self, TimeForm},
+    },
 };
 
 /// A reference of the member's own, in bytes.
@@ -75,7 +78,7 @@ impl CertifyForm {
         if !self.accept_irregular_rfc {
             operator.check_regular()?;
         }
-        let valid_from = fields::date("valid_from", &self.valid_from)?;
+        let valid_from = date("valid_from", &self.valid_from)?;
         let written = Written {
             types: self.types,
             roles: self.roles,
@@ -164,7 +167,7 @@ impl AmendForm {
         let args = Amend { operator, number, effective_ms, terms: written.read(identifier)? };
         let mut guard = guarding::following(self.follows);
         if !self.overwrite.is_empty() {
-            guard.overwrite = fields::set("overwrite", &self.overwrite)?;
+            guard.overwrite = set("overwrite", &self.overwrite)?;
         }
         guarding::amendment(node, args, guard).await
     }
@@ -212,10 +215,10 @@ impl Written {
         Ok(Terms {
             types: fields::types(&self.types)?,
             roles: fields::roles(&self.roles)?,
-            valid_until: valid_until.map(|it| fields::date("valid_until", it)).transpose()?,
+            valid_until: valid_until.map(|it| date("valid_until", it)).transpose()?,
             consent: self.consent,
             identifier,
-            record: record.map(|it| fields::hash("record", it)).transpose()?,
+            record: record.map(|it| hash("record", it)).transpose()?,
         })
     }
 }
@@ -268,7 +271,7 @@ impl ChangeForm {
             operator,
             number,
             effective_ms: times::takes_effect(self.effective.as_ref())?,
-            class: fields::named("class", &self.class)?,
+            class: named("class", &self.class)?,
             reference: reference(self.reference)?,
         };
         guarding::status_change(node, action, args, guarding::following(self.follows)).await
@@ -310,7 +313,7 @@ pub(in crate::routes) async fn read_row(
     };
     let action = match row.remove("action") {
         None => Action::Certify,
-        Some(Value::String(name)) => fields::named("action", &name)?,
+        Some(Value::String(name)) => named("action", &name)?,
         Some(_) => return Err(Wrong::new("action", "expected a string").into()),
     };
     match action {

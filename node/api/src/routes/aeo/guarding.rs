@@ -12,12 +12,13 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use super::{forms::call, queries::ask, versions::History};
+use super::{forms::call, versions::History};
 use crate::{
     codes,
     error::ApiError,
     model::ConsistencyParam,
     port::{NodePort, OfficerCall},
+    routes::common::calls::ask,
 };
 
 /// Returns a guard that names the version which the change follows.

@@ -18,15 +18,15 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::TransitionAnswer,
-    queries::{ask, by_number, read_operator, unknown_authorization},
-    times,
+    queries::{by_number, read_operator, unknown_authorization},
 };
 use crate::{
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
     port::NodePort,
     reading::Reading,
+    routes::common::{calls::ask, times},
 };
 
 /// Which authorization's history, and from where on.
@@ -123,10 +123,7 @@ impl HistoryEntry {
         ("identifier" = String, Path, description = "The identifier, percent-encoded; separators are ignored"),
         OperatorHistoryParams,
     ),
-    responses(
-        (status = 200, description = "The history of the authorization", body = HistoryAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The history of the authorization", body = HistoryAnswer)),
 )]
 pub(crate) async fn of_operator(
     State(node): State<Arc<dyn NodePort>>,
@@ -151,10 +148,7 @@ pub(crate) async fn of_operator(
         ("number" = String, Path, description = "Authorization number"),
         NumberHistoryParams,
     ),
-    responses(
-        (status = 200, description = "The history of the authorization", body = HistoryAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The history of the authorization", body = HistoryAnswer)),
 )]
 pub(crate) async fn of_number(
     State(node): State<Arc<dyn NodePort>>,

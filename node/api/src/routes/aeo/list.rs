@@ -25,22 +25,27 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
-    fields::{self, Wrong},
     names::{Names, key},
-    queries::{aeo_now, ask, read_limit},
-    times,
+    queries::aeo_now,
     versions::History,
 };
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     limits::MAX_LIST_CALLS,
     model::{AsOf, ConsistencyParam},
     port::NodePort,
     reading::Reading,
-    routes::filters::{self, check_member},
+    routes::{
+        common::{
+            calls::ask,
+            fields::{self, Wrong, read_limit},
+            times,
+        },
+        filters::{self, check_member},
+    },
     state::AppState,
 };
 
@@ -120,10 +125,7 @@ pub(crate) struct ListAnswer {
 /// Lists the authorizations of all members, with filters and cursor pagination.
 #[utoipa::path(
     get, path = "/v1/aeo/authorizations", operation_id = "list_authorizations", tag = "aeo", params(ListParams),
-    responses(
-        (status = 200, description = "One page of results", body = ListAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = ListAnswer)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,

@@ -17,9 +17,7 @@ pub(super) mod names;
 pub(super) mod pending;
 pub(super) mod queries;
 pub(super) mod tags;
-mod times;
 pub(super) mod versions;
 
 pub(super) use answers::{AeoPayload, IdentifierAnswer};
 pub(super) use forms::read_row;
-pub use times::read_time;

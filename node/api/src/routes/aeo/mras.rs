@@ -22,21 +22,25 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{FormerPartyAnswer, MraAnswer},
-    commands::{Answer, run},
-    fields::{self, Wrong},
+    fields,
     forms::call,
-    queries::{ask, read_limit},
-    times::{self, TimeForm},
 };
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
     port::NodePort,
     proof::{self, ProofParam},
-    routes::filters,
+    routes::{
+        common::{
+            calls::{Answer, ask, run},
+            fields::{Wrong, date, hash, read_limit},
+            times::{self, TimeForm},
+        },
+        filters,
+    },
 };
 
 /// The role in which a member concludes and leaves arrangements.
@@ -104,10 +108,10 @@ impl MraForm {
             types: fields::types(&self.types)?,
             roles: fields::roles(&self.roles)?,
             needs_consent: self.needs_consent,
-            valid_from: fields::date("valid_from", &self.valid_from)?,
-            valid_until: valid_until.map(|it| fields::date("valid_until", it)).transpose()?,
+            valid_from: date("valid_from", &self.valid_from)?,
+            valid_until: valid_until.map(|it| date("valid_until", it)).transpose()?,
             activations,
-            text: text.map(|it| fields::hash("text", it)).transpose()?,
+            text: text.map(|it| hash("text", it)).transpose()?,
         };
         Ok(ProposeMra { id: id(&self.id)?, terms })
     }
@@ -115,7 +119,7 @@ impl MraForm {
 
 impl ActivationForm {
     fn read(self) -> Result<PairActivation, Wrong> {
-        let from = fields::date("activations", &self.from)?;
+        let from = date("activations", &self.from)?;
         let (a, b) = if self.a <= self.b { (self.a, self.b) } else { (self.b, self.a) };
         Ok(PairActivation { a, b, from })
     }
@@ -138,7 +142,6 @@ fn id(text: &str) -> Result<String, Wrong> {
     responses(
         (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn propose(
@@ -160,7 +163,6 @@ pub(crate) async fn propose(
     responses(
         (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn accept(
@@ -200,7 +202,6 @@ pub(crate) struct LeaveForm {
     responses(
         (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn leave(
@@ -248,10 +249,7 @@ pub(crate) struct MrasAnswer {
 /// Lists all mutual recognition arrangements, with cursor pagination.
 #[utoipa::path(
     get, path = "/v1/aeo/mras", operation_id = "list_mras", tag = "aeo", params(MrasParams),
-    responses(
-        (status = 200, description = "One page of results", body = MrasAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = MrasAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
@@ -325,7 +323,6 @@ pub(crate) struct OneMraAnswer {
         (status = 200, description = "The arrangement, or a proof of the arrangement", content(
             (OneMraAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

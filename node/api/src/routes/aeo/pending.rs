@@ -15,21 +15,18 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::PendingAnswer,
-    commands::{Answer, run},
-    fields::{self, Wrong},
-    forms::call,
-    names::Names,
-    queries::{ask, read_limit},
-};
+use super::{answers::PendingAnswer, fields, forms::call, names::Names};
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
     port::{NodePort, OfficerCall},
     reading::Reading,
+    routes::common::{
+        calls::{Answer, ask, run},
+        fields::{Wrong, read_limit},
+    },
     state::AppState,
 };
 
@@ -63,7 +60,6 @@ impl DecideForm {
     responses(
         (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn approve(
@@ -82,7 +78,6 @@ pub(crate) async fn approve(
     responses(
         (status = 200, description = "The transaction is committed", body = crate::model::TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = crate::model::TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn decline(
@@ -132,10 +127,7 @@ pub(crate) struct PendingListAnswer {
 /// Lists the revocations and annulments of this node's member that await four-eyes approval.
 #[utoipa::path(
     get, path = "/v1/aeo/pending", operation_id = "list_pending", tag = "aeo", params(PendingParams),
-    responses(
-        (status = 200, description = "One page of results", body = PendingListAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = PendingListAnswer)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,

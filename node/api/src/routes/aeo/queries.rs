@@ -5,13 +5,11 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
-use minicbor::{Decode, Encode};
 use precinto_protocol::{
     aeo::{
-        Authorization, CONTRACT, StandingAuthorization,
+        Authorization, StandingAuthorization,
         query::{FindAnswer, FindQuery, FoundOperator, NumberQuery},
     },
-    cbor,
     hash::Hash,
 };
 use serde::{Deserialize, Serialize};
@@ -20,21 +18,22 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
-    fields::{self, Operator, Wrong},
+    fields::{self, Operator},
     names::{Names, key},
-    times,
 };
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
-    limits::{DEFAULT_PAGE, MAX_PAGE},
     model::{AsOf, ConsistencyParam},
-    port::{NodePort, QueryCall},
+    port::NodePort,
     proof::{self, ProofParam},
     reading::Reading,
-    routes::filters::removals,
+    routes::{
+        common::{calls::ask, fields::Wrong, times},
+        filters::removals,
+    },
     state::AppState,
 };
 
@@ -150,7 +149,6 @@ impl OperatorAnswer {
         (status = 200, description = "The matching operators, or a proof of the result", content(
             (FoundOperatorsAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn find(
@@ -215,7 +213,6 @@ pub(crate) struct NumberAnswer {
         (status = 200, description = "The authorization, or a proof of its history", content(
             (NumberAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn number(
@@ -290,14 +287,6 @@ pub(super) fn unknown_authorization(member: &str, number: &str, at: AsOf) -> Api
     ApiError::new(codes::UNKNOWN_AUTHORIZATION, detail)
 }
 
-/// Size of a page.
-pub(in crate::routes) fn read_limit(limit: Option<u32>) -> Result<u32, ApiError> {
-    match limit.unwrap_or(DEFAULT_PAGE) {
-        limit @ 1..=MAX_PAGE => Ok(limit),
-        _ => Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_PAGE}"))),
-    }
-}
-
 /// An identifier in a path or query string.
 pub(super) fn read_operator(
     node: &dyn NodePort,
@@ -305,37 +294,4 @@ pub(super) fn read_operator(
     identifier: &str,
 ) -> Result<Operator, ApiError> {
     Operator::read(node, scheme, identifier).map_err(Wrong::parameter)
-}
-
-/// Runs a query of the contract: its result, and the state it was read from.
-pub(in crate::routes) async fn ask<Q, T>(
-    node: &dyn NodePort,
-    method: &str,
-    query: &Q,
-    consistency: ConsistencyParam,
-) -> Result<(T, AsOf), ApiError>
-where
-    Q: Encode<()>,
-    T: for<'b> Decode<'b, ()> + Encode<()>,
-{
-    ask_contract(node, (CONTRACT, method), query, consistency).await
-}
-
-/// The same of any contract: its name, and that of the query.
-pub(in crate::routes) async fn ask_contract<Q, T>(
-    node: &dyn NodePort,
-    (contract, method): (&str, &str),
-    query: &Q,
-    consistency: ConsistencyParam,
-) -> Result<(T, AsOf), ApiError>
-where
-    Q: Encode<()>,
-    T: for<'b> Decode<'b, ()> + Encode<()>,
-{
-    let call =
-        QueryCall { contract: contract.into(), method: method.into(), args: cbor::encode(query) };
-    let answer = node.query(call, consistency.into()).await?;
-    let result = cbor::decode(&answer.result)
-        .map_err(|error| ApiError::undecodable(&format!("the result of {method:?}"), error))?;
-    Ok((result, AsOf::from(&answer)))
 }

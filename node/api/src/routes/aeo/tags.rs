@@ -7,12 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::aliases::IdentifierForm;
-use crate::{
-    error::{ApiError, Problem},
-    extract::ApiJson,
-    port::NodePort,
-    routes::transactions::check_count,
-};
+use crate::{error::ApiError, extract::ApiJson, port::NodePort, routes::transactions::check_count};
 
 /// Identifiers for which to compute lookup tags.
 #[derive(Deserialize, ToSchema)]
@@ -34,10 +29,7 @@ pub(crate) struct TagsAnswer {
 /// The node uses the channel's lookup key, and does not look up the identifiers.
 #[utoipa::path(
     post, path = "/v1/aeo/tags", operation_id = "lookup_tags", tag = "aeo", request_body = TagsForm,
-    responses(
-        (status = 200, description = "The lookup tags", body = TagsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The lookup tags", body = TagsAnswer)),
 )]
 pub(crate) async fn tags(
     State(node): State<Arc<dyn NodePort>>,

@@ -18,18 +18,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::TermsAnswer,
-    queries::{ask, by_number},
-    times,
-};
+use super::{answers::TermsAnswer, queries::by_number};
 use crate::{
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     limits::MAX_PAGE,
     model::{AsOf, ConsistencyParam},
     port::NodePort,
     reading::Reading,
+    routes::common::{calls::ask, times},
 };
 
 /// The whole history of an authorization; empty if the authorization does not exist.
@@ -169,10 +166,7 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
         ("number" = String, Path, description = "Authorization number"),
         VersionsParams,
     ),
-    responses(
-        (status = 200, description = "The versions", body = AuthorizationVersions),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The versions", body = AuthorizationVersions)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,

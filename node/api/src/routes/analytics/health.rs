@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::{
     analytics::ModelHealth,
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiPath,
     routes::records::{check_reader, read_id},
     state::AppState,
@@ -19,10 +19,7 @@ use crate::{
 #[utoipa::path(
     get, path = "/v1/records/model/{id}/health", operation_id = "show_model_health", tag = "analytics",
     params(("id" = String, Path, description = "Id of the model's record")),
-    responses(
-        (status = 200, description = "The changes since training", body = ModelHealth),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The changes since training", body = ModelHealth)),
 )]
 pub(crate) async fn show(
     State(state): State<AppState>,
@@ -40,10 +37,7 @@ pub(crate) async fn show(
 /// `unusable` names the published versions that cannot be used, each with the cause.
 #[utoipa::path(
     get, path = "/v1/analytics/tables", operation_id = "show_analytics_tables", tag = "analytics",
-    responses(
-        (status = 200, description = "The tables", body = Object),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The tables", body = Object)),
 )]
 pub(crate) async fn tables(
     State(state): State<AppState>,

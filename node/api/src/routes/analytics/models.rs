@@ -12,12 +12,11 @@ use utoipa::ToSchema;
 use super::reasons;
 use crate::{
     auth::Caller,
-    error::Problem,
     extract::{ApiPath, ApiQuery, OptionalJson},
     model::{TransactionAnswer, WaitParams},
     port::OfficerCall,
     routes::{
-        aeo::commands::{Answer, run},
+        common::calls::{Answer, run},
         records::read_id,
     },
     state::AppState,
@@ -44,7 +43,6 @@ pub(crate) struct ModelActivationForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn activate(
@@ -73,7 +71,6 @@ pub(crate) async fn activate(
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn retire(

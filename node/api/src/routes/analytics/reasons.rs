@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 
 use crate::{
     codes, error::ApiError, limits::MAX_REASON_CHARACTERS, model::ConsistencyParam, port::NodePort,
-    records::RecordsPort, routes::aeo::queries::ask_contract,
+    records::RecordsPort, routes::common::calls::ask_contract,
 };
 
 /// The reason for an activation, in a model's history.

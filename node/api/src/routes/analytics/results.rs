@@ -11,7 +11,7 @@ use crate::{
     analytics::{ResultsPage, ResultsQuery, TrainingResult},
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     reader::Reader,
     reading::Reading,
@@ -109,10 +109,7 @@ impl TryFrom<TrainingResult> for ResultAnswer {
 #[utoipa::path(
     get, path = "/v1/analytics/results", operation_id = "list_training_results", tag = "analytics",
     params(ResultsParams),
-    responses(
-        (status = 200, description = "One page of results", body = ResultsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = ResultsAnswer)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,

@@ -12,7 +12,7 @@ use crate::{
     },
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiQuery},
     reading::Reading,
     routes::{
@@ -138,10 +138,7 @@ impl From<Result<Scored, Vec<Fault>>> for ScoreAnswer {
     post, path = "/v1/analytics/score", operation_id = "score_declarations", tag = "analytics",
     params(ScoreParams),
     request_body = ScoreForm,
-    responses(
-        (status = 200, description = "The scores", body = ScoresAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The scores", body = ScoresAnswer)),
 )]
 pub(crate) async fn score(
     State(state): State<AppState>,

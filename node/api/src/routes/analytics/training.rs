@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::OptionalJson,
     limits::{MAX_TRAINING_DEPTH, MAX_TRAINING_TREES},
     routes::records::check_reader,
@@ -81,10 +81,7 @@ impl TrainingForm {
 #[utoipa::path(
     post, path = "/v1/analytics/training", operation_id = "start_training", tag = "analytics",
     request_body = Option<TrainingForm>,
-    responses(
-        (status = 202, description = "The job has started", body = TrainingJob),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 202, description = "The job has started", body = TrainingJob)),
 )]
 pub(crate) async fn start(
     State(state): State<AppState>,
@@ -101,10 +98,7 @@ pub(crate) async fn start(
 /// Returns the running or latest training job.
 #[utoipa::path(
     get, path = "/v1/analytics/training", operation_id = "show_training", tag = "analytics",
-    responses(
-        (status = 200, description = "The job, if there is one", body = TrainingAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The job, if there is one", body = TrainingAnswer)),
 )]
 pub(crate) async fn show(
     State(state): State<AppState>,
@@ -120,10 +114,7 @@ pub(crate) async fn show(
 /// in the step `registering` runs to its end.
 #[utoipa::path(
     delete, path = "/v1/analytics/training", operation_id = "cancel_training", tag = "analytics",
-    responses(
-        (status = 200, description = "The job, if there is one", body = TrainingAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The job, if there is one", body = TrainingAnswer)),
 )]
 pub(crate) async fn cancel(
     State(state): State<AppState>,

@@ -18,12 +18,12 @@ use utoipa::ToSchema;
 use super::logs::require_notes;
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{TransactionAnswer, WaitParams},
     port::{NodePort, OfficerCall},
-    routes::aeo::{
-        commands::{Answer, run},
+    routes::common::{
+        calls::{Answer, run},
         fields::{Wrong, date, hash, named},
     },
 };
@@ -73,7 +73,6 @@ pub(crate) struct HolderForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn issue(
@@ -123,7 +122,6 @@ pub(crate) struct RevokeForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn revoke(
@@ -164,7 +162,6 @@ pub(crate) struct TransferForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn transfer(
@@ -228,7 +225,6 @@ pub(crate) struct GoodsForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn record_movement(
@@ -269,7 +265,6 @@ pub(crate) struct CancelMovementForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn cancel_movement(

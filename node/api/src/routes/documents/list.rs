@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     limits::MAX_LIST_CALLS,
     model::{AsOf, ConsistencyParam},
@@ -32,9 +32,9 @@ use crate::{
     reading::Reading,
     records::{RecordQuestion, RecordsPort},
     routes::{
-        aeo::{
-            fields::{Wrong, named},
-            queries::{ask_contract, read_limit},
+        common::{
+            calls::ask_contract,
+            fields::{Wrong, named, read_limit},
         },
         filters::{check_member, check_range, check_words, removals},
         records::{
@@ -90,10 +90,7 @@ pub(crate) struct DocumentsAnswer {
 /// Lists documents that are presented at a border, with filters and cursor pagination.
 #[utoipa::path(
     get, path = "/v1/documents", operation_id = "list_documents", tag = "documents", params(ListParams),
-    responses(
-        (status = 200, description = "One page of results", body = DocumentsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = DocumentsAnswer)),
 )]
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,

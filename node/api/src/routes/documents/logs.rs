@@ -15,7 +15,7 @@ use crate::{
     error::ApiError,
     model::{AsOf, ConsistencyParam},
     port::NodePort,
-    routes::aeo::queries::ask_contract,
+    routes::common::calls::ask_contract,
 };
 
 /// Entries in a full page of the contract.

@@ -26,13 +26,13 @@ use super::{
 };
 use crate::{
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
     port::{NodePort, ProofOf},
     proof::{self, ProofParam},
     reading::Reading,
-    routes::{aeo::queries::ask_contract, filters::removals, read_time},
+    routes::{common::calls::ask_contract, filters::removals, read_time},
 };
 
 /// When, and in which form.
@@ -141,7 +141,6 @@ pub(crate) struct GoodsView {
         (status = 200, description = "The document, or a proof of the document", content(
             (DocumentView = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

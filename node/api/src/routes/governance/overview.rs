@@ -11,12 +11,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::is_enabled;
-use crate::{
-    error::{ApiError, Problem},
-    governance::AppliedStatement,
-    model::AsOf,
-    state::AppState,
-};
+use crate::{error::ApiError, governance::AppliedStatement, model::AsOf, state::AppState};
 
 /// The governance of the channel.
 #[derive(Serialize, ToSchema)]
@@ -123,10 +118,7 @@ impl From<AppliedStatement> for RootStatementAnswer {
 /// Returns the channel's protocol version, quorums, parameters, former members and root statements.
 #[utoipa::path(
     get, path = "/v1/governance", operation_id = "show_governance", tag = "governance",
-    responses(
-        (status = 200, description = "The governance of the channel", body = GovernanceAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The governance of the channel", body = GovernanceAnswer)),
 )]
 pub(crate) async fn show(State(app): State<AppState>) -> Result<Json<GovernanceAnswer>, ApiError> {
     let state = app.governance.state().await?;
@@ -189,10 +181,7 @@ struct LogEndAnswer {
 /// Returns the channel's encoded configuration, with the end of the log in the same state.
 #[utoipa::path(
     get, path = "/v1/governance/configuration", operation_id = "show_configuration", tag = "governance",
-    responses(
-        (status = 200, description = "The configuration", body = ConfigurationAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The configuration", body = ConfigurationAnswer)),
 )]
 pub(crate) async fn configuration(
     State(app): State<AppState>,

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiPath,
     governance::{GovernanceState, PendingSeal},
     port::NodeView,
@@ -35,10 +35,7 @@ pub(crate) struct ReplacementAnswer {
 #[utoipa::path(
     get, path = "/v1/nodes/{id}/replacement", operation_id = "preview_replacement", tag = "governance",
     params(("id" = u64, Path, description = "Id of the node")),
-    responses(
-        (status = 200, description = "The warnings", body = ReplacementAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The warnings", body = ReplacementAnswer)),
 )]
 pub(crate) async fn replacement(
     State(app): State<AppState>,

@@ -22,7 +22,7 @@ use crate::{
     auth::Caller,
     clock::now_ms,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     governance::{GovernanceState, ProposalQuery},
     limits::{DEFAULT_PAGE, MAX_PAGE},
@@ -80,10 +80,7 @@ pub(crate) struct BallotForm {
 /// Lists the channel's proposals, newest first.
 #[utoipa::path(
     get, path = "/v1/proposals", operation_id = "list_proposals", tag = "governance", params(ProposalsParams),
-    responses(
-        (status = 200, description = "A page of proposals", body = ProposalsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "A page of proposals", body = ProposalsAnswer)),
 )]
 pub(crate) async fn list(
     State(app): State<AppState>,
@@ -108,10 +105,7 @@ pub(crate) async fn list(
 #[utoipa::path(
     get, path = "/v1/proposals/{id}", operation_id = "show_proposal", tag = "governance",
     params(("id" = u64, Path, description = "Number of the proposal")),
-    responses(
-        (status = 200, description = "The proposal", body = ProposalAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The proposal", body = ProposalAnswer)),
 )]
 pub(crate) async fn show(
     State(app): State<AppState>,
@@ -124,10 +118,7 @@ pub(crate) async fn show(
 #[utoipa::path(
     post, path = "/v1/proposals/preview", operation_id = "preview_proposal", tag = "governance",
     request_body = GovernanceProposalForm,
-    responses(
-        (status = 200, description = "The effect and the quorum", body = ProposalPreview),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The effect and the quorum", body = ProposalPreview)),
 )]
 pub(crate) async fn preview(
     State(app): State<AppState>,
@@ -145,10 +136,7 @@ pub(crate) async fn preview(
 #[utoipa::path(
     post, path = "/v1/proposals", operation_id = "create_proposal", tag = "governance",
     request_body = GovernanceProposalForm,
-    responses(
-        (status = 200, description = "The new proposal", body = ProposalAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The new proposal", body = ProposalAnswer)),
 )]
 pub(crate) async fn propose(
     State(app): State<AppState>,
@@ -183,10 +171,7 @@ pub(crate) async fn propose(
     post, path = "/v1/proposals/{id}/ballot", operation_id = "cast_ballot", tag = "governance",
     params(("id" = u64, Path, description = "Number of the proposal")),
     request_body = BallotForm,
-    responses(
-        (status = 200, description = "The proposal after the ballot", body = ProposalAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The proposal after the ballot", body = ProposalAnswer)),
 )]
 pub(crate) async fn vote(
     State(app): State<AppState>,
@@ -211,10 +196,7 @@ pub(crate) async fn vote(
 #[utoipa::path(
     post, path = "/v1/proposals/{id}/withdraw", operation_id = "withdraw_proposal", tag = "governance",
     params(("id" = u64, Path, description = "Number of the proposal")),
-    responses(
-        (status = 200, description = "The withdrawn proposal", body = ProposalAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The withdrawn proposal", body = ProposalAnswer)),
 )]
 pub(crate) async fn withdraw(
     State(app): State<AppState>,

@@ -7,12 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{commit, decode_field, uploads::RootAnswer};
-use crate::{
-    auth::Caller,
-    error::{ApiError, Problem},
-    extract::ApiJson,
-    state::AppState,
-};
+use crate::{auth::Caller, error::ApiError, extract::ApiJson, state::AppState};
 
 /// The seal of the next signer set.
 #[derive(Serialize, Deserialize, ToSchema)]
@@ -25,10 +20,7 @@ pub(crate) struct EncodedSeal {
 /// Returns the pending seal with the cosignatures of nodes, to which members add those of their root keys.
 #[utoipa::path(
     get, path = "/v1/governance/seal", operation_id = "draft_seal", tag = "governance",
-    responses(
-        (status = 200, description = "The incomplete seal", body = EncodedSeal),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The incomplete seal", body = EncodedSeal)),
 )]
 pub(crate) async fn draft(State(app): State<AppState>) -> Result<Json<EncodedSeal>, ApiError> {
     let none = || ApiError::new("not-to-be-sealed", "no change of the signer set is pending");
@@ -42,10 +34,7 @@ pub(crate) async fn draft(State(app): State<AppState>) -> Result<Json<EncodedSea
 #[utoipa::path(
     post, path = "/v1/governance/seal", operation_id = "submit_seal", tag = "governance",
     request_body = EncodedSeal,
-    responses(
-        (status = 200, description = "The next signer set is in force", body = RootAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The next signer set is in force", body = RootAnswer)),
 )]
 pub(crate) async fn submit(
     State(app): State<AppState>,

@@ -14,7 +14,7 @@ use super::{commit, decode_field, require_enabled};
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiBytes, ApiJson},
     state::AppState,
 };
@@ -58,10 +58,7 @@ pub(crate) struct RootAnswer {
 #[utoipa::path(
     post, path = "/v1/governance/modules", operation_id = "upload_module", tag = "governance",
     request_body(content = Vec<u8>, content_type = "application/octet-stream"),
-    responses(
-        (status = 200, description = "The module is stored", body = ModuleAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The module is stored", body = ModuleAnswer)),
 )]
 pub(crate) async fn module(
     State(app): State<AppState>,
@@ -85,10 +82,7 @@ pub(crate) async fn module(
 #[utoipa::path(
     post, path = "/v1/governance/root-statements", operation_id = "submit_root_statement", tag = "governance",
     request_body = RootStatementForm,
-    responses(
-        (status = 200, description = "The statement is committed", body = RootAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The statement is committed", body = RootAnswer)),
 )]
 pub(crate) async fn root_statement(
     State(app): State<AppState>,
@@ -109,10 +103,7 @@ pub(crate) async fn root_statement(
 #[utoipa::path(
     post, path = "/v1/governance/root-calls", operation_id = "submit_root_call", tag = "governance",
     request_body = RootCallForm,
-    responses(
-        (status = 200, description = "The call is committed", body = RootAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The call is committed", body = RootAnswer)),
 )]
 pub(crate) async fn root_call(
     State(app): State<AppState>,

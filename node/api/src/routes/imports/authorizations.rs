@@ -26,7 +26,10 @@ use crate::{
     error::ApiError,
     model::ConsistencyParam,
     port::NodePort,
-    routes::aeo::{queries::ask, read_row, versions::History},
+    routes::{
+        aeo::{read_row, versions::History},
+        common::calls::ask,
+    },
     state::AppState,
 };
 

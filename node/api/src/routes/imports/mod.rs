@@ -31,7 +31,7 @@ use super::records::{authors, check_reader};
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath},
     limits::{MAX_IMPORT_BYTES, MAX_MAPPING_BYTES, PREVIEW_UPLOAD_TIMEOUT, PREVIEW_WAIT},
     middleware::preview_timed_out,
@@ -161,10 +161,7 @@ impl From<Error> for ApiError {
     post, path = "/v1/imports/{kind}", operation_id = "preview_import", tag = "imports",
     params(("kind" = String, Path, description = "`authorizations`, `declarations`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
     request_body = ImportForm,
-    responses(
-        (status = 200, description = "The columns and rows as the node understood them", body = ImportPreviewAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The columns and rows as the node understood them", body = ImportPreviewAnswer)),
 )]
 pub(crate) async fn preview(
     State(state): State<AppState>,

@@ -14,7 +14,7 @@ use super::{
 use crate::{
     codes,
     error::ApiError,
-    routes::aeo::fields::{bounded, named},
+    routes::common::fields::{bounded, named},
 };
 
 /// The table version as which a file would be published.

@@ -13,7 +13,7 @@ use crate::{
     auth::Caller,
     clock::now_rfc3339,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::WaitParams,
     routes::records::{
@@ -47,10 +47,7 @@ pub(crate) struct AnnotationsForm {
     put, path = "/v1/library/scans/{id}/annotations", operation_id = "annotate_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
     request_body = AnnotationsForm,
-    responses(
-        (status = 200, description = "The new version is filed, awaits four-eyes approval, or equals the newest one", body = FilingAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The new version is filed, awaits four-eyes approval, or equals the newest one", body = FilingAnswer)),
 )]
 pub(crate) async fn annotate(
     State(state): State<AppState>,
@@ -90,10 +87,7 @@ pub(crate) struct AdjudicationForm {
     post, path = "/v1/library/scans/{id}/adjudication", operation_id = "adjudicate_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), WaitParams),
     request_body = AdjudicationForm,
-    responses(
-        (status = 200, description = "The new version is filed, or awaits four-eyes approval", body = FilingAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The new version is filed, or awaits four-eyes approval", body = FilingAnswer)),
 )]
 pub(crate) async fn adjudicate(
     State(state): State<AppState>,

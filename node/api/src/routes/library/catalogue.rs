@@ -10,12 +10,12 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::ApiQuery,
     reading::Reading,
     records::LabelTable,
     routes::{
-        aeo::queries::read_limit,
+        common::fields::read_limit,
         filters::{check_known, check_member},
         records::{check_reader, finding::read},
     },
@@ -56,10 +56,7 @@ pub(crate) struct ScanParams {
 /// The list has no images or shapes, and reports no read to the owners.
 #[utoipa::path(
     get, path = "/v1/library/scans", operation_id = "list_scans", tag = "library", params(ScanParams),
-    responses(
-        (status = 200, description = "One page of scans", body = ScanPage),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of scans", body = ScanPage)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,
@@ -124,10 +121,7 @@ pub(crate) struct ReportParams {
 /// Counts the X-ray images that the caller's member may use, and finds the labels that it lacks.
 #[utoipa::path(
     get, path = "/v1/library/report", operation_id = "library_report", tag = "library", params(ReportParams),
-    responses(
-        (status = 200, description = "The report", body = LibraryReport),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The report", body = LibraryReport)),
 )]
 pub(crate) async fn report(
     State(state): State<AppState>,
@@ -155,10 +149,7 @@ pub(crate) struct LabelTables {
 /// Lists the labels against which this node validates annotations.
 #[utoipa::path(
     get, path = "/v1/library/labels", operation_id = "list_label_tables", tag = "library",
-    responses(
-        (status = 200, description = "The tables whose files this node has", body = LabelTables),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The tables whose files this node has", body = LabelTables)),
 )]
 pub(crate) async fn labels(
     State(state): State<AppState>,

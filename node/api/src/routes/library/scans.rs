@@ -11,13 +11,13 @@ use utoipa::{IntoParams, ToSchema};
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     reader::Reader,
     reading::Reading,
     records::{KeptRecord, RecordQuestion},
     routes::{
-        aeo::queries::read_limit,
+        common::fields::read_limit,
         files::OwnerParams,
         records::{answers::RecordAnswer, check_reader, note_reads, read_id, unknown_record},
     },
@@ -58,10 +58,7 @@ fn reviewed(kept: KeptRecord) -> Result<ScanAnswer, ApiError> {
 #[utoipa::path(
     get, path = "/v1/library/scans/{id}", operation_id = "show_scan", tag = "library",
     params(("id" = String, Path, description = "Id of the record"), OwnerParams),
-    responses(
-        (status = 200, description = "The scan", body = ScanAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The scan", body = ScanAnswer)),
 )]
 pub(crate) async fn show(
     State(state): State<AppState>,
@@ -113,10 +110,7 @@ pub(crate) struct TrainingScans {
 /// review state. The owners see each record as read; for the role `analyst`, as read for training.
 #[utoipa::path(
     get, path = "/v1/library/training", operation_id = "list_training_scans", tag = "library", params(TrainingParams),
-    responses(
-        (status = 200, description = "One page of records", body = TrainingScans),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of records", body = TrainingScans)),
 )]
 pub(crate) async fn training(
     State(state): State<AppState>,

@@ -17,12 +17,12 @@ use super::{read_id, unknown_record};
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::{TransactionAnswer, WaitParams},
     port::{NodePort, OfficerCall},
     records::RecordsPort,
-    routes::aeo::commands::{Answer, run},
+    routes::common::calls::{Answer, run},
 };
 
 /// The owner of the record whose annotations the caller agrees with.
@@ -44,7 +44,6 @@ pub(crate) struct AgreeForm {
     responses(
         (status = 200, description = "The transaction is committed", body = TransactionAnswer),
         (status = 202, description = "The transaction is accepted, but its status is not final yet", body = TransactionAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn agree(

@@ -16,13 +16,13 @@ use super::{
 };
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath, ApiQuery},
     model::WaitParams,
     port::NodePort,
     reading::Reading,
     records::{Pending, PendingPage, Proposed, RecordsPort},
-    routes::{aeo::queries::read_limit, transactions::check_count},
+    routes::{common::fields::read_limit, transactions::check_count},
 };
 
 /// Which page of what waits.
@@ -90,10 +90,7 @@ impl From<Pending> for WaitingProposal {
 #[utoipa::path(
     get, path = "/v1/records/{type}/pending", operation_id = "list_pending_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitingParams),
-    responses(
-        (status = 200, description = "One page of results", body = WaitingAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = WaitingAnswer)),
 )]
 pub(crate) async fn pending(
     State(keeper): State<Arc<dyn RecordsPort>>,
@@ -148,10 +145,7 @@ pub(crate) struct ApprovalForm {
     post, path = "/v1/records/{type}/approve", operation_id = "approve_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"), WaitParams),
     request_body = ApprovalForm,
-    responses(
-        (status = 200, description = "The result of each proposal", body = FiledAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The result of each proposal", body = FiledAnswer)),
 )]
 pub(crate) async fn approve(
     State(node): State<Arc<dyn NodePort>>,
@@ -177,10 +171,7 @@ pub(crate) async fn approve(
     post, path = "/v1/records/{type}/decline", operation_id = "decline_record", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`")),
     request_body = ProposalForm,
-    responses(
-        (status = 204, description = "The proposal is discarded"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 204, description = "The proposal is discarded")),
 )]
 pub(crate) async fn decline(
     State(node): State<Arc<dyn NodePort>>,

@@ -9,7 +9,7 @@ use utoipa::IntoParams;
 use super::{check_reader, finding::read, read_type};
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     records::{Coverage, RecordsPort},
 };
@@ -32,10 +32,7 @@ pub(crate) struct CoverageParams {
         ("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`"),
         CoverageParams,
     ),
-    responses(
-        (status = 200, description = "The counts", body = Coverage),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The counts", body = Coverage)),
 )]
 pub(crate) async fn coverage(
     State(records): State<Arc<dyn RecordsPort>>,

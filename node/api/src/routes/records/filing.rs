@@ -163,10 +163,7 @@ impl FiledAnswer {
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FileParams),
     request_body = RecordsForm,
-    responses(
-        (status = 200, description = "The result for each document", body = FiledAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The result for each document", body = FiledAnswer)),
 )]
 pub(crate) async fn file(
     State(node): State<Arc<dyn NodePort>>,
@@ -277,10 +274,7 @@ pub(crate) struct WithdrawalForm {
         WaitParams,
     ),
     request_body = WithdrawalForm,
-    responses(
-        (status = 200, description = "The record is withdrawn, or the withdrawal awaits four-eyes approval", body = FilingAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The record is withdrawn, or the withdrawal awaits four-eyes approval", body = FilingAnswer)),
 )]
 pub(crate) async fn withdraw(
     State(node): State<Arc<dyn NodePort>>,

@@ -20,7 +20,7 @@ use utoipa::{IntoParams, ToSchema};
 use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     port::NodePort,
     proof::{self, ProofParam},
@@ -28,7 +28,7 @@ use crate::{
     reading::Reading,
     records::{ChangedSince, RecordQuestion, RecordsPort},
     routes::{
-        aeo::queries::read_limit,
+        common::fields::read_limit,
         filters::{check_known, check_member, check_range, check_words},
         read_time,
     },
@@ -112,10 +112,7 @@ pub(crate) struct FoundAnswer {
 #[utoipa::path(
     get, path = "/v1/records/{type}", operation_id = "find_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FindParams),
-    responses(
-        (status = 200, description = "One page of results", body = FoundAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = FoundAnswer)),
 )]
 pub(crate) async fn find(
     State(node): State<Arc<dyn NodePort>>,
@@ -344,7 +341,6 @@ pub(crate) struct ShowParams {
         (status = 200, description = "The record, or a proof of the record", content(
             (RecordAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
         )),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
     ),
 )]
 pub(crate) async fn show(

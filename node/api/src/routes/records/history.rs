@@ -15,7 +15,7 @@ use utoipa::{
 use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     port::NodePort,
     reader::Reader,
@@ -135,10 +135,7 @@ impl VersionAnswer {
         ("id" = String, Path, description = "Id of the record"),
         VersionsParams,
     ),
-    responses(
-        (status = 200, description = "One page of results", body = VersionsAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "One page of results", body = VersionsAnswer)),
 )]
 pub(crate) async fn versions(
     State(node): State<Arc<dyn NodePort>>,

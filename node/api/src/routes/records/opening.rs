@@ -11,7 +11,7 @@ use super::{check_reader, read_id, read_type};
 use crate::{
     auth::Caller,
     codes,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiPath, ApiQuery},
     port::NodePort,
     reading::Reading,
@@ -54,10 +54,7 @@ pub(crate) struct OpeningAnswer {
         ("id" = String, Path, description = "Id of the record"),
         OpeningParams,
     ),
-    responses(
-        (status = 200, description = "Document and secret", body = OpeningAnswer),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "Document and secret", body = OpeningAnswer)),
 )]
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,

@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use super::{check_reader, read_id, read_type};
 use crate::{
     auth::Caller,
-    error::{ApiError, Problem},
+    error::ApiError,
     extract::{ApiJson, ApiPath},
     port::NodePort,
     proof,
@@ -46,10 +46,7 @@ pub(crate) struct RecordName {
     post, path = "/v1/records/{type}/proof", operation_id = "prove_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`")),
     request_body = ProofForm,
-    responses(
-        (status = 200, description = "The proof", body = Vec<u8>, content_type = "application/vnd.precinto.proof"),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The proof", body = Vec<u8>, content_type = "application/vnd.precinto.proof")),
 )]
 pub(crate) async fn prove(
     State(node): State<Arc<dyn NodePort>>,

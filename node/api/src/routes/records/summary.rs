@@ -8,13 +8,8 @@ use utoipa::IntoParams;
 
 use super::check_reader;
 use crate::{
-    auth::Caller,
-    error::{ApiError, Problem},
-    extract::ApiQuery,
-    reading::Reading,
-    routes::filters::check_member,
-    search::ControlSummary,
-    state::AppState,
+    auth::Caller, error::ApiError, extract::ApiQuery, reading::Reading,
+    routes::filters::check_member, search::ControlSummary, state::AppState,
 };
 
 /// The results to count.
@@ -31,10 +26,7 @@ pub(crate) struct SummaryParams {
 /// The node builds the counters in memory at the first request, and then keeps them current.
 #[utoipa::path(
     get, path = "/v1/records/control-result/summary", operation_id = "summarize_control_results", tag = "records", params(SummaryParams),
-    responses(
-        (status = 200, description = "The counts", body = ControlSummary),
-        (status = "default", description = "Error, as a problem document (RFC 9457)", body = Problem, content_type = "application/problem+json"),
-    ),
+    responses((status = 200, description = "The counts", body = ControlSummary)),
 )]
 pub(crate) async fn summary(
     State(state): State<AppState>,

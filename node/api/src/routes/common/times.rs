@@ -28,7 +28,7 @@ pub(crate) enum TimeForm {
 }
 
 /// When a change takes effect; left open, the ledger's clock says, not this node's.
-pub(super) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<u64>, Wrong> {
+pub(in crate::routes) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<u64>, Wrong> {
     let name = "effective";
     let effective_ms = match form {
         None => return Ok(None),
@@ -44,7 +44,7 @@ pub(super) fn takes_effect(form: Option<&TimeForm>) -> Result<Option<u64>, Wrong
 /// The two times of a question; `None` for the present. What was effective is asked as of the time
 /// that `known` names unless `effective` says otherwise; what is known is all that is recorded unless
 /// `known` says otherwise.
-pub(super) fn as_of(
+pub(in crate::routes) fn as_of(
     effective: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
@@ -61,7 +61,7 @@ pub(super) fn as_of(
 }
 
 /// The last millisecond that counts for what was known; everything if absent.
-pub(super) fn known(text: Option<&str>) -> Result<u64, ApiError> {
+pub(in crate::routes) fn known(text: Option<&str>) -> Result<u64, ApiError> {
     Ok(as_of(None, text)?.map_or(u64::MAX, |as_of| as_of.recorded_ms))
 }
 

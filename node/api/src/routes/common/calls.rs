@@ -1,0 +1,65 @@
+//! Queries and calls of contracts on behalf of a request.
+
+use minicbor::{Decode, Encode};
+use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf};
+
+use crate::{
+    error::ApiError,
+    model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
+    port::{NodePort, OfficerCall, QueryCall},
+    routes::transactions::{miscounted, settle_each},
+};
+
+pub(in crate::routes) type Answer = Result<TransactionAnswer, ApiError>;
+
+/// Runs a query of the contract `aeo`: its result, and the state it was read from.
+pub(in crate::routes) async fn ask<Q, T>(
+    node: &dyn NodePort,
+    method: &str,
+    query: &Q,
+    consistency: ConsistencyParam,
+) -> Result<(T, AsOf), ApiError>
+where
+    Q: Encode<()>,
+    T: for<'b> Decode<'b, ()> + Encode<()>,
+{
+    ask_contract(node, (CONTRACT, method), query, consistency).await
+}
+
+/// The same of any contract: its name, and that of the query.
+pub(in crate::routes) async fn ask_contract<Q, T>(
+    node: &dyn NodePort,
+    (contract, method): (&str, &str),
+    query: &Q,
+    consistency: ConsistencyParam,
+) -> Result<(T, AsOf), ApiError>
+where
+    Q: Encode<()>,
+    T: for<'b> Decode<'b, ()> + Encode<()>,
+{
+    let call =
+        QueryCall { contract: contract.into(), method: method.into(), args: cbor::encode(query) };
+    let answer = node.query(call, consistency.into()).await?;
+    let result = cbor::decode(&answer.result)
+        .map_err(|error| ApiError::undecodable(&format!("the result of {method:?}"), error))?;
+    Ok((result, AsOf::from(&answer)))
+}
+
+/// Has the node sign and submit a call for the officer. The handlers check the role before the form,
+/// so that nobody learns more than that it is missing.
+pub(in crate::routes) async fn run(
+    node: &dyn NodePort,
+    officer: OnBehalf,
+    wait: &WaitParams,
+    call: OfficerCall,
+) -> Answer {
+    let limit = wait.limit()?;
+    let accepted = node.call_as(officer, vec![call]).await.pop();
+    let accepted = accepted.ok_or_else(miscounted)?.map_err(ApiError::from);
+    let settled = settle_each(node, vec![accepted], limit).await.pop();
+    let view = settled.ok_or_else(miscounted)??;
+    match ApiError::of_transaction(&view) {
+        Some(refused) => Err(refused.explain_older_contract()),
+        None => Ok(view.into()),
+    }
+}
