@@ -23,6 +23,7 @@ use super::{
     target::Target,
     tx,
 };
+use crate::received::{Receive, Received};
 
 /// What to do about agreements. Changes need the role `supervisor`.
 #[derive(Debug, Subcommand)]
@@ -135,7 +136,7 @@ pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyh
             return check(&client, &owner, receiver.as_deref(), json).await;
         }
     };
-    let done = client.change_agreement(&id, change, Some(WAIT)).await?;
+    let done = client.change_agreement(&id, change, Some(WAIT)).received().await?;
     conclude(&client, &id, &done, json).await
 }
 
@@ -146,7 +147,7 @@ impl Propose {
             present_member(client, party).await?;
         }
         let id = self.id.clone();
-        let done = client.propose_agreement(&self.agreement(), Some(WAIT)).await?;
+        let done = client.propose_agreement(&self.agreement(), Some(WAIT)).received().await?;
         conclude(client, &id, &done, json).await
     }
 
@@ -222,7 +223,7 @@ fn withheld(fields: &[String], shared: &[RecordType], of: RecordType) -> Vec<Str
 async fn conclude(
     client: &Client,
     id: &str,
-    done: &TransactionAnswer,
+    done: &Received<TransactionAnswer>,
     json: bool,
 ) -> anyhow::Result<()> {
     if json {
@@ -233,12 +234,12 @@ async fn conclude(
 }
 
 async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
-    let agreement = client.agreement(id).await?;
+    let agreement = client.agreement(id).received().await?;
     if json {
         output::json(&agreement);
         return Ok(());
     }
-    let Agreement { id, terms, parties } = agreement;
+    let Agreement { id, terms, parties } = agreement.value;
     let mut table = Table::new(["AGREEMENT", &id]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
     for share in &terms.shares {
@@ -308,13 +309,13 @@ fn in_words(share: &Share) -> String {
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let answer = client.agreements().await?;
+    let answer = client.agreements().received().await?;
     if json {
         output::json(&answer);
         return Ok(());
     }
     let mut table = Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES"]);
-    for Agreement { id, terms, parties } in answer.agreements {
+    for Agreement { id, terms, parties } in answer.value.agreements {
         let party = |it: &Party| match it {
             Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),
             Party { suspended_ms: Some(_), .. } => format!("{} (suspended)", it.member),
@@ -340,13 +341,13 @@ async fn check(
     receiver: Option<&str>,
     json: bool,
 ) -> anyhow::Result<()> {
-    let answer = client.grants(owner, receiver).await?;
+    let answer = client.grants(owner, receiver).received().await?;
     if json {
         output::json(&answer);
         return Ok(());
     }
     let mut table = Table::new(["RECORDS", "SHARED", "AGREEMENT"]);
-    for Grant { record_type, reason, agreement, share } in answer.grants {
+    for Grant { record_type, reason, agreement, share } in answer.value.grants {
         let records = share.as_ref().map_or(record_type, in_words);
         let given = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
         table.row([records, given, agreement.unwrap_or_else(|| "-".into())]);

@@ -8,6 +8,7 @@ use super::{
     output::{self, Table},
     target::Target,
 };
+use crate::received::Receive;
 
 /// What to do with blocks.
 #[derive(Debug, Subcommand)]
@@ -33,11 +34,11 @@ pub async fn run(command: BlockCommand, target: &Target, json: bool) -> anyhow::
     let client = target.client()?;
     match command {
         BlockCommand::Show { height } => {
-            let detail = client.block(height).await?;
+            let detail = client.block(height).received().await?;
             if json { output::json(&detail) } else { print_block(&detail) }
         }
         BlockCommand::List { from, limit } => {
-            let answer = client.blocks(from, Some(limit)).await?;
+            let answer = client.blocks(from, Some(limit)).received().await?;
             if json {
                 output::json(&answer);
                 return Ok(());

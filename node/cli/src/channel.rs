@@ -17,6 +17,7 @@ use super::{
     output::{self, Table},
     target::{Target, TargetArgs},
 };
+use crate::received::Receive;
 
 /// What to do with channels.
 #[derive(Debug, Subcommand)]
@@ -161,7 +162,7 @@ fn tell(joined: &Joined, draft: &Draft, file: &dyn std::fmt::Display, json: bool
 }
 
 async fn list(target: &Target, json: bool) -> anyhow::Result<()> {
-    let further = target.client()?.channels().await?;
+    let further = target.client()?.channels().received().await?;
     if json {
         output::json(&further);
         return Ok(());
@@ -169,7 +170,7 @@ async fn list(target: &Target, json: bool) -> anyhow::Result<()> {
     let main = target.in_channel(MAIN_CHANNEL).client()?.status().await?;
     let mut table = Table::new(["CHANNEL", "GENESIS"]);
     table.row([MAIN_CHANNEL.to_owned(), main.channel.to_string()]);
-    for it in further.channels {
+    for it in further.value.channels {
         let problem = it.problem.map(|problem| format!("failed to start: {problem}"));
         table.row([it.name, it.channel.or(problem).unwrap_or_default()]);
     }

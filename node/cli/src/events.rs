@@ -10,6 +10,7 @@ use super::{
     suggest,
     target::Target,
 };
+use crate::received::Receive;
 
 /// What to do with events.
 #[derive(Debug, Subcommand)]
@@ -40,16 +41,15 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
         known_contract(&client, contract).await?;
     }
     let mut events = client.events(EventFilter { from, contract, topic, received });
-    while let Some(event) = events.next().await {
-        let event = event?;
-        if json {
+    loop {
+        let received = async { events.next().await.transpose() }.received().await?;
+        match &received.value {
+            None => return Ok(()),
             // One line each, for `| while read`.
-            output::line(format_args!("{}", serde_json::to_string(&event)?));
-        } else {
-            output::line(format_args!("{}", describe(&event)));
+            Some(_) if json => output::json_line(&received),
+            Some(event) => output::line(format_args!("{}", describe(event))),
         }
     }
-    Ok(())
 }
 
 /// Refuses what is no contract: its events would never come.

@@ -9,6 +9,7 @@ use super::{
     output::{self, Table},
     target::Target,
 };
+use crate::received::Receive;
 
 /// All of it, or one file.
 #[derive(Debug, Args)]
@@ -37,7 +38,7 @@ pub async fn run(args: EvidenceArgs, target: &Target, json: bool) -> anyhow::Res
         }
         return Ok(());
     }
-    let answer = client.evidence().await?;
+    let answer = client.evidence().received().await?;
     if json {
         output::json(&answer);
         return Ok(());

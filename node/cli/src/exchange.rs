@@ -7,6 +7,7 @@ use super::{
     output::{self, Table},
     target::Target,
 };
+use crate::received::Receive;
 
 /// The caveat during a recovery of own records.
 pub(crate) const RECOVERING: &str = "This node is still looking for copies of its own records, so holders and erasures may be incomplete";
@@ -22,7 +23,7 @@ pub enum ExchangeCommand {
 
 /// Does what was asked.
 pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
-    let answer = target.client()?.exchange_report().await?;
+    let answer = target.client()?.exchange_report().received().await?;
     match command {
         _ if json => output::json(&answer),
         ExchangeCommand::Status => {

@@ -31,6 +31,7 @@ use super::{
     target::Target,
     tx,
 };
+use crate::received::Received;
 
 /// Identities of one page of a query: the most that the contract gives.
 const PAGE: u32 = 100;
@@ -216,7 +217,7 @@ async fn change(
     }
 }
 
-fn report(answer: &TransactionAnswer, json: bool) -> anyhow::Result<()> {
+fn report(answer: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
     tx::committed(answer)?;
     if json {
         output::json(answer);

@@ -49,6 +49,7 @@ pub mod proposal;
 pub mod qr;
 pub mod reading;
 pub mod receipt;
+pub mod received;
 pub mod record;
 #[cfg(test)]
 mod reference;

@@ -10,7 +10,7 @@ use precinto_client::{
         AsOf, ChannelDifference, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer, PendingSeal,
     },
 };
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{
@@ -21,6 +21,7 @@ use super::{
     output::{self, Table},
     target::{Target, TargetArgs},
 };
+use crate::received::{Receive, Received};
 
 /// The subcommands of `precinto network`.
 #[derive(Debug, Subcommand)]
@@ -124,14 +125,14 @@ pub fn print_as_of(as_of: &AsOf) {
 /// Shows the network's members and contracts.
 pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let (status, members) = (client.status().await?, client.members().await?);
-    let contracts = client.contracts().await?;
+    let (status, members) = (client.status().await?, client.members().received().await?);
+    let contracts = client.contracts().received().await?;
     if json {
         output::json(&json!({
             "network": status.network,
             "channel": status.channel.to_string(),
-            "members": members.members,
-            "contracts": contracts.contracts,
+            "members": members.part("members", |it| it.members.clone()),
+            "contracts": contracts.part("contracts", |it| it.contracts.clone()),
         }));
         return Ok(());
     }
@@ -141,12 +142,12 @@ pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
         status.protocol_version, status.epoch
     ));
     let mut table = Table::new(["MEMBER", "COUNTRY", "NAME"]);
-    for member in members.members {
+    for member in members.members.iter().cloned() {
         table.row([member.id, member.country, member.name]);
     }
     output::table(&table);
     let mut table = Table::new(["CONTRACT", "VERSION", "METHOD", "POLICY"]);
-    for contract in contracts.contracts {
+    for contract in contracts.value.contracts {
         for method in contract.methods {
             let version = contract.version.to_string();
             table.row([contract.name.clone(), version, method.name, method.policy]);
@@ -197,8 +198,10 @@ struct NodeState {
 }
 
 impl NodeState {
-    async fn read(client: &Client) -> anyhow::Result<NodeState> {
-        Ok(NodeState { status: client.status().await?, integrity: client.integrity().await? })
+    async fn read(client: &Client) -> anyhow::Result<Received<NodeState>> {
+        let Received { value: status, json } = client.status().received().await?;
+        let integrity = Integrity::deserialize(&json)?;
+        Ok(Received { value: NodeState { status, integrity }, json })
     }
 
     fn print_warnings(&self) {
@@ -250,9 +253,9 @@ fn print_seal(seal: &PendingSeal) {
 /// The document of `precinto status --json`.
 #[derive(Serialize)]
 struct Overview {
-    node: NodeState,
-    nodes: NodesAnswer,
-    checkpoints: CheckpointsAnswer,
+    node: Received<NodeState>,
+    nodes: Received<NodesAnswer>,
+    checkpoints: Received<CheckpointsAnswer>,
     /// The height from which each node holds blocks; 0 means the whole history.
     history_from: BTreeMap<u64, u64>,
     channel_differences: Vec<ChannelDifference>,
@@ -261,8 +264,8 @@ struct Overview {
 /// Shows all nodes.
 pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
-    let nodes = client.nodes().await?;
-    let checkpoints = client.checkpoints().await?;
+    let nodes = client.nodes().received().await?;
+    let checkpoints = client.checkpoints().received().await?;
     let state = NodeState::read(&client).await?;
     let mut history_from = client.history_holders().await?;
     history_from
@@ -288,7 +291,7 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
         "SIGNED",
         "HISTORY",
     ]);
-    for node in nodes.nodes {
+    for node in nodes.nodes.iter().cloned() {
         let signed = checkpoints.checkpoints.iter().find(|checkpoint| checkpoint.node == node.id);
         table.row([
             node.member,

@@ -273,7 +273,7 @@ async fn govern(
     admin_key: &Path,
 ) -> anyhow::Result<()> {
     let key = keyfile::read_signing_key(admin_key)?;
-    let answer = statement::submit(client, key, (CONTRACT, method), args).await?;
+    let answer = statement::submit(client, key, (CONTRACT, method), args).await?.value;
     if answer.status == Status::Committed {
         return Ok(());
     }

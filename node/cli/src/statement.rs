@@ -5,6 +5,7 @@ use precinto_protocol::keys::SigningKey;
 use precinto_server::keyfile;
 
 use super::WAIT;
+use crate::received::{Receive, Received};
 
 /// Half of the time that the channel lets a transaction wait at most, by default.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
@@ -18,7 +19,7 @@ pub async fn submit(
     key: SigningKey,
     (contract, method): (&str, &str),
     args: Vec<u8>,
-) -> anyhow::Result<TransactionAnswer> {
+) -> anyhow::Result<Received<TransactionAnswer>> {
     let status = client.status().await?;
     let contracts = client.contracts().await?.contracts;
     let version = contracts.iter().find(|known| known.name == contract).map(|it| it.version);
@@ -31,5 +32,5 @@ pub async fn submit(
         nonce: keyfile::random(),
         expires_ms: status.as_of.time_ms + EXPIRES_AFTER_MS,
     });
-    Ok(client.submit(&transaction, Some(WAIT)).await?)
+    Ok(client.submit(&transaction, Some(WAIT)).received().await?)
 }

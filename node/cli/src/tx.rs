@@ -24,6 +24,7 @@ use super::{
     receipt,
     target::Target,
 };
+use crate::received::{Receive, Received};
 
 /// What to do with transactions.
 #[derive(Debug, Subcommand)]
@@ -71,7 +72,7 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
     let client = target.client()?;
     match command {
         TxCommand::Show { id, proof } => {
-            let answer = client.transaction(id).await?;
+            let answer = client.transaction(id).received().await?;
             print(&answer, json);
             if let (Status::Unknown, Some(message)) = (answer.status, &answer.message) {
                 let hint = "repeat the command later, or at a node that has the whole history: see `precinto status`";
@@ -83,15 +84,15 @@ pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Res
         }
         TxCommand::Submit { file, no_wait } => {
             let transaction = read(&file)?;
-            let answer = client.submit(&transaction, (!no_wait).then_some(WAIT)).await?;
+            let answer = client.submit(&transaction, (!no_wait).then_some(WAIT)).received().await?;
             print(&answer, json);
             if no_wait { Ok(()) } else { committed(&answer) }
         }
         TxCommand::Wait { id, timeout, attested } => {
             let timeout = Duration::from_secs(timeout);
             let answer = match attested {
-                true => client.wait_attested(id, timeout).await?,
-                false => client.wait(id, timeout).await?,
+                true => client.wait_attested(id, timeout).received().await?,
+                false => client.wait(id, timeout).received().await?,
             };
             print(&answer, json);
             committed(&answer)?;
@@ -156,7 +157,7 @@ pub fn check_final(done: &TransactionAnswer) -> anyhow::Result<()> {
 ///
 /// # Errors
 /// If it is not final in time.
-pub fn report(done: &TransactionAnswer, json: bool) -> anyhow::Result<()> {
+pub fn report(done: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
     if json {
         output::json(done);
     }
@@ -178,7 +179,7 @@ pub fn pending(id: TransactionId, status: Status) -> Failure {
 }
 
 /// Prints what is known of a transaction.
-fn print(answer: &TransactionAnswer, json: bool) {
+fn print(answer: &Received<TransactionAnswer>, json: bool) {
     if json {
         return output::json(answer);
     }

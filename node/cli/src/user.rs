@@ -8,6 +8,7 @@ use super::{
     output::{self, Table},
     target::Target,
 };
+use crate::received::{Receive, Received};
 
 /// What to do with accounts.
 #[derive(Debug, Subcommand)]
@@ -101,22 +102,24 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
     let client = target.client()?;
     let user = match command {
         UserCommand::List => {
-            let users = client.users().await?.users;
-            return show(&users, &client.sso_users().await?, json);
+            let answer = client.users().received().await?;
+            return show(&answer.part("users", |it| it.users.clone()), json);
         }
         UserCommand::Add { name, roles, no_password, from } => {
             let password = match no_password {
                 true => None,
                 false => Some(new_password(&format!("Password for {name}"), from.password_stdin)?),
             };
-            client.add_user(&name, &roles, password.as_ref().map(|p| p.as_str())).await?
+            client.add_user(&name, &roles, password.as_ref().map(|p| p.as_str())).received().await?
         }
-        UserCommand::SetRoles { name, roles } => client.set_user_roles(&name, &roles).await?,
-        UserCommand::Disable { name } => client.set_user_disabled(&name, true).await?,
-        UserCommand::Enable { name } => client.set_user_disabled(&name, false).await?,
+        UserCommand::SetRoles { name, roles } => {
+            client.set_user_roles(&name, &roles).received().await?
+        }
+        UserCommand::Disable { name } => client.set_user_disabled(&name, true).received().await?,
+        UserCommand::Enable { name } => client.set_user_disabled(&name, false).received().await?,
         UserCommand::Passwd { name: Some(name), from } => {
             let password = new_password(&format!("Password for {name}"), from.password_stdin)?;
-            client.reset_user_password(&name, &password).await?
+            client.reset_user_password(&name, &password).received().await?
         }
         UserCommand::Passwd { name: None, from } => {
             let current = password("Current password", from.password_stdin)?;
@@ -128,8 +131,10 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
         }
         UserCommand::Token(TokenCommand::Add { user, name, roles, restore, days }) => {
             let made = match restore {
-                true => client.add_restore_token(&user, &name, days.unwrap_or(1)).await?,
-                false => client.add_user_token(&user, &name, &roles, days).await?,
+                true => {
+                    client.add_restore_token(&user, &name, days.unwrap_or(1)).received().await?
+                }
+                false => client.add_user_token(&user, &name, &roles, days).received().await?,
             };
             if json {
                 output::json(&made);
@@ -139,19 +144,21 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             return Ok(());
         }
         UserCommand::Token(TokenCommand::Revoke { user, name }) => {
-            client.revoke_user_token(&user, &name).await?
+            client.revoke_user_token(&user, &name).received().await?
         }
     };
-    show(&[user], &[], json)
+    let mut users = Received::list();
+    users.push(user);
+    show(&users, json)
 }
 
-fn show(users: &[User], sso: &[String], json: bool) -> anyhow::Result<()> {
+fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
     if json {
-        output::json(&users);
+        output::json(users);
         return Ok(());
     }
     let mut table = Table::new(["NAME", "ROLES", "STATUS", "PASSWORD", "TOKENS"]);
-    for user in users {
+    for (at, user) in users.iter().enumerate() {
         let tokens: Vec<_> = user.tokens.iter().map(|token| token.name.as_str()).collect();
         table.row([
             user.name.clone(),
@@ -159,7 +166,7 @@ fn show(users: &[User], sso: &[String], json: bool) -> anyhow::Result<()> {
             if user.disabled { "disabled" } else { "enabled" }.to_owned(),
             match user.has_password {
                 true => "yes",
-                false if sso.contains(&user.name) => "sso",
+                false if users.json[at]["sso"] == true => "sso",
                 false => "no",
             }
             .to_owned(),

@@ -7,6 +7,7 @@ use super::{
     output::{self, Table},
     target::Target,
 };
+use crate::received::Receive;
 
 /// Whom the node tells by itself what happens. Needs an account with the role `admin`.
 #[derive(Debug, Subcommand)]
@@ -49,7 +50,7 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
     match command {
         WebhookCommand::Add { address, topics, received, from } => {
             let filter = WebhookFilter { topics, received };
-            let added = client.add_webhook(&address, &filter, from.as_deref()).await?;
+            let added = client.add_webhook(&address, &filter, from.as_deref()).received().await?;
             if json {
                 output::json(&added);
                 return Ok(());
@@ -64,7 +65,7 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
             ));
         }
         WebhookCommand::List => {
-            let answer = client.webhooks().await?;
+            let answer = client.webhooks().received().await?;
             if json {
                 output::json(&answer);
                 return Ok(());
@@ -77,7 +78,7 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
                 "DELIVERED (UTC)",
                 "PROBLEM",
             ]);
-            for webhook in answer.webhooks {
+            for webhook in answer.value.webhooks {
                 let problem = webhook.problem.map(|it| format!("{it} ({}x)", webhook.failures));
                 table.row([
                     webhook.id,
@@ -91,7 +92,7 @@ pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow
             output::table(&table);
         }
         WebhookCommand::Rotate { id, overlap_hours } => {
-            let rotated = client.rotate_webhook_secret(&id, overlap_hours).await?;
+            let rotated = client.rotate_webhook_secret(&id, overlap_hours).received().await?;
             if json {
                 output::json(&rotated);
                 return Ok(());

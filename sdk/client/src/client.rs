@@ -15,7 +15,7 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
     error::{ClientError, Problem, Retry},
-    proxy, tls,
+    json, proxy, tls,
     types::{
         BlockDetail, BlocksAnswer, ChannelsAnswer, CheckpointsAnswer, ContractsAnswer, Integrity,
         ItemAnswer, MembersAnswer, NodeStatus, NodesAnswer, QueryAnswer, Readiness, SubmitAnswer,
@@ -438,6 +438,7 @@ pub(crate) async fn accepted(response: Response) -> Result<Response, ClientError
 async fn decode<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
     let (status, url) = (response.status().as_u16(), response.url().clone());
     let body = response.bytes().await?;
+    json::observe(&body);
     serde_json::from_slice(&body).map_err(|error| {
         let reason = format!("the response{} cannot be read: {error}", proxy::through(Some(&url)));
         ClientError::Unexpected { status, reason }

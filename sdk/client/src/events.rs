@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     client::{Client, accepted},
     error::ClientError,
+    json,
     sse::{Message, Parser},
     types::Event,
 };
@@ -149,6 +150,7 @@ impl Follower {
 }
 
 fn parse<'a, T: Deserialize<'a>>(data: &'a str) -> Result<T, ClientError> {
+    json::observe(data.as_bytes());
     serde_json::from_str(data).map_err(|error| ClientError::Unexpected {
         status: 200,
         reason: format!("invalid message in the event stream: {error}"),

@@ -11,7 +11,8 @@
 //!   bytes again is safe (the id is the same); see [`ClientError::retryable`].
 //! * Commands that the node signs are repeated up to five times after `overloaded`. `submit` and its
 //!   variants return that error immediately, so that the caller can slow down: see [`ClientError::retry`].
-//! * Answers of newer nodes with fields this client does not know are read all the same.
+//! * Answers of newer nodes with fields this client does not know are read all the same;
+//!   [`with_json`] also returns those fields.
 //!
 //! # What this crate must never depend on
 //! A crate of a node. It is what others build on.
@@ -28,6 +29,7 @@ mod error;
 mod events;
 mod files;
 mod governance;
+mod json;
 mod library;
 mod proof;
 mod proxy;
@@ -48,6 +50,7 @@ pub use client::{Client, Consistency};
 pub use error::{ClientError, Problem, Retry};
 pub use events::{EventFilter, EventStream};
 pub use files::CHUNK_BYTES;
+pub use json::with_json;
 pub use proof::ProofOf;
 pub use signer::{NewCall, Signer};
 pub use users::AuditKind;

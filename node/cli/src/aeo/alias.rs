@@ -16,6 +16,7 @@ use crate::{
     named::Named,
     network::print_as_of,
     output::{self, Table, short},
+    received::Receive,
 };
 
 /// What to do about other identifiers.
@@ -76,11 +77,11 @@ pub async fn run(command: AliasCommand, client: &Client, json: bool) -> anyhow::
         AliasCommand::Declare { pair, mode, publish } => {
             let (alias, operator, mode) = (pair.alias(), pair.operator.written(), mode.to_string());
             let request = AliasRequest { alias, operator, mode, publish };
-            client.aeo_declare_alias(&request, Some(WAIT)).await?
+            client.aeo_declare_alias(&request, Some(WAIT)).received().await?
         }
         AliasCommand::Retire { pair } => {
             let request = RetireRequest { alias: pair.alias(), operator: pair.operator.written() };
-            client.aeo_retire_alias(&request, Some(WAIT)).await?
+            client.aeo_retire_alias(&request, Some(WAIT)).received().await?
         }
         AliasCommand::List { operator, linearizable } => {
             return list(client, &operator, linearizable, json).await;
@@ -96,7 +97,8 @@ async fn list(
     json: bool,
 ) -> anyhow::Result<()> {
     let (scheme, identifier) = (operator.scheme.name(), &operator.identifier);
-    let answer = client.aeo_aliases(scheme, identifier, consistency(linearizable)).await?;
+    let answer =
+        client.aeo_aliases(scheme, identifier, consistency(linearizable)).received().await?;
     if json {
         output::json(&answer);
         return Ok(());

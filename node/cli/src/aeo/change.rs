@@ -5,7 +5,7 @@ use precinto_client::{
     Client, Consistency,
     types::{
         AmendRequest, Asked, BatchRow, CertifyRequest, ChangeGuard, ChangeRequest, DecideRequest,
-        Detailed, PendingAction, Terms, TransactionAnswer,
+        Detailed, Terms, TransactionAnswer,
     },
 };
 use precinto_protocol::{
@@ -25,6 +25,7 @@ use crate::{
     named::Named,
     network::print_as_of,
     output::{self, Table},
+    received::{Receive, Received},
 };
 
 /// `aeo certify`.
@@ -75,7 +76,7 @@ impl Certify {
         } else {
             client
         };
-        report(&client.aeo_certify(&request, Some(WAIT)).await?, json)
+        report(&client.aeo_certify(&request, Some(WAIT)).received().await?, json)
     }
 }
 
@@ -125,7 +126,11 @@ impl Amend {
     }
 
     /// Reads the terms and writes them back as the next version, so that a colleague's change is never undone.
-    async fn write(&self, client: &Client, number: &str) -> anyhow::Result<TransactionAnswer> {
+    async fn write(
+        &self,
+        client: &Client,
+        number: &str,
+    ) -> anyhow::Result<Received<TransactionAnswer>> {
         let member = client.status().await?.member;
         let mut guard = ChangeGuard::default();
         guard.overwrite = self.named_terms();
@@ -147,7 +152,7 @@ impl Amend {
             let then = client.aeo_number(&member, number, asked).await?.authorization;
             let change = BatchRow::Amend(self.amended(then.authorization.terms)?);
             attempts -= 1;
-            match client.aeo_change(&change, &guard, Some(WAIT)).await {
+            match client.aeo_change(&change, &guard, Some(WAIT)).received().await {
                 Err(error) if attempts > 0 && error.code() == Some("not-newest") => {}
                 done => return Ok(done?),
             }
@@ -241,7 +246,7 @@ impl Change {
         }(request.clone());
         let mut guard = ChangeGuard::default();
         guard.follows = self.follows;
-        let write = async { Ok(client.aeo_change(&change, &guard, Some(WAIT)).await?) };
+        let write = async { Ok(client.aeo_change(&change, &guard, Some(WAIT)).received().await?) };
         let done = announced(client, &request.number, write, json).await?;
         if matches!(kind, Kind::Revoke | Kind::Annul) && !json {
             explain_proposal(&request, &done);
@@ -273,9 +278,9 @@ impl Decide {
     pub async fn run(self, client: &Client, approve: bool, json: bool) -> anyhow::Result<()> {
         let request = DecideRequest { number: self.number, proposal: self.proposal };
         let done = if approve {
-            client.aeo_approve(&request, Some(WAIT)).await?
+            client.aeo_approve(&request, Some(WAIT)).received().await?
         } else {
-            client.aeo_decline(&request, Some(WAIT)).await?
+            client.aeo_decline(&request, Some(WAIT)).received().await?
         };
         report(&done, json)
     }
@@ -283,10 +288,10 @@ impl Decide {
 
 /// Shows what waits for another person of the member.
 pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor): (Vec<Detailed<PendingAction>>, Option<String>) = (Vec::new(), None);
+    let (mut all, mut cursor) = (Received::list(), None::<String>);
     let as_of = loop {
-        let page = client.aeo_pending_with_names(cursor.as_deref(), None).await?;
-        all.extend(page.pending);
+        let page = client.aeo_pending_with_names(cursor.as_deref(), None).received().await?;
+        let page = all.gather(page, "pending", |it| &mut it.pending);
         match page.next {
             Some(next) => cursor = Some(next),
             None => break page.as_of,
@@ -306,7 +311,7 @@ pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
         "PROPOSAL",
     ];
     let mut table = Table::new(headings);
-    for Detailed { public: action, details } in all {
+    for Detailed { public: action, details } in all.value {
         let until = output::time(action.expires_ms);
         table.row([
             action.number,

@@ -18,6 +18,7 @@ use crate::{
     exit::{Failure, Negative},
     members::{known_member, print_former},
     output::{self, Table},
+    received::{Receive, Received},
 };
 
 /// Largest number of matches that a node returns.
@@ -38,12 +39,11 @@ impl Find {
     /// Lists the matching authorizations.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let text = self.text.join(" ");
-        let found = client.search(&text, self.limit).await?;
+        let found = client.search(&text, self.limit).received().await?;
         if json {
             let (more, indexing) = (found.more, found.indexing);
-            output::json(
-                &json!({"operators": found.operators, "more": more, "indexing": indexing}),
-            );
+            let operators = found.part("operators", |it| it.operators.clone());
+            output::json(&json!({"operators": operators, "more": more, "indexing": indexing}));
             return Ok(());
         }
         print_matches(&text, &found.operators);
@@ -99,17 +99,29 @@ impl Eligibility {
         let own = client.status().await?.member;
         let mut results = Vec::new();
         for hit in of_one_operator(client, &text, self.member.as_deref(), json).await? {
-            let found = match client.aeo_number_with_names(&hit.member, &hit.number, &asked).await {
+            let found = match client
+                .aeo_number_with_names(&hit.member, &hit.number, &asked)
+                .received()
+                .await
+            {
                 // The authorization was recorded after the time that --known specifies.
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
                 found => found?,
             };
-            results.push((found, client.aeo_eligibility(&hit.member, &hit.number, &asked).await?));
+            results.push((
+                found,
+                client.aeo_eligibility(&hit.member, &hit.number, &asked).received().await?,
+            ));
         }
         let due = results.iter().flat_map(|it| &it.1.arrangements).any(|it| it.due);
         let as_of = results.last().map(|it| it.1.as_of);
         if json {
-            let entry = |(found, answer): &(DetailedNumber, EligibilityAnswer)| json!({ "authorization": found.authorization, "arrangements": answer.arrangements });
+            let entry =
+                |(found, answer): &(Received<DetailedNumber>, Received<EligibilityAnswer>)| {
+                    let authorization = found.part("authorization", |it| it.authorization.clone());
+                    let arrangements = answer.part("arrangements", |it| it.arrangements.clone());
+                    json!({ "authorization": authorization, "arrangements": arrangements })
+                };
             let results: Vec<_> = results.iter().map(entry).collect();
             output::json(&json!({ "due": due, "results": results, "as_of": as_of }));
         } else if let Some(as_of) = &as_of {

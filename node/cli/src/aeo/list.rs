@@ -3,7 +3,7 @@
 use clap::Args;
 use precinto_client::{
     Client,
-    types::{AsKnown, Detailed, ListFilter, StandingAuthorization},
+    types::{AsKnown, ListFilter, StandingAuthorization},
 };
 use precinto_protocol::aeo::{AeoType, Standing, SupplyChainRole};
 
@@ -15,6 +15,7 @@ use crate::{
     members::{known_member, print_former},
     named::{self, Named},
     output,
+    received::{Receive, Received},
 };
 
 /// Authorizations of one page: the most that the interface gives.
@@ -71,12 +72,15 @@ impl List {
             ends_within_days: self.ends_within_days,
             asked: self.times.into(),
         };
-        let (mut found, mut cursor): (Vec<Detailed>, Option<String>) = (Vec::new(), None);
+        let (mut found, mut cursor) = (Received::list(), None::<String>);
         let (mut more, mut as_of) = (true, None);
         while more && found.len() < limit {
             let size = PAGE.min(u32::try_from(limit - found.len()).unwrap_or(PAGE));
-            let page = client.aeo_list_with_names(&filter, cursor.as_deref(), Some(size)).await?;
-            found.extend(page.authorizations);
+            let page = client
+                .aeo_list_with_names(&filter, cursor.as_deref(), Some(size))
+                .received()
+                .await?;
+            let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
             (more, cursor, as_of) = (page.next.is_some(), page.next, Some(page.as_of));
         }
         if json {

@@ -17,6 +17,7 @@ use crate::{
     members::{present_member, print_former},
     network::print_as_of,
     output::{self, Table},
+    received::{Receive, Received},
 };
 
 /// What to do about arrangements.
@@ -93,12 +94,12 @@ impl FromStr for Pair {
 pub async fn run(command: MraCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     let done = match command {
         MraCommand::Propose(propose) => propose.run(client).await?,
-        MraCommand::Accept { id } => client.aeo_accept_mra(&id, Some(WAIT)).await?,
+        MraCommand::Accept { id } => client.aeo_accept_mra(&id, Some(WAIT)).received().await?,
         MraCommand::Leave { id, effective } => {
-            client.aeo_leave_mra(&id, effective.as_deref(), Some(WAIT)).await?
+            client.aeo_leave_mra(&id, effective.as_deref(), Some(WAIT)).received().await?
         }
         MraCommand::Show { id } => {
-            let answer = client.aeo_mra(&id).await?;
+            let answer = client.aeo_mra(&id).received().await?;
             if json {
                 output::json(&answer);
             } else {
@@ -117,7 +118,7 @@ impl Propose {
     async fn run(
         self,
         client: &Client,
-    ) -> anyhow::Result<precinto_client::types::TransactionAnswer> {
+    ) -> anyhow::Result<Received<precinto_client::types::TransactionAnswer>> {
         for party in &self.parties {
             present_member(client, party).await?;
         }
@@ -132,7 +133,7 @@ impl Propose {
             activations: self.activate.into_iter().map(|pair| pair.0).collect(),
             text: self.text,
         };
-        Ok(client.aeo_propose_mra(&mra, Some(WAIT)).await?)
+        Ok(client.aeo_propose_mra(&mra, Some(WAIT)).received().await?)
     }
 }
 
@@ -171,10 +172,10 @@ fn party_stands(mra: &Mra, party: &str) -> String {
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor): (Vec<Mra>, Option<String>) = (Vec::new(), None);
+    let (mut all, mut cursor) = (Received::list(), None::<String>);
     let as_of = loop {
-        let page = client.aeo_mras(cursor.as_deref(), None).await?;
-        all.extend(page.mras);
+        let page = client.aeo_mras(cursor.as_deref(), None).received().await?;
+        let page = all.gather(page, "mras", |it| &mut it.mras);
         match page.next {
             Some(next) => cursor = Some(next),
             None => break page.as_of,
@@ -193,7 +194,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         "FROM (UTC)",
         "UNTIL (UTC)",
     ]);
-    for mra in &all {
+    for mra in &all.value {
         let terms = &mra.proposal;
         table.row([
             terms.id.clone(),

@@ -9,7 +9,10 @@ use precinto_protocol::aeo::schedule::Phase;
 use serde::Serialize;
 
 use super::report;
-use crate::{WAIT, output};
+use crate::{
+    WAIT, output,
+    received::{Receive, Received},
+};
 
 /// `aeo cancel`.
 #[derive(Debug, Args)]
@@ -24,8 +27,9 @@ pub struct Cancel {
 impl Cancel {
     /// Cancels the change.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let write =
-            async { Ok(client.aeo_cancel(&self.number, self.scheduled, Some(WAIT)).await?) };
+        let write = async {
+            Ok(client.aeo_cancel(&self.number, self.scheduled, Some(WAIT)).received().await?)
+        };
         announced(client, &self.number, write, json).await.map(drop)
     }
 }
@@ -106,9 +110,9 @@ fn dated(change: &AuthorizationVersion) -> String {
 pub async fn announced(
     client: &Client,
     number: &str,
-    write: impl Future<Output = anyhow::Result<TransactionAnswer>>,
+    write: impl Future<Output = anyhow::Result<Received<TransactionAnswer>>>,
     json: bool,
-) -> anyhow::Result<TransactionAnswer> {
+) -> anyhow::Result<Received<TransactionAnswer>> {
     let member = client.status().await?.member;
     // The write reports what is wrong with the number, and a failed read must not hide the write's result.
     let before = Schedule::known(client, &member, number, None).await;

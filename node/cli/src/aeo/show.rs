@@ -24,6 +24,7 @@ use crate::{
     network::print_as_of,
     output::{self, Table, short},
     proof::ProofArgs,
+    received::{Receive, Received},
 };
 
 /// `aeo show`.
@@ -77,7 +78,8 @@ struct Shown<'a> {
 
 impl Shown<'_> {
     async fn operator(&self, scheme: &str, identifier: &str) -> anyhow::Result<bool> {
-        let answer = self.client.aeo_find_with_names(scheme, identifier, &self.asked).await;
+        let answer =
+            self.client.aeo_find_with_names(scheme, identifier, &self.asked).received().await;
         let is_miss = match &answer {
             Ok(answer) => answer.operators.is_empty(),
             Err(ClientError::Problem(problem)) => problem.code == "invalid-parameter",
@@ -140,16 +142,16 @@ impl Shown<'_> {
             }
             None => all_members(self.client).await?,
         };
-        let (mut found, mut schedules, mut as_of) = (Vec::new(), Vec::new(), None);
+        let (mut found, mut schedules, mut as_of) = (Received::list(), Vec::new(), None);
         for member in &members {
-            match self.client.aeo_number_with_names(member, number, &self.asked).await {
+            match self.client.aeo_number_with_names(member, number, &self.asked).received().await {
                 Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
                 answer => {
                     let answer = answer?;
                     let authorization = &answer.authorization.public.authorization;
                     schedules
                         .push(Schedule::read(self.client, authorization, &answer.as_of).await?);
-                    found.push(answer.authorization);
+                    found.push(answer.part("authorization", |it| it.authorization.clone()));
                     as_of = Some(answer.as_of);
                 }
             }
@@ -294,13 +296,13 @@ impl History {
         }
         let Operator { scheme, identifier } = &self.operator;
         let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
-        let (mut entries, mut versions) = (Vec::new(), Vec::new());
+        let (mut entries, mut versions) = (Received::list(), Vec::new());
         let only = self.number.as_deref().map(normal_number);
         for standing in found.authorizations() {
             let (member, number) = (&standing.authorization.member, &standing.authorization.number);
             let wanted = |wanted: &Option<String>, has| wanted.as_ref().is_none_or(|it| it == has);
             if wanted(&self.member, member) && wanted(&only, number) {
-                entries.extend(self.one(client, member, number).await?);
+                self.add_entries(client, member, number, &mut entries).await?;
                 let read =
                     client.aeo_versions(member, number, self.known.as_deref(), Consistency::Local);
                 versions.extend(read.await?.versions);
@@ -322,20 +324,21 @@ impl History {
         Ok(())
     }
 
-    async fn one(
+    async fn add_entries(
         &self,
         client: &Client,
         member: &str,
         number: &str,
-    ) -> anyhow::Result<Vec<HistoryEntry>> {
-        let (mut entries, mut from) = (Vec::new(), 0);
+        entries: &mut Received<Vec<HistoryEntry>>,
+    ) -> anyhow::Result<()> {
+        let mut from = 0;
         loop {
-            let page = client.aeo_history(member, number, from, self.known.as_deref()).await?;
+            let page =
+                client.aeo_history(member, number, from, self.known.as_deref()).received().await?;
             if page.entries.is_empty() {
-                return Ok(entries);
+                return Ok(());
             }
-            from = page.next;
-            entries.extend(page.entries);
+            from = entries.gather(page, "entries", |it| &mut it.entries).next;
         }
     }
 }
@@ -429,7 +432,7 @@ impl Benefit {
             known: self.known,
             consistency: consistency(self.linearizable),
         };
-        let answer = client.aeo_benefit(&question).await?;
+        let answer = client.aeo_benefit(&question).received().await?;
         if json {
             output::json(&answer);
         } else {

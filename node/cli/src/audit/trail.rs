@@ -5,13 +5,11 @@ use std::{fs::File, io::BufReader, path::PathBuf};
 use anyhow::{Context, bail};
 use clap::{Args, Subcommand};
 use precinto_api::audit::{self, Head};
-use precinto_client::{
-    AuditKind,
-    types::{AuditEntry, AuditFilter},
-};
+use precinto_client::{AuditKind, types::AuditFilter};
 
 use crate::{
     output::{self, Table},
+    received::{Receive, Received},
     target::Target,
 };
 
@@ -57,10 +55,10 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     let client = target.client()?;
     let Filter { of, from_ms, to_ms } = filter;
     let mut filter = AuditFilter { account: of, from_ms, to_ms, after: None, limit: Some(PAGE) };
-    let mut entries: Vec<AuditEntry> = Vec::new();
+    let mut entries = Received::list();
     let head = loop {
-        let page = client.audit(kind, &filter).await?;
-        entries.extend(page.entries);
+        let page = client.audit(kind, &filter).received().await?;
+        let page = entries.gather(page, "entries", |it| &mut it.entries);
         match page.next {
             Some(next) => filter.after = Some(next),
             None => break (page.head_seq, page.head_hash),
@@ -71,7 +69,7 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
         return Ok(());
     }
     let mut table = Table::new(["TIME (UTC)", "ACCOUNT", "ROUTE", "REQUEST", "HEIGHT", "RESULTS"]);
-    for entry in entries {
+    for entry in entries.value {
         table.row([
             output::time(entry.time_ms),
             entry.account,

@@ -8,7 +8,13 @@ use precinto_client::{
 use precinto_protocol::{aeo::Date, documents::Movement};
 
 use super::file::FileArg;
-use crate::{WAIT, input::day, named::Named, output};
+use crate::{
+    WAIT,
+    input::day,
+    named::Named,
+    output,
+    received::{Receive, Received},
+};
 
 /// `document move`.
 #[derive(Debug, Args)]
@@ -40,13 +46,15 @@ fn goods(text: &str) -> Result<Goods, String> {
 
 impl Move {
     /// Records it.
-    pub async fn run(self, client: &Client) -> anyhow::Result<TransactionAnswer> {
+    pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let carnet = self.carnet.digest()?;
         let movement = self.movement.to_string();
         let request = MovementRequest { movement, day: self.day.to_string(), goods: self.goods };
         Ok(match self.voucher {
-            None => client.move_goods(carnet, &request, Some(WAIT)).await?,
-            Some(it) => client.move_goods_with_voucher(carnet, &request, it, Some(WAIT)).await?,
+            None => client.move_goods(carnet, &request, Some(WAIT)).received().await?,
+            Some(it) => {
+                client.move_goods_with_voucher(carnet, &request, it, Some(WAIT)).received().await?
+            }
         })
     }
 }

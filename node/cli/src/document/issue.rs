@@ -14,7 +14,12 @@ use precinto_protocol::{
 use precinto_server::keyfile;
 
 use super::file::{self, FileArg};
-use crate::{WAIT, input::day, named::Named};
+use crate::{
+    WAIT,
+    input::day,
+    named::Named,
+    received::{Receive, Received},
+};
 
 /// `document issue`.
 #[derive(Debug, Args)]
@@ -44,7 +49,7 @@ pub struct Issue {
 
 impl Issue {
     /// Issues it.
-    pub async fn run(self, client: &Client) -> anyhow::Result<TransactionAnswer> {
+    pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let document = self.document.digest()?;
         let holder = match self.holder_key {
             None => None,
@@ -65,6 +70,6 @@ impl Issue {
             items: self.items,
             replaces: self.replaces.as_deref().map(file::digest).transpose()?,
         };
-        Ok(client.issue_document(&request, Some(WAIT)).await?)
+        Ok(client.issue_document(&request, Some(WAIT)).received().await?)
     }
 }

@@ -12,6 +12,7 @@ use crate::{
     named::{self, Named},
     network::print_as_of,
     output::{self, Table, short},
+    received::{Receive, Received},
 };
 
 /// `document list`. All that is given must fit.
@@ -54,14 +55,17 @@ impl List {
             from: self.from,
             until: self.until,
         };
-        let mut page = client.documents(&filter, None).await?;
-        let mut found = std::mem::take(&mut page.documents);
-        while let Some(cursor) = page.next.as_deref().filter(|_| found.len() < self.limit) {
-            page = client.documents(&filter, Some(cursor)).await?;
-            found.append(&mut page.documents);
-        }
+        let (mut found, mut cursor) = (Received::list(), None::<String>);
+        let page = loop {
+            let page = client.documents(&filter, cursor.as_deref()).received().await?;
+            let page = found.gather(page, "documents", |it| &mut it.documents);
+            cursor = page.next.clone();
+            if cursor.is_none() || found.len() >= self.limit {
+                break page;
+            }
+        };
         if json {
-            let complete = page.next.is_none();
+            let complete = cursor.is_none();
             output::json(&serde_json::json!({ "documents": found, "complete": complete }));
             return Ok(());
         }

@@ -17,6 +17,7 @@ use super::{
     target::{Target, TargetArgs},
     tx::report,
 };
+use crate::received::Receive;
 
 /// Documents that are shown at a border. The ledger knows a document by the SHA-256 of its file, which is computed
 /// here: the file never leaves this machine.
@@ -71,14 +72,17 @@ pub async fn run(command: DocumentCommand, target: &TargetArgs, json: bool) -> a
         DocumentCommand::Offer(offer) => return offer.run(&client()?).await,
         DocumentCommand::Issue(issue) => issue.run(&client()?).await?,
         DocumentCommand::Revoke { document, reason } => {
-            client()?.revoke_document(document.digest()?, reason.name(), Some(WAIT)).await?
+            client()?
+                .revoke_document(document.digest()?, reason.name(), Some(WAIT))
+                .received()
+                .await?
         }
         DocumentCommand::Transfer(transfer) => transfer.run(&client()?).await?,
         DocumentCommand::Accept(accept) => accept.run(&client()?).await?,
         DocumentCommand::Surrender(surrender) => surrender.run(&client()?).await?,
         DocumentCommand::Move(movement) => movement.run(&client()?).await?,
         DocumentCommand::CancelMovement { carnet, number } => {
-            client()?.cancel_movement(carnet.digest()?, number, Some(WAIT)).await?
+            client()?.cancel_movement(carnet.digest()?, number, Some(WAIT)).received().await?
         }
     };
     report(&done, json)

@@ -17,7 +17,12 @@ use precinto_server::keyfile;
 use serde::{Deserialize, Serialize};
 
 use super::file::FileArg;
-use crate::{WAIT, exit::Failure, input, output};
+use crate::{
+    WAIT,
+    exit::Failure,
+    input, output,
+    received::{Receive, Received},
+};
 
 /// An offer has a few hundred bytes.
 const MAX_OFFER_BYTES: usize = 4096;
@@ -86,13 +91,13 @@ impl SignedOffer {
         client: &Client,
         hand_over: HandOver,
         key: &SigningKey,
-    ) -> anyhow::Result<TransactionAnswer> {
+    ) -> anyhow::Result<Received<TransactionAnswer>> {
         let SignedOffer { to, number, signature, .. } = self;
         // An offer that is too old is refused with the reason.
         let hand_over = HandOver { number, ..hand_over };
         let acceptance = Some(hex::encode(hand_over.sign(key)));
         let request = TransferRequest { to: Some(to), number, signature, acceptance };
-        Ok(client.transfer_document(hand_over.document, &request, Some(WAIT)).await?)
+        Ok(client.transfer_document(hand_over.document, &request, Some(WAIT)).received().await?)
     }
 }
 
@@ -124,7 +129,7 @@ pub struct Transfer {
 
 impl Transfer {
     /// Signs for both sides.
-    pub async fn run(self, client: &Client) -> anyhow::Result<TransactionAnswer> {
+    pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let key = keyfile::read_signing_key(&self.key)?;
         let to = keyfile::read_signing_key(&self.to_key)?;
         let hand_over = next(client, self.document.digest()?, to.public().to_bytes()).await?;
@@ -180,7 +185,7 @@ pub struct Accept {
 
 impl Accept {
     /// Signs for the next holder.
-    pub async fn run(self, client: &Client) -> anyhow::Result<TransactionAnswer> {
+    pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let (document, key) = (self.document.digest()?, keyfile::read_signing_key(&self.key)?);
         let to = key.public().to_bytes();
         let offer = read(&self.offer, document, &to)?;
@@ -210,12 +215,12 @@ pub struct Surrender {
 
 impl Surrender {
     /// Signs for the holder.
-    pub async fn run(self, client: &Client) -> anyhow::Result<TransactionAnswer> {
+    pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
         let (document, key) = (self.document.digest()?, keyfile::read_signing_key(&self.key)?);
         let hand_over = next(client, document, ISSUER).await?;
         let (number, signature) = (hand_over.number, hex::encode(hand_over.sign(&key)));
         let request = TransferRequest { to: None, number, signature, acceptance: None };
-        Ok(client.transfer_document(document, &request, Some(WAIT)).await?)
+        Ok(client.transfer_document(document, &request, Some(WAIT)).received().await?)
     }
 }
 

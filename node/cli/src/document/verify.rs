@@ -9,7 +9,8 @@ use precinto_protocol::{documents::DocumentStanding, hash::Hash};
 
 use super::{file::FileArg, goods::describe};
 use crate::{
-    aeo::args::consistency, exit::Negative, members, network::print_as_of, output, proof::ProofArgs,
+    aeo::args::consistency, exit::Negative, members, network::print_as_of, output,
+    proof::ProofArgs, received::Receive,
 };
 
 /// `document verify`.
@@ -35,7 +36,7 @@ impl Verify {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let digest = self.document.digest()?;
         let (at, consistency) = (self.date.as_deref(), consistency(self.linearizable));
-        let found = match client.detailed_document(digest, at, consistency).await {
+        let found = match client.detailed_document(digest, at, consistency).received().await {
             // That nobody issued it is an answer, too, and can be proven.
             Err(error) if error.code() == Some("unknown-document") => None,
             answer => Some(answer?),

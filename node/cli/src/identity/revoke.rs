@@ -12,7 +12,9 @@ use precinto_protocol::{
 };
 
 use super::find;
-use crate::{channel::reach, exit::Failure, output, statement, target::Target, tx};
+use crate::{
+    channel::reach, exit::Failure, output, received::Received, statement, target::Target, tx,
+};
 
 /// Codes of channels where there is nothing to revoke.
 const NOTHING_TO_DO: [&str; 2] = ["unknown-identity", "already-revoked"];
@@ -60,7 +62,7 @@ async fn revoke_in(
     target: &Target,
     args: &[u8],
     admin: &SigningKey,
-) -> anyhow::Result<Option<TransactionAnswer>> {
+) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
     let client = target.client()?;
     let method = (CONTRACT, "revoke");
     let admin = SigningKey::from_seed(&admin.seed());

@@ -11,7 +11,9 @@ use precinto_protocol::{
 };
 
 use super::{Proven, Source, identities, report};
-use crate::{channel::reach, exit::Failure, output, statement, target::Target, tx};
+use crate::{
+    channel::reach, exit::Failure, output, received::Received, statement, target::Target, tx,
+};
 
 pub(super) struct Rotation {
     pub(super) old: KeyId,
@@ -57,7 +59,7 @@ impl Rotation {
         &self,
         target: &Target,
         first: bool,
-    ) -> anyhow::Result<Option<TransactionAnswer>> {
+    ) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
         let client = target.client()?;
         let status = client.status().await?;
         let until_ms = |days: u32| status.as_of.time_ms + u64::from(days) * DAY_MS;

@@ -14,6 +14,7 @@ use tokio::time::sleep;
 use crate::{
     exit::Failure,
     output::{self, Table, plain},
+    received::{Receive, Received},
 };
 
 /// How long a command waits for the node to build its index.
@@ -102,8 +103,8 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
 async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
     request: impl Fn() -> F,
     is_indexing: impl Fn(&T) -> bool,
-) -> anyhow::Result<T> {
-    let (start, mut response) = (Instant::now(), request().await?);
+) -> anyhow::Result<Received<T>> {
+    let (start, mut response) = (Instant::now(), request().received().await?);
     if is_indexing(&response) {
         output::notice(format_args!("The node is indexing the library; waiting"));
     }
@@ -113,7 +114,7 @@ async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
             return Err(Failure::retry("incomplete", message, "try again in a minute").into());
         }
         sleep(POLL).await;
-        response = request().await?;
+        response = request().received().await?;
     }
     Ok(response)
 }

@@ -28,6 +28,7 @@ use crate::{
     WAIT,
     exit::Failure,
     output::{self, Table},
+    received::{Receive, Received},
     record::{download, upload},
     suggest, tx,
 };
@@ -351,8 +352,10 @@ pub(super) async fn activate(
     let model = find(client, Some(name)).await?;
     let health = health::of(client, &model).await?;
     let done = match reason {
-        Some(reason) => client.activate_model_with_reason(&model.id, reason, Some(WAIT)).await?,
-        None => client.activate_model(&model.id, Some(WAIT)).await?,
+        Some(reason) => {
+            client.activate_model_with_reason(&model.id, reason, Some(WAIT)).received().await?
+        }
+        None => client.activate_model(&model.id, Some(WAIT)).received().await?,
     };
     conclude(&done, &format!("Model {name} is active."), json)?;
     health.iter().for_each(|it| health::warn(&it.warnings));
@@ -363,11 +366,12 @@ pub(super) async fn activate(
 }
 
 pub(super) async fn retire(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
-    let done = client.retire_model(&find(client, Some(name)).await?.id, Some(WAIT)).await?;
+    let done =
+        client.retire_model(&find(client, Some(name)).await?.id, Some(WAIT)).received().await?;
     conclude(&done, &format!("Model {name} is retired."), json)
 }
 
-fn conclude(done: &TransactionAnswer, message: &str, json: bool) -> anyhow::Result<()> {
+fn conclude(done: &Received<TransactionAnswer>, message: &str, json: bool) -> anyhow::Result<()> {
     if json {
         return tx::report(done, json);
     }

@@ -18,7 +18,14 @@ use precinto_protocol::{
 use precinto_server::keyfile;
 use serde::Serialize;
 
-use crate::{named::Named, output, statement, target::Target, tx};
+use crate::{
+    named::Named,
+    output,
+    received::{Receive, Received},
+    statement,
+    target::Target,
+    tx,
+};
 
 /// What to do with proposals.
 #[derive(Debug, Subcommand)]
@@ -85,32 +92,32 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
         ProposalCommand::List { status } => return list(&client, status, json).await,
         ProposalCommand::Show { proposal } => {
             cautions = client.proposal_cautions(proposal).await?;
-            client.proposal(proposal).await?
+            client.proposal(proposal).received().await?
         }
         ProposalCommand::Vote { proposal, vote, force, author } => {
             let approve = vote == Choice::Yes;
             // Read first, because the deciding ballot closes the proposal. The ballot itself reports an unknown one.
             let before = client.proposal_cautions(proposal).await;
             let answer = match &author.admin_key {
-                None => client.vote(proposal, approve, force).await?,
+                None => client.vote(proposal, approve, force).received().await?,
                 Some(key) => {
                     require_enabled(&client).await?;
                     if approve && !force {
                         refuse_warnings(&client.proposal(proposal).await?.proposal.warnings)?;
                     }
                     submit(&client, key, "vote", cbor::encode(&Vote { proposal, approve })).await?;
-                    client.proposal(proposal).await?
+                    client.proposal(proposal).received().await?
                 }
             };
             cautions = before.unwrap_or_default();
             answer
         }
         ProposalCommand::Withdraw { proposal, author } => match &author.admin_key {
-            None => client.withdraw_proposal(proposal).await?,
+            None => client.withdraw_proposal(proposal).received().await?,
             Some(key) => {
                 require_enabled(&client).await?;
                 submit(&client, key, "withdraw", cbor::encode(&proposal)).await?;
-                client.proposal(proposal).await?
+                client.proposal(proposal).received().await?
             }
         },
     };
@@ -126,8 +133,8 @@ struct Cautioned<'a, T> {
     cautions: &'a [ProposalWarning],
 }
 
-fn print(answer: &ProposalAnswer, cautions: &[ProposalWarning], json: bool) {
-    let subject = &answer.proposal;
+fn print(answer: &Received<ProposalAnswer>, cautions: &[ProposalWarning], json: bool) {
+    let subject = &answer.part("proposal", |it| it.proposal.clone());
     if json {
         output::json(&Cautioned { subject, cautions })
     } else {
@@ -136,17 +143,25 @@ fn print(answer: &ProposalAnswer, cautions: &[ProposalWarning], json: bool) {
 }
 
 async fn list(client: &Client, status: Option<ProposalStatus>, json: bool) -> anyhow::Result<()> {
-    let mut all = client.proposals(status, None, None).await?;
-    while let Some(before) = all.next {
-        let page = client.proposals(status, Some(before), None).await?;
-        anyhow::ensure!(page.next < all.next, "the node repeated a page of proposals");
-        all.proposals.extend(page.proposals);
-        all.next = page.next;
-    }
+    let (mut proposals, mut before) = (Received::list(), None);
+    let last = loop {
+        let page = client.proposals(status, before, None).received().await?;
+        let page = proposals.gather(page, "proposals", |it| &mut it.proposals);
+        anyhow::ensure!(
+            before.is_none() || page.next < before,
+            "the node repeated a page of proposals"
+        );
+        before = page.next;
+        if before.is_none() {
+            break page;
+        }
+    };
     if json {
+        let mut all = serde_json::to_value(last)?;
+        all["proposals"] = serde_json::to_value(proposals)?;
         output::json(&all);
     } else {
-        show::list(&all.proposals);
+        show::list(&proposals);
     }
     Ok(())
 }
@@ -159,7 +174,7 @@ async fn submit(
     args: Vec<u8>,
 ) -> anyhow::Result<TransactionAnswer> {
     let key = keyfile::read_signing_key(key)?;
-    let answer = statement::submit(client, key, (CONTRACT, method), args).await?;
+    let answer = statement::submit(client, key, (CONTRACT, method), args).await?.value;
     if let (Status::Rejected, Some(code)) = (answer.status, &answer.code) {
         return Err(refusal(code, answer.message.as_deref().unwrap_or_default()));
     }

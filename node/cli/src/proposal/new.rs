@@ -17,7 +17,7 @@ use precinto_protocol::{
 };
 
 use super::{Author, Cautioned, print, refuse_warnings, show, submit};
-use crate::{exit::Failure, output};
+use crate::{exit::Failure, output, received::Receive};
 
 /// The changes, reason and times of a proposal.
 #[derive(Debug, Args)]
@@ -145,7 +145,7 @@ pub(super) async fn run(args: NewArgs, client: &Client, json: bool) -> anyhow::R
         not_before_ms: args.not_before.unwrap_or(0),
         not_before_height: args.not_before_height.unwrap_or(0),
     };
-    let preview = client.preview_proposal(&terms).await?;
+    let preview = client.preview_proposal(&terms).received().await?;
     let cautions = client.preview_cautions(&terms).await?;
     if args.preview {
         if json {
@@ -162,12 +162,15 @@ pub(super) async fn run(args: NewArgs, client: &Client, json: bool) -> anyhow::R
         client.upload_module(module).await?;
     }
     let answer = match &args.author.admin_key {
-        None => client.propose(&terms, args.force).await?,
+        None => client.propose(&terms, args.force).received().await?,
         Some(key) => {
             let done = submit(client, key, "propose", cbor::encode(&terms)).await?;
             let result = done.result.and_then(|result| hex::decode(result).ok());
             let id = result.and_then(|result| cbor::decode::<u64>(&result).ok());
-            client.proposal(id.context("the node did not return the proposal's number")?).await?
+            client
+                .proposal(id.context("the node did not return the proposal's number")?)
+                .received()
+                .await?
         }
     };
     print(&answer, &cautions, json);

@@ -11,6 +11,7 @@ use crate::{
     exit::{Failure, Found},
     named::Named,
     output::{self, Table},
+    received::{Receive, Received},
 };
 
 /// Proposals of one request: each is signed and sent by itself.
@@ -52,17 +53,18 @@ impl Decision {
     pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let waiting = waiting(client, self.record_type).await?;
         let chosen = choose(&waiting, &self.proposals)?;
-        let mut results = Vec::new();
+        let mut results = Received::list();
         for batch in chosen.chunks(BATCH) {
             let proposals: Vec<(&str, &str)> = batch.iter().map(|it| named(it)).collect();
             let kind = self.record_type.name();
-            results.extend(client.approve_records(kind, &proposals, Some(WAIT)).await?.results);
+            let answer = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
+            results.gather(answer, "results", |it| &mut it.results);
         }
         let refused = results.iter().any(|it| it.outcome == "refused");
         if json {
             output::json(&results);
         } else {
-            for (record, result) in chosen.iter().zip(&results) {
+            for (record, result) in chosen.iter().zip(&results.value) {
                 let why = result.error.iter().map(ToString::to_string);
                 let why = why.chain(result.faults.iter().map(|it| it.hint.clone()));
                 let why: String = why.map(|it| format!(": {it}")).collect();
@@ -90,12 +92,14 @@ impl Decision {
     }
 }
 
-async fn waiting(client: &Client, record_type: RecordType) -> anyhow::Result<Vec<PendingRecord>> {
-    let (mut waiting, mut cursor) = (Vec::new(), None);
+async fn waiting(
+    client: &Client,
+    record_type: RecordType,
+) -> anyhow::Result<Received<Vec<PendingRecord>>> {
+    let (mut waiting, mut cursor) = (Received::list(), None);
     loop {
-        let page = client.pending_records(record_type.name(), cursor.as_deref()).await?;
-        waiting.extend(page.pending);
-        cursor = page.next;
+        let page = client.pending_records(record_type.name(), cursor.as_deref()).received().await?;
+        cursor = waiting.gather(page, "pending", |it| &mut it.pending).next;
         if cursor.is_none() {
             return Ok(waiting);
         }

@@ -22,6 +22,7 @@ use crate::{
     coverage::Needed,
     named::Named,
     output::{self, Table},
+    received::{Receive, Received},
 };
 
 /// Records of one page: the most that the interface gives.
@@ -126,7 +127,7 @@ impl Find {
             filter.member = Some(client.status().await?.member);
         }
         let limit = if self.export { usize::MAX } else { self.limit };
-        let (mut found, mut is_complete): (Vec<KeptRecord>, bool) = (Vec::new(), false);
+        let (mut found, mut is_complete) = (Received::list(), false);
         let (mut count, mut excluded, mut resume) = (0, 0, None);
         if self.export {
             let member = filter.member.as_deref();
@@ -140,22 +141,25 @@ impl Find {
             let (client, query) = (client.clone(), query.clone());
             let wanted = Some(PAGE.min(u32::try_from(room).unwrap_or(PAGE)));
             tokio::spawn(async move {
-                client.find_records_in(kind, (&query.0, &query.1), cursor.as_deref(), wanted).await
+                client
+                    .find_records_in(kind, (&query.0, &query.1), cursor.as_deref(), wanted)
+                    .received()
+                    .await
             })
         };
         let mut requested = Some(request(None, limit));
         while let Some(response) = requested.take() {
             let page = response.await??;
             excluded += page.excluded;
-            resume = resume.or(page.resume);
+            resume = resume.or(page.resume.clone());
             count += page.records.len();
             is_complete = page.next.is_none();
             if !is_complete && count < limit {
                 // The node reads the next page while this one is written.
-                requested = Some(request(page.next, limit - count));
+                requested = Some(request(page.next.clone(), limit - count));
             }
             if !self.export {
-                found.extend(page.records);
+                found.gather(page, "records", |it| &mut it.records);
             } else if let Some(exported) = &mut exported {
                 page.records.iter().try_for_each(|it| exported.add(it))?;
             } else if !page.records.is_empty() {

@@ -7,7 +7,10 @@ use precinto_client::{
 use precinto_protocol::commitment::RecordType;
 use serde_json::Value;
 
-use crate::output;
+use crate::{
+    output,
+    received::{Receive, Received},
+};
 
 /// Characters of a value that are shown: who wants all of it looks at the version.
 const SHOWN: usize = 60;
@@ -18,11 +21,10 @@ pub(super) async fn run(
     (record_type, id, member): (RecordType, &str, Option<&str>),
     json: bool,
 ) -> anyhow::Result<()> {
-    let (mut versions, mut from) = (Vec::new(), None);
+    let (mut versions, mut from) = (Received::list(), None);
     loop {
-        let page = client.record_versions(record_type.name(), id, member, from).await?;
-        versions.extend(page.versions);
-        from = page.next;
+        let page = client.record_versions(record_type.name(), id, member, from).received().await?;
+        from = versions.gather(page, "versions", |it| &mut it.versions).next;
         if from.is_none() {
             break;
         }

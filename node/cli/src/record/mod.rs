@@ -34,6 +34,7 @@ use super::{
     target::{Target, TargetArgs},
     tx,
 };
+use crate::received::Receive;
 
 /// Control results, reference data, reference tables, what documents say, and who authorized operators are. They stay at the
 /// own administration's node; the ledger has their commitments. docs/using/RECORDS.md says what is in them.
@@ -215,8 +216,10 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             let member = member.as_deref();
             let started_ms = proof.start(&client).await?;
             let found = match version {
-                None => client.record(record_type, &id, member).await?,
-                Some(number) => client.record_version(record_type, &id, member, number).await?,
+                None => client.record(record_type, &id, member).received().await?,
+                Some(number) => {
+                    client.record_version(record_type, &id, member, number).received().await?
+                }
             };
             let fields = fields.join(",");
             proof
@@ -268,7 +271,8 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             files::fetch(&client()?, (record_type, &id, member.as_deref()), &to, json).await
         }
         RecordCommand::Agree { id, member } => {
-            let answer = client()?.agree_with_annotations(&id, &member, Some(WAIT)).await?;
+            let answer =
+                client()?.agree_with_annotations(&id, &member, Some(WAIT)).received().await?;
             if json {
                 return tx::report(&answer, json);
             }
@@ -281,7 +285,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             if client()?.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
                 output::notice(format_args!("{}", crate::exchange::RECOVERING));
             }
-            let answer = client()?.holders(record_type.name(), &id).await?;
+            let answer = client()?.holders(record_type.name(), &id).received().await?;
             if json {
                 output::json(&answer)
             } else {
@@ -290,7 +294,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             Ok(())
         }
         RecordCommand::Reading { transaction } => {
-            let told = client()?.told_reading(&transaction).await?;
+            let told = client()?.told_reading(&transaction).received().await?;
             if json {
                 output::json(&told)
             } else {
@@ -302,9 +306,12 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             let (client, reason) = (client()?, reason.name());
             let kind = record_type.name();
             let filing = match follows {
-                None => client.withdraw_record(kind, &id, reason, Some(WAIT)).await?,
+                None => client.withdraw_record(kind, &id, reason, Some(WAIT)).received().await?,
                 Some(version) => {
-                    client.withdraw_record_version(kind, &id, version, reason, Some(WAIT)).await?
+                    client
+                        .withdraw_record_version(kind, &id, version, reason, Some(WAIT))
+                        .received()
+                        .await?
                 }
             };
             if json {

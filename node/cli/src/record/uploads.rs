@@ -3,7 +3,10 @@
 use precinto_client::Client;
 use precinto_protocol::hash::Hash;
 
-use crate::output::{self, Table};
+use crate::{
+    output::{self, Table},
+    received::{Receive, Received},
+};
 
 /// Erases the uploads `remove`, and lists the remaining ones.
 pub(super) async fn run(client: &Client, remove: &[Hash], json: bool) -> anyhow::Result<()> {
@@ -11,11 +14,13 @@ pub(super) async fn run(client: &Client, remove: &[Hash], json: bool) -> anyhow:
         client.remove_upload(file).await?;
         output::notice(format_args!("Erased {file}"));
     }
-    let mut page = client.uploads(None).await?;
-    let mut uploads = page.uploads;
-    while let Some(cursor) = page.next {
-        page = client.uploads(Some(&cursor)).await?;
-        uploads.append(&mut page.uploads);
+    let (mut uploads, mut cursor) = (Received::list(), None::<String>);
+    loop {
+        let page = client.uploads(cursor.as_deref()).received().await?;
+        cursor = uploads.gather(page, "uploads", |it| &mut it.uploads).next;
+        if cursor.is_none() {
+            break;
+        }
     }
     if json {
         output::json(&serde_json::json!({ "uploads": uploads }));
@@ -24,7 +29,7 @@ pub(super) async fn run(client: &Client, remove: &[Hash], json: bool) -> anyhow:
     } else {
         let mut table =
             Table::new(["SHA-256", "BYTES", "COMPLETE", "UPLOADED (UTC)", "EXPIRES (UTC)"]);
-        for it in uploads {
+        for it in uploads.value {
             let complete = if it.complete { "yes" } else { "no" };
             table.row([
                 it.sha256,

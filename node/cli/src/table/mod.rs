@@ -9,10 +9,7 @@ use std::{fs, path::PathBuf};
 
 use anyhow::Context;
 use clap::Subcommand;
-use precinto_client::{
-    Client, ProofOf,
-    types::{self, TableVersion},
-};
+use precinto_client::{Client, ProofOf, types::TableVersion};
 use precinto_import::tables::Layout;
 
 use super::{
@@ -22,6 +19,7 @@ use super::{
     target::Target,
     tx::report,
 };
+use crate::received::{Receive, Received};
 
 /// Reference tables: nomenclatures, rates, codes and schemas. The ledger has the SHA-256 of each version; the files lie at the
 /// nodes of those who have them.
@@ -100,7 +98,7 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
         TableCommand::Show { table: (owner, name), day, known, proof } => {
             let (client, day, known) = (client()?, day.as_deref(), known.as_deref());
             let started_ms = proof.start(&client).await?;
-            let version = client.table_in_force(&owner, &name, day, known).await?;
+            let version = client.table_in_force(&owner, &name, day, known).received().await?;
             if json {
                 output::json(&version);
             } else {
@@ -119,13 +117,17 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
             versions(&client()?, &owner, &name, json).await
         }
         TableCommand::Withdraw { name, number, reason, common } => {
-            let done = client()?.withdraw_table(&name, number, &reason, common, Some(WAIT)).await?;
+            let done = client()?
+                .withdraw_table(&name, number, &reason, common, Some(WAIT))
+                .received()
+                .await?;
             report(&done, json)
         }
         TableCommand::Diff(diff) => diff.run(&client()?, json).await,
         TableCommand::Fetch { table: (owner, name), day, to } => {
             let client = client()?;
-            let version = client.table_in_force(&owner, &name, day.as_deref(), None).await?;
+            let version =
+                client.table_in_force(&owner, &name, day.as_deref(), None).received().await?;
             let file = client.table_file(&owner, &name, &version.digest).await?;
             fs::write(&to, file).with_context(|| format!("cannot write {}", to.display()))?;
             if json {
@@ -138,11 +140,10 @@ pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::
 }
 
 async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor): (Vec<types::Table>, Option<String>) = (Vec::new(), None);
+    let (mut all, mut cursor) = (Received::list(), None::<String>);
     loop {
-        let page = client.tables(cursor.as_deref()).await?;
-        all.extend(page.tables);
-        cursor = page.next;
+        let page = client.tables(cursor.as_deref()).received().await?;
+        cursor = all.gather(page, "tables", |it| &mut it.tables).next;
         if cursor.is_none() {
             break;
         }
@@ -152,7 +153,7 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         return Ok(());
     }
     let mut table = Table::new(["TABLE", "KIND", "CHANGED (UTC)"]);
-    for it in all {
+    for it in all.value {
         table.row([format!("{}/{}", it.owner, it.name), it.kind, output::time(it.changed_ms)]);
     }
     output::table(&table);
@@ -160,11 +161,10 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
 }
 
 async fn versions(client: &Client, owner: &str, name: &str, json: bool) -> anyhow::Result<()> {
-    let (mut all, mut cursor): (Vec<TableVersion>, Option<String>) = (Vec::new(), None);
+    let (mut all, mut cursor) = (Received::list(), None::<String>);
     loop {
-        let page = client.table_versions(owner, name, cursor.as_deref()).await?;
-        all.extend(page.versions);
-        cursor = page.next;
+        let page = client.table_versions(owner, name, cursor.as_deref()).received().await?;
+        cursor = all.gather(page, "versions", |it| &mut it.versions).next;
         if cursor.is_none() {
             break;
         }
@@ -175,7 +175,7 @@ async fn versions(client: &Client, owner: &str, name: &str, json: bool) -> anyho
     }
     let headings = ["NUMBER", "VERSION", "IN FORCE FROM", "ROWS", "PUBLISHED (UTC)", "WITHDRAWN"];
     let mut table = Table::new(headings);
-    for version in all {
+    for version in all.value {
         table.row([
             version.number.to_string(),
             version.label,

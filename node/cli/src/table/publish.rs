@@ -20,6 +20,7 @@ use crate::{
     named::Named,
     output,
     reading::{describe, failure},
+    received::Receive,
     record::upload,
     target::Target,
     tx::report,
@@ -119,7 +120,7 @@ impl Publish {
             source,
             common: self.common,
         };
-        let published = client.publish_table(&request, Some(WAIT)).await;
+        let published = client.publish_table(&request, Some(WAIT)).received().await;
         let is_repeated =
             published.as_ref().is_err_and(|it| it.code() == Some("already-published"));
         let names_receivers = !json && (published.is_ok() || is_repeated);

@@ -52,6 +52,9 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
         &["add", "ana.perez", "--roles", "officer,auditor", "--password-stdin"],
         &password,
     );
+    // The client's type of an account lacks this field.
+    let listed = as_admin(&network, &["list", "--json"], "");
+    assert_eq!(serde_json::from_str::<serde_json::Value>(&listed).unwrap()[0]["sso"], false);
     let refused = run(&network, &["login", "ana.perez", "--password-stdin"], "wrong\n");
     let error = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(!refused.status.success() && error.contains("[wrong-password]"), "{error}");

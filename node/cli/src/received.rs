@@ -1,0 +1,139 @@
+//! Responses that `--json` prints with every field that the node sent.
+//!
+//! The released types of the Rust client cannot gain fields, so a response that is serialized again would lose the
+//! newer ones.
+
+use std::{mem, ops::Deref};
+
+use precinto_client::{ClientError, with_json};
+use serde::{Serialize, Serializer, ser::Error};
+use serde_json::Value;
+
+/// A response, or a part of one. It serializes as `value` does, plus the fields of the node's JSON that `value` lacks.
+#[derive(Debug)]
+pub struct Received<T> {
+    /// The typed response.
+    pub value: T,
+    /// The response as the node sent it.
+    pub json: Value,
+}
+
+/// A call of the client whose response a command may print.
+pub trait Receive<T>: Future<Output = Result<T, ClientError>> + Sized {
+    /// Awaits the call, and retains the node's JSON.
+    fn received(self) -> impl Future<Output = Result<Received<T>, ClientError>> {
+        async { with_json(self).await.map(|(value, json)| Received { value, json }) }
+    }
+}
+
+impl<T, F: Future<Output = Result<T, ClientError>>> Receive<T> for F {}
+
+impl<T> Received<T> {
+    /// Returns the part that the JSON has as `field`.
+    pub fn part<U>(&self, field: &str, of: impl FnOnce(&T) -> U) -> Received<U> {
+        Received { value: of(&self.value), json: self.json[field].clone() }
+    }
+}
+
+impl<T> Received<Vec<T>> {
+    /// Creates an empty list.
+    pub fn list() -> Received<Vec<T>> {
+        Received { value: Vec::new(), json: Value::Null }
+    }
+
+    /// Appends the items that a page has as `field`, and returns the rest of the page.
+    pub fn gather<P>(
+        &mut self,
+        mut page: Received<P>,
+        field: &str,
+        items: impl FnOnce(&mut P) -> &mut Vec<T>,
+    ) -> P {
+        for (at, value) in mem::take(items(&mut page.value)).into_iter().enumerate() {
+            let json = page.json.get_mut(field).and_then(|it| it.get_mut(at)).map(Value::take);
+            self.push(Received { value, json: json.unwrap_or_default() });
+        }
+        page.value
+    }
+
+    /// Appends an item.
+    pub fn push(&mut self, item: Received<T>) {
+        self.value.push(item.value);
+        match &mut self.json {
+            Value::Array(items) => items.push(item.json),
+            none => *none = Value::Array(vec![item.json]),
+        }
+    }
+}
+
+impl<T> Deref for Received<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.value
+    }
+}
+
+impl<T: Serialize> Serialize for Received<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut typed = serde_json::to_value(&self.value).map_err(S::Error::custom)?;
+        complete(&mut typed, &self.json);
+        typed.serialize(serializer)
+    }
+}
+
+/// Adds the fields that only `sent` has, at every depth.
+fn complete(typed: &mut Value, sent: &Value) {
+    match (typed, sent) {
+        (Value::Object(typed), Value::Object(sent)) => {
+            for (name, sent) in sent {
+                typed
+                    .entry(name)
+                    .and_modify(|it| complete(it, sent))
+                    .or_insert_with(|| sent.clone());
+            }
+        }
+        (Value::Array(typed), Value::Array(sent)) if typed.len() == sent.len() => {
+            typed.iter_mut().zip(sent).for_each(|(typed, sent)| complete(typed, sent));
+        }
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde::Deserialize;
+    use serde_json::json;
+
+    use super::*;
+
+    #[derive(Serialize, Deserialize)]
+    struct Page {
+        items: Vec<Item>,
+        next: Option<String>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Item {
+        id: u32,
+    }
+
+    fn page(json: Value) -> Received<Page> {
+        Received { value: serde_json::from_value(json.clone()).unwrap(), json }
+    }
+
+    #[test]
+    fn a_response_has_the_fields_of_the_node_and_the_nulls_of_its_type() {
+        let received = page(json!({ "items": [{ "id": 1, "sso": true }], "total": 1 }));
+        let printed = json!({ "items": [{ "id": 1, "sso": true }], "total": 1, "next": null });
+        assert_eq!(json!(received), printed);
+    }
+
+    #[test]
+    fn the_items_of_several_pages_keep_their_own_fields() {
+        let mut all = Received::list();
+        for items in [json!([{ "id": 1 }, { "id": 2, "new": 2 }]), json!([{ "id": 3, "new": 3 }])] {
+            all.gather(page(json!({ "items": items })), "items", |it| &mut it.items);
+        }
+        assert_eq!(json!(all), json!([{ "id": 1 }, { "id": 2, "new": 2 }, { "id": 3, "new": 3 }]));
+    }
+}
