@@ -7,7 +7,13 @@ const MAX_LINES: usize = 600;
 
 #[test]
 fn no_file_is_too_long() {
-    let too_long = paths(|source| source.text.lines().count() > MAX_LINES);
+    let all = sources::of_every_language();
+    for language in sources::LANGUAGES {
+        let is_read = all.iter().any(|it| it.path.extension().is_some_and(|it| it == language));
+        assert!(is_read, "the test found no .{language} file");
+    }
+    let too_long = all.iter().filter(|it| it.text.lines().count() > MAX_LINES);
+    let too_long: Vec<_> = too_long.map(|it| &it.path).collect();
     assert!(too_long.is_empty(), "more than {MAX_LINES} lines: {too_long:?}");
 }
 

@@ -10,7 +10,13 @@ use crate::cargo::root;
 /// Folders that hold Rust sources of ours.
 const HOMES: [&str; 5] = ["sdk", "node", "contracts", "tests", "benches"];
 
-/// A Rust source file.
+/// The other directories that hold sources.
+const OTHER_HOMES: [&str; 7] = ["explorer", "examples", "scripts", "schemas", "fuzz", "ops", ".ci"];
+
+/// Extensions of the sources in every language.
+pub(crate) const LANGUAGES: [&str; 8] = ["rs", "ts", "tsx", "js", "css", "py", "sh", "sql"];
+
+/// A source file.
 pub(crate) struct Source {
     /// Relative to the root.
     pub(crate) path: PathBuf,
@@ -21,20 +27,34 @@ pub(crate) struct Source {
 pub(crate) fn all() -> Vec<Source> {
     let mut sources = Vec::new();
     for home in HOMES {
-        collect(&root().join(home), &mut sources);
+        collect(&root().join(home), &["rs"], &mut sources);
     }
     assert!(sources.len() > 50, "the sources are not where this test looks");
     sources
 }
 
-fn collect(folder: &Path, sources: &mut Vec<Source>) {
+/// Returns the sources in every language.
+pub(crate) fn of_every_language() -> Vec<Source> {
+    let mut sources = Vec::new();
+    for home in HOMES.iter().chain(&OTHER_HOMES) {
+        collect(&root().join(home), &LANGUAGES, &mut sources);
+    }
+    sources
+}
+
+fn collect(folder: &Path, extensions: &[&str], sources: &mut Vec<Source>) {
     let entries = fs::read_dir(folder).unwrap_or_else(|e| panic!("{}: {e}", folder.display()));
     for entry in entries {
         let path = entry.expect("a readable folder").path();
-        let built = path.ends_with("target") || path.ends_with("node_modules");
-        if path.is_dir() && !built {
-            collect(&path, sources);
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
+        if ["target", "node_modules", "dist", ".venv", "schema.d.ts"]
+            .iter()
+            .any(|built| path.ends_with(built))
+        {
+            continue;
+        }
+        if path.is_dir() {
+            collect(&path, extensions, sources);
+        } else if path.extension().is_some_and(|it| extensions.iter().any(|wanted| it == *wanted)) {
             let text = fs::read_to_string(&path).expect("sources are UTF-8");
             let path = path.strip_prefix(root()).expect("below the root").into();
             sources.push(Source { path, text });
