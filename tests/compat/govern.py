@@ -3,7 +3,7 @@
 
     govern.py KIT_DIR PRECINTO_BINARY CONTRACTS
 
-The steps are those of docs/operating/GOVERNANCE.md. The exit code is 0 only if all of them succeed.
+The steps are those of docs/operating/UPGRADING.md. The exit code is 0 only if all of them succeed.
 """
 
 import argparse

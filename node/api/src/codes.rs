@@ -423,7 +423,7 @@ const CONTRACTS: &[CodeInfo] = &[
 const GOVERNANCE: &[CodeInfo] = &[
     info(GOVERNANCE_NOT_ENABLED, 409, "Governance not enabled", "Upgrade all nodes, then enable governance with `precinto root enable`. Every member must sign."),
     info(MODULE_REFUSED, 422, "Module refused", "Correct the cause that the message names, then upload the module again. docs/internals/CONTRACTS.md lists the rules for modules."),
-    info(CONTRACT_OUTDATED, 409, "Contract outdated", "The members must first upgrade this contract by a proposal (docs/operating/GOVERNANCE.md)."),
+    info(CONTRACT_OUTDATED, 409, "Contract outdated", "The members must first upgrade this contract by a proposal (docs/operating/UPGRADING.md)."),
     info(NODES_NOT_READY, 409, "Nodes not ready", "Ask the named members to upgrade and start their nodes, then submit the statement again."),
     info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --preview` checks a proposal without submitting it."),
     info("protocol-too-old", 409, "Protocol version too old", "Activate protocol version 2 first (`precinto proposal new --protocol 2`)."),

@@ -93,6 +93,6 @@ fn explained(error: anyhow::Error, (owner, name): &(String, String)) -> anyhow::
     }
     let message = format!("the correlation table {owner}/{name} has not been published");
     let hint =
-        "publish the table (see docs/using/RECORDS.md), or specify another table with --table";
+        "publish the table (see docs/using/TABLES.md), or specify another table with --table";
     Failure::failed("unknown-table", message, hint).into()
 }

@@ -1,4 +1,4 @@
-//! The table `exchange-rates`, with which risk models convert amounts. docs/using/RECORDS.md defines the format.
+//! The table `exchange-rates`, with which risk models convert amounts. docs/using/TABLES.md defines the format.
 
 use std::collections::{BTreeMap, BTreeSet};
 

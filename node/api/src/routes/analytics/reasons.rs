@@ -50,7 +50,7 @@ pub(super) async fn arguments(
             return error;
         }
         let detail = "this channel's contract `models` cannot record a reason; the model was not activated";
-        let hint = "Activate the model without a reason, or upgrade the contract by a proposal (docs/operating/GOVERNANCE.md).";
+        let hint = "Activate the model without a reason, or upgrade the contract by a proposal (docs/operating/UPGRADING.md).";
         ApiError::new(codes::CONTRACT_OUTDATED, detail).with_hint(hint)
     })?;
     let encrypted = keeper.encrypt_note(id, reason.to_owned()).await?;
