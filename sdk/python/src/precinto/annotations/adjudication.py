@@ -87,7 +87,7 @@ def standing(text: str | bytes) -> AnnotationSet:
     stated = {str(it) for it in consensus} if isinstance(consensus, list) else None
     is_record = any(it["sha256"].value for it in root["images"].items())
     kept: set[str] = set()
-    contested = unreviewed = 0
+    contested = disputed = unreviewed = 0
     for found in objects_of(root, drawn):
         holding = found.holding(stated)
         said = [it for it in found.members if it.review is not Review.REJECTED]
@@ -103,13 +103,16 @@ def standing(text: str | bytes) -> AnnotationSet:
         image, listed = drawn.images[said[0].image].name, ", ".join(f"{it.id} ({it.label})" for it in said)
         if holding is None:
             contested += 1
+            disputed += not found.is_unanimous
             LOG.warning("%s: no consensus on %s", image, listed)
         else:
             LOG.warning(
                 "%s: left out %s: most of %d annotators saw nothing", image, listed, found.annotators
             )
     if contested:
-        LOG.warning("contested objects left out: %d; run `adjudicate` to decide them", contested)
+        # `adjudicate` decides only what the annotators disagree on, and a list may also omit an agreed object.
+        remedy = "run `adjudicate` to decide them" if disputed else "they are not listed in `consensus`"
+        LOG.warning("contested objects left out: %d; %s", contested, remedy)
     if unreviewed and is_record:
         LOG.warning("objects that no second person has reviewed are included: %d", unreviewed)
     return replace(drawn, annotations=tuple(it for it in drawn.annotations if it.id in kept))

@@ -107,6 +107,8 @@ def numbers(values: Iterable[Value]) -> list[Decimal] | None:
 
 def decode(data: bytes, encoding: str = "UTF-8") -> str:
     """Decodes a file; a byte order mark overrides `encoding`."""
+    if data.startswith(b"PK\x03\x04"):
+        raise AnnotationError(["is a workbook or an archive, not text: save a table as CSV"])
     codec = encoding
     if data.startswith(codecs.BOM_UTF8):
         codec = "utf-8-sig"
