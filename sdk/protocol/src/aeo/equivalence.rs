@@ -75,6 +75,19 @@ impl Alias {
         self.periods.iter().find(covers).map(|period| period.mode)
     }
 
+    /// Whether the declaration, as recorded at `known_ms`, leads `viewer` to `issuer`'s authorizations of `operator`.
+    /// An absent viewer stands for any member.
+    pub fn reaches(
+        &self,
+        operator: Hash,
+        issuer: &str,
+        viewer: Option<&str>,
+        known_ms: u64,
+    ) -> bool {
+        let mode = self.mode_at(known_ms).filter(|_| self.operator == operator);
+        mode.is_some_and(|mode| self.leads(mode, viewer.or(Some(&self.member)), issuer))
+    }
+
     /// Whether it is in force until it is retired.
     pub fn is_open(&self) -> bool {
         self.periods.last().is_some_and(|period| period.until_ms.is_none())

@@ -34,6 +34,7 @@ pub mod query;
 pub mod schedule;
 pub(crate) mod spelling;
 pub mod standing;
+pub mod verdict;
 
 pub use authorization::{
     Action, AeoStatus, AeoType, Amend, Authorization, Certify, ChangeStatus, PublicIdentifier,

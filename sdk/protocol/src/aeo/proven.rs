@@ -6,7 +6,7 @@ use alloc::{
 };
 
 use super::{
-    ALIAS, Alias, AsOf, BenefitReason, HISTORY, Mra, StandingAuthorization,
+    ALIAS, Alias, AsOf, BenefitReason, HISTORY, MRA, Mra, StandingAuthorization,
     eligibility::{Eligibility, Question},
     standing,
     standing::Recorded,
@@ -15,7 +15,7 @@ use crate::{
     cbor,
     hash::Hash,
     proof::{Listing, ProofBundle, RecordValue, Removals},
-    state::RecordLogEntry,
+    state::{RecordLogEntry, StateKey},
 };
 
 /// The histories and alias declarations of the identifiers that a proof lists completely.
@@ -88,6 +88,17 @@ impl ProvenOperators {
         }
     }
 
+    /// Whether the proof lists an identifier's aliases, its histories, and the histories of all the aliases' operators.
+    pub fn is_complete(&self, tag: Hash) -> bool {
+        self.aliases.get(&tag).is_some_and(|aliases| {
+            aliases
+                .iter()
+                .map(|it| it.operator)
+                .chain([tag])
+                .all(|it| self.histories.contains_key(&it))
+        })
+    }
+
     /// Returns the authorizations to which an identifier leads `viewer`, or any member if `viewer` is
     /// absent, sorted by operator, issuer and number. [`Removals::authorization`] returns the status to report.
     pub fn authorizations(
@@ -99,11 +110,7 @@ impl ProvenOperators {
         let aliases = self.aliases.get(&tag).map_or(&[][..], Vec::as_slice);
         let is_reached = |found: &StandingAuthorization| {
             let (operator, issuer) = (found.authorization.operator, &found.authorization.member);
-            let leads = |alias: &Alias| {
-                let viewer = viewer.unwrap_or(&alias.member);
-                let mode = alias.mode_at(as_of.recorded_ms).filter(|_| alias.operator == operator);
-                mode.is_some_and(|mode| alias.leads(mode, Some(viewer), issuer))
-            };
+            let leads = |alias: &Alias| alias.reaches(operator, issuer, viewer, as_of.recorded_ms);
             operator == tag || aliases.iter().any(leads)
         };
         let operators: BTreeSet<Hash> = aliases.iter().map(|it| it.operator).chain([tag]).collect();
@@ -155,6 +162,17 @@ impl ProvenOperators {
         let reason = results.iter().map(|it| it.answer.reason).max();
         Decision { reason: reason.unwrap_or(BenefitReason::UnknownOperator), complete, results }
     }
+}
+
+/// Returns all arrangements by id, if a verified bundle lists them. The `aeo` contract has the id `contract`.
+pub fn read_arrangements(bundle: &ProofBundle, contract: u32) -> Option<Vec<Mra>> {
+    let prefix = StateKey::new(contract).component(MRA).ok()?;
+    let listing = bundle.listings().find(|it| it.prefix == prefix)?;
+    let arrangements = listing.records().iter().map(|record| match &record.value {
+        RecordValue::Plain(value) => cbor::decode::<Mra>(value).ok(),
+        RecordValue::Log(_) => None,
+    });
+    arrangements.collect()
 }
 
 /// Decodes the record log of an authorization.

@@ -41,7 +41,15 @@ impl FileFormat {
     where
         T: for<'b> Decode<'b, ()> + Encode<()>,
     {
-        if bytes.len() > MAX_BUNDLE_BYTES {
+        self.decode_up_to(bytes, MAX_BUNDLE_BYTES)
+    }
+
+    /// Reads a file of this kind that has up to `max_bytes`.
+    pub(crate) fn decode_up_to<T>(&self, bytes: &[u8], max_bytes: usize) -> Result<T, ProofError>
+    where
+        T: for<'b> Decode<'b, ()> + Encode<()>,
+    {
+        if bytes.len() > max_bytes {
             return Err(ProofError::TooLarge);
         }
         let mut start = Decoder::new(bytes);

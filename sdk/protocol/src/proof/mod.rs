@@ -33,6 +33,7 @@ mod disclosed;
 mod file;
 mod former;
 mod head;
+pub mod list;
 mod seal;
 pub mod trace;
 

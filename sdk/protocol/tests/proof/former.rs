@@ -26,7 +26,7 @@ fn document_key() -> StateKey {
 }
 
 /// uy-dna issues a document on day 31. On day 32, `member` loses its nodes and, if `removed`, its membership.
-fn without(member: &str, removed: bool) -> World {
+pub(crate) fn without(member: &str, removed: bool) -> World {
     let mut world = benefits::world();
     let issue = world.transactions()[0];
     let document = Document {

@@ -11,6 +11,7 @@ mod former;
 mod governance;
 #[path = "../kept/mod.rs"]
 mod kept;
+mod lists;
 mod records;
 mod vectors;
 mod world;

@@ -1,0 +1,31 @@
+//! The register of operators: what an MRA officer's questions about many operators need, in memory.
+//!
+//! # Mental model
+//! ```text
+//! ledger --> Register (histories, aliases, arrangements) --+--> Checker: a text --> Checked
+//! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes
+//! ```
+//! [`Readings`] are the identifiers and the authorization number that a typed text may be. A [`Checker`] looks them up,
+//! and then the text as a name.
+//!
+//! # Invariants
+//! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use too.
+//! * A similar name, or a text that fits several operators, never gets a verdict.
+//!
+//! # What this crate must never depend on
+//! Storage, network, clocks and randomness.
+#![forbid(unsafe_code)]
+
+mod changes;
+mod check;
+mod listing;
+mod names;
+mod readings;
+mod register;
+
+pub use changes::Change;
+pub use check::{Checked, Checker, Match};
+pub use listing::{Filter, Order, Page, SortKey};
+pub use names::{Grade, NameIndex, NameQuery, OperatorDetails};
+pub use readings::{Flaw, Readings};
+pub use register::Register;

@@ -1,0 +1,264 @@
+//! The index of operators' names, and of the identifiers in their private records.
+
+mod query;
+mod spelling;
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    hash::{BuildHasher, BuildHasherDefault, DefaultHasher, Hash},
+    sync::Arc,
+};
+
+use precinto_protocol::{
+    aeo::{PublicIdentifier, Scheme},
+    identity::MemberId,
+    records::RecordId,
+};
+use serde_json::Value;
+
+pub use self::query::{Grade, NameQuery};
+use self::spelling::{Spelling, is_searched_within};
+
+/// Number of entries up to which the words of a query are counted, to find the rarest one.
+const SAMPLE: usize = 2_000;
+
+/// Pairs of neighbouring letters that one typing error can remove from a name: a swap changes three.
+const PAIRS_PER_ERROR: usize = 3;
+
+/// The name and identifiers in an `aeo` record.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct OperatorDetails {
+    /// Owner of the record, which granted the authorization.
+    pub member: MemberId,
+    /// Authorization number.
+    pub number: String,
+    /// Id of the record.
+    pub id: RecordId,
+    /// Legal name.
+    pub name: String,
+    /// Identifiers; empty if an agreement withholds them.
+    pub identifiers: Vec<PublicIdentifier>,
+}
+
+impl OperatorDetails {
+    /// Reads an `aeo` document; `None` if an agreement withholds its names.
+    pub fn read(
+        member: &str,
+        number: &str,
+        id: RecordId,
+        document: &Value,
+    ) -> Option<OperatorDetails> {
+        let identifier = |written: &Value| {
+            let scheme: Scheme = written["scheme"].as_str()?.parse().ok()?;
+            let value = scheme.normalize_stored(written["value"].as_str()?).ok()?;
+            Some(PublicIdentifier { scheme: scheme.name().into(), value })
+        };
+        let identifiers = document["identifiers"].as_array().into_iter().flatten();
+        Some(OperatorDetails {
+            member: member.into(),
+            number: number.into(),
+            id,
+            name: document["names"][0]["name"].as_str()?.into(),
+            identifiers: identifiers.filter_map(identifier).collect(),
+        })
+    }
+}
+
+/// Returns the legal and trading names of an `aeo` document, each with whether it is a legal name.
+fn current_names(document: &Value) -> impl Iterator<Item = (&str, bool)> {
+    let names = document["names"].as_array().into_iter().flatten();
+    let current = names.filter(|it| it["kind"] == "legal" || it["kind"] == "trading");
+    current.filter_map(|it| Some((it["name"].as_str()?, it["kind"] == "legal")))
+}
+
+/// One name of a record.
+struct Name {
+    spelling: Spelling,
+    is_legal: bool,
+    /// Whether this is the record's first name, under which its number and identifiers are indexed.
+    is_first: bool,
+    record: Arc<OperatorDetails>,
+}
+
+impl Name {
+    /// Returns the digests of the values by which this name is looked up.
+    fn keys(&self) -> Vec<u64> {
+        let OperatorDetails { member, number, identifiers, .. } = &*self.record;
+        let mut keys = vec![digest(&*self.spelling.core)];
+        if self.is_first {
+            keys.push(digest((member, number)));
+            keys.extend(identifiers.iter().map(|it| digest((&it.scheme, &it.value))));
+        }
+        keys
+    }
+
+    /// Returns the first bytes at each place where a typed word may begin.
+    fn heads(&self) -> impl Iterator<Item = u64> {
+        let words = self.spelling.folded.split(' ').chain(self.spelling.core.split(' '));
+        words.flat_map(|word| {
+            let starts = word.char_indices().filter(|it| it.0 == 0 || is_searched_within(it.1));
+            starts.map(|(at, _)| head(&word[at..], 0))
+        })
+    }
+}
+
+/// The legal and trading names of `aeo` records.
+#[derive(Default)]
+pub struct NameIndex {
+    /// The names, by slot.
+    names: Vec<Option<Name>>,
+    /// The pairs of letters in each slot's name, as a Bloom filter. A scan for typing errors reads only this.
+    pairs: Vec<u128>,
+    free: Vec<u32>,
+    /// See [`Name::heads`].
+    words: BTreeSet<(u64, u32)>,
+    /// See [`Name::keys`].
+    keys: HashMap<u64, Vec<u32>>,
+}
+
+impl NameIndex {
+    /// Adds an `aeo` document, and returns what [`NameIndex::remove`] needs.
+    pub fn insert(
+        &mut self,
+        member: &str,
+        number: &str,
+        id: RecordId,
+        document: &Value,
+    ) -> Vec<u32> {
+        let Some(record) = OperatorDetails::read(member, number, id, document) else {
+            return Vec::new();
+        };
+        let (record, mut slots) = (Arc::new(record), Vec::new());
+        for (name, is_legal) in current_names(document) {
+            let (spelling, record) = (Spelling::of(name), record.clone());
+            let name = Name { spelling, is_legal, is_first: slots.is_empty(), record };
+            let slot = self.free.pop().unwrap_or_else(|| {
+                self.names.push(None);
+                self.pairs.push(0);
+                self.names.len() as u32 - 1
+            });
+            self.words.extend(name.heads().map(|it| (it, slot)));
+            name.keys().into_iter().for_each(|key| self.keys.entry(key).or_default().push(slot));
+            self.pairs[slot as usize] = pairs(&name.spelling);
+            self.names[slot as usize] = Some(name);
+            slots.push(slot);
+        }
+        slots
+    }
+
+    /// Takes a document out.
+    pub fn remove(&mut self, slots: &[u32]) {
+        for &slot in slots {
+            let Some(name) = self.names[slot as usize].take() else { continue };
+            for head in name.heads() {
+                self.words.remove(&(head, slot));
+            }
+            for key in name.keys() {
+                let slots = self.keys.entry(key).or_default();
+                slots.retain(|it| *it != slot);
+                if slots.is_empty() {
+                    self.keys.remove(&key);
+                }
+            }
+            self.pairs[slot as usize] = 0;
+            self.free.push(slot);
+        }
+    }
+
+    /// Returns the details of an authorization.
+    pub fn details(&self, member: &str, number: &str) -> Option<&OperatorDetails> {
+        self.first_name(member, number).map(|it| &*it.record)
+    }
+
+    /// Returns the text by which an authorization's name is sorted.
+    pub(crate) fn sort_key(&self, member: &str, number: &str) -> Option<&str> {
+        self.first_name(member, number).map(|it| &*it.spelling.folded)
+    }
+
+    fn first_name(&self, member: &str, number: &str) -> Option<&Name> {
+        self.under((member, number))
+            .find(|it| it.record.member == member && it.record.number == number)
+    }
+
+    /// Returns the records that list an identifier.
+    pub(crate) fn with_identifier(&self, scheme: Scheme, value: &str) -> Vec<&OperatorDetails> {
+        let has = |it: &PublicIdentifier| it.scheme == scheme.name() && it.value == value;
+        let records = self.under((scheme.name(), value)).map(|it| &*it.record);
+        records.filter(|it| it.identifiers.iter().any(has)).collect()
+    }
+
+    /// Returns the records whose name has the typed words and no others, whatever its legal form.
+    pub(crate) fn with_core(
+        &self,
+        query: &NameQuery,
+    ) -> impl Iterator<Item = (&OperatorDetails, Grade)> {
+        let names = self.under(&*query.spelling.core);
+        names.filter_map(|it| Some((&*it.record, query.grade_words(&it.spelling, it.is_legal)?)))
+    }
+
+    /// Returns the matching records, each once, with the grade of the first name that matched. Matches of the whole name
+    /// come first, and typing errors last; the caller pays only for those that it takes.
+    pub fn find<'a>(
+        &'a self,
+        query: &'a NameQuery,
+    ) -> impl Iterator<Item = (&'a OperatorDetails, Grade)> {
+        let mut whole: Vec<_> = self.with_core(query).collect();
+        whole.sort_by_key(|it| it.1);
+        let entries =
+            |word: &str| self.words.range((head(word, 0), 0)..=(head(word, u8::MAX), u32::MAX));
+        // Initials are joined in the core, so each of the two spellings has its own rarest word.
+        let Spelling { folded, core, .. } = &query.spelling;
+        let spellings =
+            [core, folded].into_iter().take(if folded.starts_with(&**core) { 1 } else { 2 });
+        let rarest = spellings.filter_map(move |it| {
+            it.split_whitespace().min_by_key(|word| entries(word).take(SAMPLE).count())
+        });
+        let by_words = rarest.flat_map(entries).filter_map(move |(_, slot)| {
+            let name = self.names[*slot as usize].as_ref()?;
+            Some((&*name.record, query.grade_words(&name.spelling, name.is_legal)?))
+        });
+        let (typed, limit) =
+            (pairs(&query.spelling), (PAIRS_PER_ERROR * query.typing_errors()) as u32);
+        let is_near = move |it: u128| {
+            (typed & !it).count_ones() <= limit && (it & !typed).count_ones() <= limit
+        };
+        let misspelt = self.pairs.iter().enumerate().filter(move |it| is_near(*it.1)).filter_map(
+            |(slot, _)| {
+                let name = self.names[slot].as_ref()?;
+                Some((&*name.record, query.grade(&name.spelling, name.is_legal)?))
+            },
+        );
+        let mut seen = BTreeSet::new();
+        whole
+            .into_iter()
+            .chain(by_words)
+            .chain(misspelt)
+            .filter(move |(it, _)| seen.insert((&it.member, it.id)))
+    }
+
+    fn under<K: Hash>(&self, key: K) -> impl Iterator<Item = &Name> + use<'_, K> {
+        let slots = self.keys.get(&digest(key)).into_iter().flatten();
+        slots.filter_map(|slot| self.names[*slot as usize].as_ref())
+    }
+}
+
+fn digest(value: impl Hash) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(value)
+}
+
+/// Returns the first eight bytes of a word as a number that sorts like the word.
+fn head(word: &str, padding: u8) -> u64 {
+    let (mut bytes, length) = ([padding; 8], word.len().min(8));
+    bytes[..length].copy_from_slice(&word.as_bytes()[..length]);
+    u64::from_be_bytes(bytes)
+}
+
+/// Returns a bit for each pair of neighbouring letters.
+fn pairs(spelling: &Spelling) -> u128 {
+    let bit = |pair: &[char]| {
+        (u32::from(pair[0]).wrapping_mul(0x9e37_79b1) ^ u32::from(pair[1]))
+            .wrapping_mul(0x85eb_ca6b)
+            >> 25
+    };
+    spelling.letters().windows(2).fold(0, |bits, pair| bits | 1 << bit(pair))
+}

@@ -1,0 +1,89 @@
+//! How well a typed name fits a recorded one.
+
+use serde_json::Value;
+
+use super::{
+    current_names,
+    spelling::{Spelling, is_searched_within},
+};
+
+/// The quality of a match, best first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Grade {
+    /// The legal name, apart from case, accents, punctuation and the spelling of its legal form.
+    Same,
+    /// Each typed word begins a word of a legal or trading name.
+    Words,
+    /// Another or no legal form, or up to two typing errors.
+    Similar,
+}
+
+/// A typed name.
+#[derive(Debug)]
+pub struct NameQuery {
+    pub(super) spelling: Spelling,
+    letters: Vec<char>,
+}
+
+impl NameQuery {
+    /// Reads a typed name.
+    pub fn new(text: &str) -> NameQuery {
+        let spelling = Spelling::of(text);
+        NameQuery { letters: spelling.letters(), spelling }
+    }
+
+    /// Returns the best match among the legal and trading names of an `aeo` document.
+    pub fn grade_document(&self, document: &Value) -> Option<Grade> {
+        let names = current_names(document);
+        names.filter_map(|(name, is_legal)| self.grade(&Spelling::of(name), is_legal)).min()
+    }
+
+    pub(super) fn grade(&self, name: &Spelling, is_legal: bool) -> Option<Grade> {
+        self.grade_words(name, is_legal)
+            .or_else(|| self.is_misspelt(name).then_some(Grade::Similar))
+    }
+
+    /// Compares whole words and their beginnings only.
+    pub(super) fn grade_words(&self, name: &Spelling, is_legal: bool) -> Option<Grade> {
+        let Spelling { folded, core, form } = &self.spelling;
+        if core.is_empty() {
+            None
+        } else if is_legal && *core == name.core && *form == name.form {
+            Some(Grade::Same)
+        } else if *core == name.core && form.is_some() && *form != name.form {
+            Some(Grade::Similar)
+        } else if has_words(&name.folded, folded) {
+            Some(Grade::Words)
+        } else if has_words(&name.core, core) {
+            Some(if form.is_none() || *form == name.form { Grade::Words } else { Grade::Similar })
+        } else {
+            None
+        }
+    }
+
+    fn is_misspelt(&self, name: &Spelling) -> bool {
+        let (letters, allowed) = (name.letters(), self.typing_errors());
+        let text = |letters: &[char]| letters.iter().collect::<String>();
+        !self.letters.is_empty()
+            && letters.len().abs_diff(self.letters.len()) <= allowed
+            && strsim::osa_distance(&text(&letters), &text(&self.letters)) <= allowed
+    }
+
+    /// Returns the number of typing errors that a similar name may have.
+    pub(super) fn typing_errors(&self) -> usize {
+        match self.letters.len() {
+            ..5 => 0,
+            5..12 => 1,
+            _ => 2,
+        }
+    }
+}
+
+/// Whether each word of `typed` begins a word of `name`, or is within one in a script that needs it.
+fn has_words(name: &str, typed: &str) -> bool {
+    typed.split(' ').all(|word| {
+        name.contains(word)
+            && (word.starts_with(is_searched_within)
+                || name.split(' ').any(|it| it.starts_with(word)))
+    })
+}

@@ -1,0 +1,143 @@
+//! The comparable form of a company's name: without case, accents and punctuation, and with its legal form apart.
+
+use icu_normalizer::DecomposingNormalizerBorrowed;
+
+/// Legal forms, folded and without spaces. The spellings of one line are the same form.
+const LEGAL_FORMS: &[&str] = &[
+    "sa sociedadanonima sociedadeanonima societeanonyme",
+    "sadecv sociedadanonimadecapitalvariable",
+    "sabdecv",
+    "sapidecv",
+    "sac sociedadanonimacerrada",
+    "saa sociedadanonimaabierta",
+    "saci",
+    "saic",
+    "sau",
+    "sas sociedadporaccionessimplificada societeparactionssimplifiee",
+    "spa sociedadporacciones societaperazioni",
+    "srl sderl sociedadderesponsabilidadlimitada",
+    "sderldecv",
+    "sarl societearesponsabilitelimitee",
+    "sl sociedadlimitada",
+    "ltda limitada",
+    "cialtda cialimitada companialimitada",
+    "eirl",
+    "eireli",
+    "ltd limited",
+    "coltd companylimited colimited companyltd",
+    "ptyltd",
+    "pteltd",
+    "pvtltd privatelimited",
+    "sdnbhd",
+    "inc incorporated",
+    "corp corporation",
+    "llc",
+    "llp",
+    "plc",
+    "gmbh",
+    "gmbhcokg gmbhundcokg",
+    "ag aktiengesellschaft",
+    "bv",
+    "nv",
+    "ооо",
+    "ذمم",
+    "شذمم",
+    "شمم",
+    "有限公司 有限责任公司 有限責任公司",
+    "股份有限公司",
+    "株式会社",
+];
+
+/// Words of the longest spelling of a legal form, such as `S. de R. L. de C. V.`.
+const MAX_FORM_WORDS: usize = 8;
+
+/// A name in its comparable form.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) struct Spelling {
+    /// All words, folded, with one space between them.
+    pub(super) folded: Box<str>,
+    /// The words without the legal form, with initials joined: `j p morgan` becomes `jp morgan`.
+    pub(super) core: Box<str>,
+    /// Index into [`LEGAL_FORMS`].
+    pub(super) form: Option<usize>,
+}
+
+impl Spelling {
+    pub(super) fn of(name: &str) -> Spelling {
+        let folded = fold(name);
+        let (rest, form) = without_form(&folded).map_or((&*folded, None), |it| (it.0, Some(it.1)));
+        let (mut core, mut after_initial) = (String::new(), false);
+        for word in rest.split_whitespace() {
+            let mut letters = word.chars();
+            let is_initial =
+                letters.next().is_some_and(char::is_alphabetic) && letters.next().is_none();
+            let is_joined = (is_initial && after_initial)
+                || (word.starts_with(is_unspaced) && core.ends_with(is_unspaced));
+            if !core.is_empty() && !is_joined {
+                core.push(' ');
+            }
+            core.push_str(word);
+            after_initial = is_initial;
+        }
+        Spelling { core: core.into(), form, folded: folded.into() }
+    }
+
+    /// Returns the letters of the core without spaces.
+    pub(super) fn letters(&self) -> Vec<char> {
+        self.core.chars().filter(|it| *it != ' ').collect()
+    }
+}
+
+/// Returns a folded name without the longest legal form at its end, and that form.
+fn without_form(folded: &str) -> Option<(&str, usize)> {
+    let spaces = folded.rmatch_indices(' ').take(MAX_FORM_WORDS).map(|it| it.0);
+    // Chinese and Japanese have no space before the form.
+    let unspaced =
+        folded.char_indices().rev().take(MAX_FORM_WORDS).filter(|it| it.0 > 0 && is_unspaced(it.1));
+    let found = spaces.chain(unspaced.map(|it| it.0)).filter_map(|at| {
+        let end = || folded[at..].chars().filter(|it| *it != ' ');
+        let is_form = |spellings: &&str| spellings.split(' ').any(|it| it.chars().eq(end()));
+        Some((folded[..at].trim_end(), LEGAL_FORMS.iter().position(is_form)?))
+    });
+    found.min_by_key(|it| it.0.len())
+}
+
+/// Whether a letter is of a script that has no spaces between words: Thai, Japanese or Chinese.
+fn is_unspaced(letter: char) -> bool {
+    matches!(letter, '\u{e00}'..='\u{e7f}' | '\u{3040}'..='\u{30ff}' | '\u{3400}'..='\u{9fff}' | '\u{20000}'..='\u{323af}')
+}
+
+/// Whether a search may begin within a word at this letter. Arabic and Korean attach particles and articles to words.
+pub(super) fn is_searched_within(letter: char) -> bool {
+    is_unspaced(letter) || matches!(letter, '\u{621}'..='\u{6d3}' | '\u{1100}'..='\u{1112}')
+}
+
+/// Returns a text in lower case and without accents, with one space for each run of punctuation.
+fn fold(text: &str) -> String {
+    let mut folded = String::with_capacity(text.len());
+    let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize(text);
+    for letter in decomposed.chars().flat_map(char::to_lowercase) {
+        match letter {
+            // Accents, Arabic vowel signs and the stroke that stretches an Arabic word, and invisible characters.
+            '\u{300}'..='\u{36f}' | '\u{64b}'..='\u{65f}' | '\u{670}' | '\u{640}' => {}
+            '\u{ad}' | '\u{200b}'..='\u{200f}' | '\u{2060}' | '\u{feff}' => {}
+            // Unicode has no decomposition for these letters.
+            'ß' => folded.push_str("ss"),
+            'æ' => folded.push_str("ae"),
+            'œ' => folded.push_str("oe"),
+            'ø' => folded.push('o'),
+            'ł' => folded.push('l'),
+            'đ' => folded.push('d'),
+            'ı' => folded.push('i'),
+            'ى' => folded.push('ي'),
+            'ة' => folded.push('ه'),
+            // Tone and voicing marks tell Thai and Japanese words apart.
+            '\u{e47}'..='\u{e4e}' | '\u{3099}' | '\u{309a}' => folded.push(letter),
+            _ if letter.is_alphanumeric() => folded.push(letter),
+            _ if folded.is_empty() || folded.ends_with(' ') => {}
+            _ => folded.push(' '),
+        }
+    }
+    folded.truncate(folded.trim_end().len());
+    folded
+}

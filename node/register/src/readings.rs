@@ -1,0 +1,180 @@
+//! The identifiers and the authorization number that a typed text may be.
+
+use precinto_protocol::aeo::{Scheme, identifier::IdentifierError, normalize_number};
+use precinto_records::equivalent_identifier;
+
+/// Labels and country codes that may stand before an identifier, as in `UY RUT No. 217770250014`.
+const MAX_LABELS: usize = 3;
+
+/// Words for "number" between a label and the identifier.
+const NUMBER_WORDS: [&str; 7] = ["n", "no", "nº", "nr", "nro", "num", "number"];
+
+/// The reason why a text is not the identifier that it seems to be.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Flaw {
+    /// `wrong-check-digit`, or `damaged-identifier` for any other cause.
+    pub code: &'static str,
+    /// The registers whose identifier the text seems to be; empty if the flaw holds for all.
+    pub schemes: Vec<Scheme>,
+    /// The cause, in English.
+    pub explanation: String,
+}
+
+/// All readings of a text.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Readings {
+    /// The normalized identifiers, in groups that name one company: a tax number, and the same with its country as a TIN.
+    pub identifiers: Vec<Vec<(Scheme, String)>>,
+    /// The normalized authorization number.
+    pub number: Option<String>,
+    /// The one identifier that the text is most likely to be, by its label or its check digit.
+    pub likely: Option<(Scheme, String)>,
+    /// Present if the text seems to be a mistyped identifier.
+    pub flaw: Option<Flaw>,
+}
+
+impl Readings {
+    /// Reads a text in every register. Without a label, only the registers of `countries` can show a flaw, because most
+    /// numbers have a wrong check digit in some register of the world.
+    pub fn of(text: &str, countries: &[String]) -> Readings {
+        let text = &with_ascii_digits(text);
+        let mut readings = Readings { number: normalize_number(text), ..Readings::default() };
+        Scheme::ALL.iter().for_each(|scheme| readings.add(*scheme, text));
+        let named = text.split_once([' ', ':']).and_then(|(scheme, rest)| {
+            Some((vec![scheme.to_ascii_lowercase().parse().ok()?], rest.trim()))
+        });
+        // A company's name may begin with the name of a scheme.
+        let named = named.filter(|it| it.1.contains(|it: char| it.is_ascii_digit()));
+        match labelled(text).or(named) {
+            Some((schemes, rest)) => {
+                schemes.iter().for_each(|scheme| readings.add(*scheme, rest));
+                readings.judge(&schemes, rest, true);
+            }
+            None => {
+                let is_near = |it: &Scheme| countries.iter().any(|country| is_of(*it, country));
+                readings.judge(
+                    &Scheme::ALL.iter().copied().filter(is_near).collect::<Vec<_>>(),
+                    text,
+                    false,
+                );
+                // The scheme `mx-rfc` is the only one whose identifiers begin with letters.
+                if let Some(("MX" | "mx", rest)) = text.split_at_checked(2) {
+                    readings.add(Scheme::MxRfc, rest);
+                }
+            }
+        }
+        readings
+    }
+
+    /// Reads a text in one register. The scheme `aeo` also takes an authorization number.
+    pub fn in_scheme(text: &str, scheme: Scheme) -> Readings {
+        let text = &with_ascii_digits(text);
+        let number = normalize_number(text).filter(|_| scheme == Scheme::Aeo);
+        let mut readings = Readings { number, ..Readings::default() };
+        let unlabelled = labelled(text).filter(|it| it.0.contains(&scheme)).map(|it| it.1);
+        let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
+        readings.add(scheme, text);
+        readings.judge(&[scheme], text, true);
+        readings
+    }
+
+    fn add(&mut self, scheme: Scheme, text: &str) {
+        let Ok(value) = normalize(scheme, text) else { return };
+        let (equivalent, identifier) = (equivalent_identifier(scheme, &value), (scheme, value));
+        if !self.identifiers.iter().any(|group| group.contains(&identifier)) {
+            self.identifiers.push([identifier].into_iter().chain(equivalent).collect());
+        }
+    }
+
+    /// Finds the likely identifier, or else the flaw, among `schemes`.
+    fn judge(&mut self, schemes: &[Scheme], text: &str, is_stated: bool) {
+        let digits = text.chars().filter(|it| it.is_alphanumeric()).count();
+        let (mut valid, mut mistyped, mut damaged) = (Vec::new(), Vec::new(), None);
+        // Without a label, a short number is not taken for a CNPJ or a NIT that lost its zeros.
+        let is_padded = |it: Scheme| (it == Scheme::BrCnpj && digits < 14) || digits < 7;
+        for &scheme in schemes.iter().filter(|it| is_stated || !is_padded(**it)) {
+            match normalize(scheme, text) {
+                Ok(value) => valid.push((scheme, value)),
+                Err(IdentifierError::CheckDigit { .. }) => mistyped.push(scheme),
+                Err(error) if is_stated => {
+                    damaged = damaged.or(Some((vec![scheme], error.to_string())))
+                }
+                Err(_) => {}
+            }
+        }
+        // The scheme `aeo` takes any letters and digits, so it refuses only what a spreadsheet did to a number.
+        if let Err(IdentifierError::Shape { expected, .. }) = Scheme::Aeo.normalize_lenient(text)
+            && expected != Scheme::Aeo.expected()
+        {
+            damaged =
+                Some((Vec::new(), format!("{text:?} is not an identifier: expected {expected}")));
+        }
+        if !valid.is_empty() {
+            self.likely = valid.pop().filter(|_| valid.is_empty());
+        } else if !mistyped.is_empty() {
+            let names: Vec<_> = mistyped.iter().map(|it| it.name()).collect();
+            let explanation =
+                format!("as {}, {text:?} has a wrong check digit", names.join(" or "));
+            self.flaw = Some(Flaw { code: "wrong-check-digit", schemes: mistyped, explanation });
+        } else {
+            let flaw =
+                |(schemes, explanation)| Flaw { code: "damaged-identifier", schemes, explanation };
+            self.flaw = damaged.map(flaw);
+        }
+    }
+}
+
+fn normalize(scheme: Scheme, text: &str) -> Result<String, IdentifierError> {
+    let is_other = |it: char| !it.is_alphanumeric() && !" &-./".contains(it);
+    scheme.normalize_lenient(text).or_else(|error| match text.contains(is_other) {
+        // Other punctuation becomes a dot, because the grouping shows whether an identifier is complete.
+        true => scheme.normalize_lenient(&text.replace(is_other, ".")),
+        false => Err(error),
+    })
+}
+
+/// Whether a scheme is a national tax register of a country.
+fn is_of(scheme: Scheme, country: &str) -> bool {
+    let national = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid);
+    national.is_some_and(|it| it.0.eq_ignore_ascii_case(country))
+}
+
+/// Returns the schemes that the labels before an identifier allow, and the identifier.
+fn labelled(text: &str) -> Option<(Vec<Scheme>, &str)> {
+    let (mut schemes, mut rest, mut is_labelled) = (Scheme::ALL.to_vec(), text, false);
+    for _ in 0..MAX_LABELS {
+        let start = rest.trim_start_matches(|it: char| !it.is_alphanumeric());
+        let end = start.find(|it: char| !it.is_alphabetic() && it != '.').unwrap_or(start.len());
+        let word = start[..end].replace('.', "").to_lowercase();
+        // `aeo` is no label, because authorization numbers begin with it.
+        let fits =
+            |it: &Scheme| *it != Scheme::Aeo && it.name().split('-').any(|part| part == word);
+        if schemes.iter().any(fits) {
+            schemes.retain(fits);
+        } else if !(is_labelled && NUMBER_WORDS.contains(&&*word)) {
+            break;
+        }
+        (rest, is_labelled) = (&start[end..], true);
+    }
+    let rest = rest.trim_start_matches(|it: char| !it.is_alphanumeric());
+    // `UY-OEA-0029` and `Ruc Hermanos` begin like labels, and are a number and a name.
+    let has_letters = schemes.iter().any(|it| {
+        matches!(it, Scheme::Eori | Scheme::Tin | Scheme::UsMid | Scheme::MxRfc | Scheme::BrCnpj)
+    });
+    let letters = rest.chars().filter(|it| it.is_alphabetic()).count();
+    let digits = rest.chars().filter(char::is_ascii_digit).count();
+    let is_identifier = (digits >= 5 && letters <= 1)
+        || (has_letters && digits > 0 && schemes.iter().any(|it| normalize(*it, rest).is_ok()));
+    (is_labelled && is_identifier).then_some((schemes, rest))
+}
+
+/// Replaces Arabic-Indic, Persian and full-width digits, and trims the text.
+fn with_ascii_digits(text: &str) -> String {
+    let digit = |it: char| {
+        let zero = [0x660, 0x6f0, 0xff10]
+            .into_iter()
+            .find(|zero| (*zero..zero + 10).contains(&u32::from(it)));
+        zero.and_then(|zero| char::from_digit(u32::from(it) - zero, 10)).unwrap_or(it)
+    };
+    text.trim().chars().map(digit).collect()
+}

@@ -1,0 +1,213 @@
+//! The authorizations, aliases and arrangements of a ledger.
+
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet, HashMap},
+    ops::Range,
+};
+
+use precinto_protocol::{
+    aeo::{
+        Alias, AsOf, Authorization, Date, Moment, Mra, StandingAuthorization,
+        standing::{Deciding, Recorded},
+    },
+    hash::Hash,
+    identity::MemberId,
+};
+
+use crate::NameIndex;
+
+/// An authorization with its history.
+pub(crate) struct Entry {
+    moments: Vec<Moment>,
+    /// The authorization as each transition recorded it.
+    versions: Vec<Authorization>,
+    /// The status at the register's time.
+    pub(crate) present: StandingAuthorization,
+    /// The effective and recorded times for which `present` holds.
+    stable_ms: Range<u64>,
+    /// See [`Entry::last_change`].
+    pub(crate) changed_ms: Option<u64>,
+}
+
+impl Entry {
+    /// Returns the status at two times; `None` if the authorization was recorded later.
+    pub(crate) fn at(&self, as_of: AsOf) -> Option<Cow<'_, StandingAuthorization>> {
+        match self.stable_ms.contains(&as_of.effective_ms)
+            && self.stable_ms.contains(&as_of.recorded_ms)
+        {
+            true => Some(Cow::Borrowed(&self.present)),
+            false => stand(&self.moments, &self.versions, as_of).map(Cow::Owned),
+        }
+    }
+
+    /// Returns every time at which the status can change, ascending.
+    pub(crate) fn turning_points(&self) -> Vec<u64> {
+        let moments = self.moments.iter().flat_map(|it| [it.recorded_ms, it.effective_ms]);
+        let ends = self.versions.iter().filter_map(|it| it.terms.valid_until.map(Date::end_ms));
+        let start = self.present.authorization.valid_from.start_ms();
+        BTreeSet::from_iter(moments.chain(ends).chain([start])).into_iter().collect()
+    }
+
+    fn advance(&mut self, now_ms: u64) {
+        let points = self.turning_points();
+        let passed = points.partition_point(|it| *it <= now_ms);
+        let now = AsOf { effective_ms: now_ms, recorded_ms: now_ms };
+        let Some(present) = stand(&self.moments, &self.versions, now) else { return };
+        self.present = present;
+        self.stable_ms = points[passed - 1]..points.get(passed).copied().unwrap_or(u64::MAX);
+        self.changed_ms = self.last_change(&points[..passed]);
+    }
+}
+
+fn stand(
+    moments: &[Moment],
+    versions: &[Authorization],
+    as_of: AsOf,
+) -> Option<StandingAuthorization> {
+    let deciding = Deciding::of(moments, as_of)?;
+    Some(
+        deciding
+            .authorization(moments, versions[deciding.terms].clone())?
+            .stand(as_of.effective_ms),
+    )
+}
+
+/// The state of the contract `aeo` at one height.
+#[derive(Default)]
+pub struct Register {
+    pub(crate) entries: Vec<Entry>,
+    by_operator: HashMap<Hash, Vec<usize>>,
+    by_number: HashMap<String, Vec<usize>>,
+    /// The declarations of each alias, by member and operator.
+    aliases: HashMap<Hash, BTreeMap<(MemberId, Hash), Alias>>,
+    /// Sorted by id.
+    mras: Vec<Mra>,
+    height: u64,
+    time_ms: u64,
+    /// The earliest end of an entry's stable period.
+    next_turn_ms: u64,
+}
+
+impl Register {
+    /// Adds an authorization, or replaces its history. [`Register::advance`] must follow.
+    pub fn set_history(&mut self, history: Vec<Recorded>) {
+        let moments: Vec<_> = history.iter().map(Moment::of).collect();
+        let versions: Vec<_> = history.into_iter().map(|it| it.transition.authorization).collect();
+        let Some(grant) = versions.first() else { return };
+        let (present, at) = (grant.clone().stand(0), self.position(&grant.member, &grant.number));
+        if at.is_none() {
+            self.by_operator.entry(grant.operator).or_default().push(self.entries.len());
+            self.by_number.entry(grant.number.clone()).or_default().push(self.entries.len());
+        }
+        let entry = Entry { moments, versions, present, stable_ms: 0..0, changed_ms: None };
+        match at {
+            Some(at) => self.entries[at] = entry,
+            None => self.entries.push(entry),
+        }
+        self.next_turn_ms = 0;
+    }
+
+    /// Adds or replaces a declaration.
+    pub fn set_alias(&mut self, alias: Alias) {
+        self.aliases
+            .entry(alias.alias)
+            .or_default()
+            .insert((alias.member.clone(), alias.operator), alias);
+    }
+
+    /// Adds or replaces an arrangement.
+    pub fn set_mra(&mut self, mra: Mra) {
+        match self.mras.binary_search_by(|it| it.id.cmp(&mra.id)) {
+            Ok(at) => self.mras[at] = mra,
+            Err(at) => self.mras.insert(at, mra),
+        }
+    }
+
+    /// Notes that the register has everything up to a block, and brings the statuses to that block's time.
+    pub fn advance(&mut self, height: u64, time_ms: u64) {
+        (self.height, self.time_ms) = (height, time_ms);
+        if time_ms >= self.next_turn_ms {
+            let outdated = self.entries.iter_mut().filter(|it| it.stable_ms.end <= time_ms);
+            outdated.for_each(|it| it.advance(time_ms));
+            self.next_turn_ms =
+                self.entries.iter().map(|it| it.stable_ms.end).min().unwrap_or(u64::MAX);
+        }
+    }
+
+    /// Returns the height and the ledger time of the register.
+    pub fn state(&self) -> (u64, u64) {
+        (self.height, self.time_ms)
+    }
+
+    /// Returns the next time at which a status may change without a transaction.
+    pub fn next_turn_ms(&self) -> Option<u64> {
+        Some(self.next_turn_ms).filter(|it| *it < u64::MAX)
+    }
+
+    /// Counts the authorizations that have no name in `names`.
+    pub fn unnamed(&self, names: Option<&NameIndex>) -> usize {
+        let has_name = |it: &Authorization| {
+            names.is_some_and(|names| names.details(&it.member, &it.number).is_some())
+        };
+        self.entries.iter().filter(|it| !has_name(&it.present.authorization)).count()
+    }
+
+    /// Returns all arrangements, by id.
+    pub fn mras(&self) -> &[Mra] {
+        &self.mras
+    }
+
+    /// Whether an operator ever had an authorization.
+    pub fn has_operator(&self, operator: &Hash) -> bool {
+        self.by_operator.contains_key(operator)
+    }
+
+    /// Returns the operators that any member ever declared an identifier to mean.
+    pub fn meanings(&self, tag: &Hash) -> impl Iterator<Item = Hash> {
+        self.declarations(tag).map(|it| it.operator)
+    }
+
+    /// Returns the authorizations to which an identifier leads `viewer`, directly or through aliases.
+    pub fn reach(&self, tag: Hash, viewer: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
+        let is_reached = |found: &StandingAuthorization| {
+            let Authorization { operator, member: issuer, .. } = &found.authorization;
+            *operator == tag
+                || self
+                    .declarations(&tag)
+                    .any(|it| it.reaches(*operator, issuer, Some(viewer), as_of.recorded_ms))
+        };
+        let operators: BTreeSet<Hash> = self.meanings(&tag).chain([tag]).collect();
+        let entries = operators.iter().filter_map(|it| self.by_operator.get(it)).flatten();
+        entries.filter_map(|at| self.standing(*at, as_of)).filter(is_reached).collect()
+    }
+
+    /// Returns the authorizations of all members that have a number.
+    pub(crate) fn numbered(&self, number: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
+        let entries = self.by_number.get(number).into_iter().flatten();
+        entries.filter_map(|at| self.standing(*at, as_of)).collect()
+    }
+
+    /// Returns an authorization, if it was recorded by then.
+    pub(crate) fn authorization(
+        &self,
+        member: &str,
+        number: &str,
+        as_of: AsOf,
+    ) -> Option<StandingAuthorization> {
+        self.standing(self.position(member, number)?, as_of)
+    }
+
+    fn declarations(&self, tag: &Hash) -> impl Iterator<Item = &Alias> + use<'_> {
+        self.aliases.get(tag).into_iter().flat_map(BTreeMap::values)
+    }
+
+    fn standing(&self, at: usize, as_of: AsOf) -> Option<StandingAuthorization> {
+        self.entries[at].at(as_of).map(Cow::into_owned)
+    }
+
+    fn position(&self, member: &str, number: &str) -> Option<usize> {
+        let mut entries = self.by_number.get(number)?.iter().copied();
+        entries.find(|at| self.entries[*at].present.authorization.member == member)
+    }
+}

@@ -1,0 +1,53 @@
+//! Sorted pages.
+
+use precinto_protocol::aeo::{AeoStatus, AsOf, Scheme::Duns};
+use precinto_register::{Filter, Order, SortKey};
+
+use crate::world::*;
+
+/// Reads a list in pages of two, and returns its numbers.
+fn read(
+    world: &World,
+    filter: &Filter<'_>,
+    (key, descending): (SortKey, bool),
+    as_of: AsOf,
+) -> String {
+    let mut all: Vec<(String, String)> = Vec::new();
+    loop {
+        let order = Order { key, descending, after: all.last().map(|it| (&*it.0, &*it.1)) };
+        let page = world
+            .register
+            .page((filter, order, 2), (as_of, &world.removals), Some(&world.names))
+            .unwrap();
+        all.extend(
+            page.authorizations
+                .into_iter()
+                .map(|it| (it.authorization.member, it.authorization.number)),
+        );
+        if !page.more {
+            assert_eq!(page.total, all.len());
+            return all.into_iter().map(|it| it.1).collect();
+        }
+    }
+}
+
+#[test]
+fn pages_follow_each_other_in_every_order() {
+    let mut world = World::new();
+    for (member, number, name) in
+        [(UY, "1", "zeta"), (CL, "2", ""), (UY, "3", "Ábaco"), (BR, "4", "Beta"), (UY, "5", "beta")]
+    {
+        world.grant(member, number, (Duns, &format!("15000001{number}")), name);
+    }
+    let before = world.now();
+    world.set(UY, "3", AeoStatus::Suspended, None);
+    let (all, now) = (Filter::default(), world.now());
+    assert_eq!(read(&world, &all, (SortKey::Name, false), now), "34512");
+    assert_eq!(read(&world, &all, (SortKey::Name, true), now), "15432");
+    assert_eq!(read(&world, &all, (SortKey::Number, true), now), "54321");
+    assert_eq!(read(&world, &all, (SortKey::Member, false), now), "42135");
+    assert_eq!(read(&world, &all, (SortKey::Since, true), now), "35124");
+    let valid = Filter { member: Some(UY), standing: Some("valid"), ..all };
+    assert_eq!(read(&world, &valid, (SortKey::Name, false), now), "51");
+    assert_eq!(read(&world, &valid, (SortKey::Name, false), before), "351");
+}

@@ -1,0 +1,8 @@
+//! Tests of the register of operators.
+#![allow(clippy::unwrap_used)]
+
+mod changes;
+mod checks;
+mod lists;
+mod names;
+mod world;

@@ -1,0 +1,166 @@
+//! A ledger's authorizations and names, as Brazil's node has them.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    aeo::{mra::Acceptance, standing::Recorded, verdict::Inquiry, *},
+    hash::Hash,
+    proof::Removals,
+    records::RecordId,
+};
+use precinto_register::{Checked, Checker, NameIndex, Register};
+use serde_json::json;
+
+pub(crate) const BR: &str = "br-rfb";
+pub(crate) const UY: &str = "uy-dna";
+pub(crate) const CL: &str = "cl-sna";
+
+pub(crate) fn tag(scheme: Scheme, identifier: &str) -> Hash {
+    lookup_tag(&[7; 32], scheme, identifier)
+}
+
+pub(crate) fn day(number: u64) -> u64 {
+    number * DAY_MS
+}
+
+#[derive(Default)]
+pub(crate) struct World {
+    pub(crate) register: Register,
+    pub(crate) names: NameIndex,
+    pub(crate) removals: Removals,
+    histories: BTreeMap<(String, String), Vec<Recorded>>,
+    pub(crate) now_ms: u64,
+}
+
+impl World {
+    /// Day 100, with an arrangement between Brazil and Uruguay for exporters.
+    pub(crate) fn new() -> World {
+        let mut world = World::default();
+        let accepted = |member: &str| Acceptance { member: member.into(), accepted_ms: 0 };
+        world.register.set_mra(Mra {
+            id: "south".into(),
+            terms: MraTerms {
+                parties: vec![BR.into(), UY.into()],
+                types: vec![AeoType::S],
+                roles: vec![SupplyChainRole::Exporter],
+                needs_consent: true,
+                valid_from: Date(0),
+                valid_until: None,
+                activations: Vec::new(),
+                text: None,
+            },
+            proposed_by: BR.into(),
+            acceptances: vec![accepted(BR), accepted(UY)],
+            departures: Vec::new(),
+        });
+        world.pass_to(day(100));
+        world
+    }
+
+    pub(crate) fn pass_to(&mut self, now_ms: u64) {
+        self.now_ms = now_ms;
+        self.register.advance(1, now_ms);
+    }
+
+    /// Grants an exporter's authorization from day 10. An empty name is one that the node does not have.
+    pub(crate) fn grant(
+        &mut self,
+        member: &str,
+        number: &str,
+        identifier: (Scheme, &str),
+        name: &str,
+    ) {
+        self.grant_for(member, number, tag(identifier.0, identifier.1), (10, None));
+        if !name.is_empty() {
+            let document = json!({ "names": [{ "kind": "legal", "name": name }] });
+            self.names.insert(
+                member,
+                number,
+                RecordId([self.histories.len() as u8; 16]),
+                &document,
+            );
+        }
+    }
+
+    pub(crate) fn grant_for(
+        &mut self,
+        member: &str,
+        number: &str,
+        operator: Hash,
+        days: (u32, Option<u32>),
+    ) {
+        let (valid_from, valid_until) = (Date(days.0), days.1.map(Date));
+        let (types, roles) = (vec![AeoType::S], vec![SupplyChainRole::Exporter]);
+        let authorization = Authorization {
+            operator,
+            member: member.into(),
+            number: number.into(),
+            valid_from,
+            terms: Terms {
+                types,
+                roles,
+                valid_until,
+                consent: true,
+                identifier: None,
+                record: None,
+            },
+            status: AeoStatus::Valid,
+            effective_ms: valid_from.start_ms(),
+            recorded_ms: self.now_ms,
+            terms_ms: valid_from.start_ms(),
+        };
+        self.record(Action::Certify, authorization);
+    }
+
+    /// Records a status one millisecond later.
+    pub(crate) fn set(
+        &mut self,
+        member: &str,
+        number: &str,
+        status: AeoStatus,
+        effective_ms: Option<u64>,
+    ) {
+        self.now_ms += 1;
+        let history = &self.histories[&(member.into(), number.into())];
+        let last = history.last().unwrap().transition.authorization.clone();
+        let (effective_ms, recorded_ms) = (effective_ms.unwrap_or(self.now_ms), self.now_ms);
+        self.record(Action::Suspend, Authorization { status, effective_ms, recorded_ms, ..last });
+    }
+
+    fn record(&mut self, action: Action, authorization: Authorization) {
+        let key = (authorization.member.clone(), authorization.number.clone());
+        let transition = Transition {
+            action,
+            effective_ms: authorization.effective_ms,
+            class: None,
+            reference: String::new(),
+            proposed_by: None,
+            by: Person { key_id: precinto_protocol::identity::KeyId(Hash::ZERO), pseudonym: None },
+            authorization,
+        };
+        let history = self.histories.entry(key).or_default();
+        history.push(Recorded { recorded_ms: self.now_ms, transition });
+        self.register.set_history(history.clone());
+        self.register.advance(1, self.now_ms);
+    }
+
+    pub(crate) fn now(&self) -> AsOf {
+        AsOf { effective_ms: self.now_ms, recorded_ms: self.now_ms }
+    }
+
+    pub(crate) fn check(&self, entry: &str) -> Checked {
+        self.check_as(entry, None, &Inquiry::new(BR.into(), self.now()))
+    }
+
+    pub(crate) fn check_as(
+        &self,
+        entry: &str,
+        scheme: Option<Scheme>,
+        inquiry: &Inquiry,
+    ) -> Checked {
+        let (World { register, names, removals, .. }, countries) =
+            (self, &["BR", "CL", "PE", "UY"].map(String::from));
+        Checker { register, names: Some(names), removals, countries, tag: &tag }
+            .check(entry, scheme, inquiry)
+    }
+}

@@ -1,0 +1,103 @@
+//! One result for an operator with several authorizations, under all arrangements (docs/assurance/FORMATS.md).
+
+use alloc::vec::Vec;
+
+use super::{
+    AeoType, AsOf, BenefitReason, Mra, Standing, StandingAuthorization, SupplyChainRole,
+    eligibility::{Eligibility, Question},
+};
+use crate::{identity::MemberId, proof::Removals};
+
+/// The question whether a party owes benefits to an operator. An absent type or role stands for any.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Inquiry {
+    /// The member that would grant the benefits.
+    pub party: MemberId,
+    /// The effective and recorded times.
+    pub as_of: AsOf,
+    /// The type that the benefit requires.
+    pub aeo_type: Option<AeoType>,
+    /// The operator's role in the consignment.
+    pub role: Option<SupplyChainRole>,
+}
+
+/// The authorization that comes closest to eligibility.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Verdict {
+    /// The authorization.
+    pub authorization: StandingAuthorization,
+    /// Whether the party itself granted the authorization.
+    pub is_own: bool,
+    /// The result under each arrangement between the party and the issuer, closest to eligibility first.
+    pub arrangements: Vec<Eligibility>,
+}
+
+impl Verdict {
+    /// Whether benefits are due under at least one arrangement.
+    pub fn is_due(&self) -> bool {
+        self.closest() == Some(BenefitReason::Due)
+    }
+
+    /// Returns the name of a [`BenefitReason`], `own-authorization` or `no-arrangement`.
+    pub fn reason(&self) -> &'static str {
+        match self.closest() {
+            Some(reason) => reason.name(),
+            None if self.is_own => "own-authorization",
+            None => "no-arrangement",
+        }
+    }
+
+    fn closest(&self) -> Option<BenefitReason> {
+        self.arrangements.first().map(|it| it.answer.reason)
+    }
+}
+
+impl Inquiry {
+    /// Creates the question about any type and role.
+    pub fn new(party: MemberId, as_of: AsOf) -> Inquiry {
+        Inquiry { party, as_of, aeo_type: None, role: None }
+    }
+
+    /// Decides among the authorizations of one operator; `None` if there are none. `mras` is sorted by id.
+    ///
+    /// An authorization that an arrangement in force covers comes first, by its reason. Then come a valid one, the
+    /// reason, the latest first day, and the greatest issuer and number.
+    pub fn verdict(
+        &self,
+        authorizations: &[StandingAuthorization],
+        mras: &[Mra],
+        removals: &Removals,
+    ) -> Option<Verdict> {
+        let verdicts = authorizations.iter().map(|it| self.of_one(it, mras, removals));
+        verdicts.max_by_key(|verdict| {
+            let (reason, it) = (verdict.closest(), &verdict.authorization);
+            let is_valid = removals.authorization(it, self.as_of).0 == Standing::Valid.name();
+            let it = &it.authorization;
+            let covered = reason.filter(|it| *it > BenefitReason::UnknownOperator);
+            (covered, is_valid, reason, it.valid_from, it.member.clone(), it.number.clone())
+        })
+    }
+
+    fn of_one(
+        &self,
+        standing: &StandingAuthorization,
+        mras: &[Mra],
+        removals: &Removals,
+    ) -> Verdict {
+        let issuer = &standing.authorization.member;
+        let (mut question, is_own) =
+            (Question::new(standing.authorization.operator, self.as_of), *issuer == self.party);
+        (question.aeo_type, question.role) = (self.aeo_type, self.role);
+        let is_shared = |it: &&Mra| {
+            !is_own && [&self.party, issuer].iter().all(|id| it.terms.parties.contains(id))
+        };
+        let evaluate = |mra| {
+            question.evaluate(mra, (&self.party, issuer), Some(standing.clone()), removals.former())
+        };
+        let mut arrangements: Vec<_> = mras.iter().filter(is_shared).filter_map(evaluate).collect();
+        arrangements.sort_by_key(|it| core::cmp::Reverse(it.answer.reason));
+        Verdict { authorization: standing.clone(), is_own, arrangements }
+    }
+}

@@ -1,0 +1,139 @@
+//! The proof of a checked list: its rows, and bundles with the ledger's records on them (docs/assurance/FORMATS.md).
+//!
+//! A row states no result. The verifier derives each result from the bundle of the row's part.
+
+#[cfg(feature = "signatures")]
+mod entry;
+#[cfg(feature = "signatures")]
+mod verify;
+
+#[cfg(feature = "signatures")]
+pub use entry::spells;
+#[cfg(feature = "signatures")]
+pub use verify::{ProvenList, ProvenRow, Tie, WRONG_TAG};
+
+use alloc::{string::String, vec::Vec};
+
+use minicbor::{Decode, Decoder, Encode};
+
+use super::{FileFormat, ProofBundle, ProofError};
+use crate::{
+    aeo::{AeoType, AsOf, PublicIdentifier, SupplyChainRole, verdict::Inquiry},
+    hash::Hash,
+    identity::MemberId,
+};
+
+const FORMAT: FileFormat = FileFormat { label: "precinto/list/1", tag: "precinto/list" };
+
+/// A list proof, in bytes: several times what 10,000 rows need.
+pub const MAX_LIST_BYTES: usize = 128 * 1024 * 1024;
+
+/// Rows of a list.
+pub const MAX_LIST_ROWS: usize = 10_000;
+
+/// A checked list with its proofs. CBOR `[party, as_of, type, role, [part, ...]]`.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[non_exhaustive]
+pub struct ListProof {
+    /// The member that would grant the benefits.
+    #[n(0)]
+    pub party: MemberId,
+    /// The times of the check.
+    #[n(1)]
+    pub as_of: AsOf,
+    /// The required type; any if absent.
+    #[n(2)]
+    pub aeo_type: Option<AeoType>,
+    /// The required role; any if absent.
+    #[n(3)]
+    pub role: Option<SupplyChainRole>,
+    /// The rows in their order, in parts that each fit one bundle.
+    #[n(4)]
+    pub parts: Vec<ListPart>,
+}
+
+/// Rows with their proof. CBOR `[[row, ...], bundle]`.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[non_exhaustive]
+pub struct ListPart {
+    /// The rows.
+    #[n(0)]
+    pub rows: Vec<ListRow>,
+    /// Lists all arrangements and, for each subject of a row, its aliases, its histories and those of the aliases' operators.
+    #[n(1)]
+    pub bundle: ProofBundle,
+}
+
+/// An entry, and what the node took it for. No member's signature covers a row.
+/// CBOR `[entry, match, [subject, ...], [member, number]]`; the last element is absent unless the entry is a number.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
+#[non_exhaustive]
+pub struct ListRow {
+    /// The text that the officer entered.
+    #[n(0)]
+    pub entry: String,
+    /// The value of `match` in the check's response.
+    #[n(1)]
+    pub matched: String,
+    /// The lookup tags; empty if the entry names no single operator or identifier, and then nothing is proven of it.
+    #[n(2)]
+    pub subjects: Vec<ListSubject>,
+    /// The issuer and the number of the only authorization that counts.
+    #[n(3)]
+    pub only: Option<(MemberId, String)>,
+}
+
+/// A lookup tag. CBOR `[tag, [scheme, value]]`; the last element is absent unless the entry is an identifier.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[non_exhaustive]
+pub struct ListSubject {
+    /// The tag.
+    #[n(0)]
+    pub tag: Hash,
+    /// The normalized identifier, from which a holder of the lookup key computes the tag.
+    #[n(1)]
+    pub identifier: Option<PublicIdentifier>,
+}
+
+impl ListSubject {
+    /// Creates a subject.
+    pub fn new(tag: Hash, identifier: Option<PublicIdentifier>) -> ListSubject {
+        ListSubject { tag, identifier }
+    }
+}
+
+impl ListProof {
+    /// Creates the proof of an empty list.
+    pub fn new(Inquiry { party, as_of, aeo_type, role }: Inquiry) -> ListProof {
+        ListProof { party, as_of, aeo_type, role, parts: Vec::new() }
+    }
+
+    /// Appends rows with their bundle.
+    pub fn push(&mut self, rows: Vec<ListRow>, bundle: ProofBundle) {
+        self.parts.push(ListPart { rows, bundle });
+    }
+
+    /// Returns the rows of all parts, in their order.
+    pub fn rows(&self) -> impl Iterator<Item = &ListRow> {
+        self.parts.iter().flat_map(|it| &it.rows)
+    }
+
+    /// Returns the `.precinto` file.
+    pub fn encode(&self) -> Vec<u8> {
+        FORMAT.encode(self)
+    }
+
+    /// Whether a file begins like a list proof, which may be larger than other `.precinto` files.
+    pub fn has_label(bytes: &[u8]) -> bool {
+        let mut start = Decoder::new(bytes);
+        start.array().is_ok() && start.str().is_ok_and(|label| label == FORMAT.label)
+    }
+
+    /// Reads a `.precinto` file, without verifying it.
+    ///
+    /// # Errors
+    /// [`ProofError::UnknownFormat`] for a file of another kind, or the reason why the file is damaged.
+    pub fn decode(bytes: &[u8]) -> Result<ListProof, ProofError> {
+        FORMAT.decode_up_to(bytes, MAX_LIST_BYTES)
+    }
+}

@@ -1,0 +1,79 @@
+//! Whether an entry is a spelling of an identifier or a number (docs/assurance/FORMATS.md).
+//!
+//! The rules accept less than a node does: a missed spelling only leaves a tie unproven.
+
+use alloc::{string::String, vec::Vec};
+
+use crate::aeo::{PublicIdentifier, Scheme, normalize_number, spelling::plain};
+
+/// Words for "number" after a label.
+const NUMBER_WORDS: [&str; 6] = ["N", "NO", "NR", "NRO", "NUM", "NUMBER"];
+
+/// Characters of the labels before an identifier.
+const MAX_PREFIX_CHARS: usize = 24;
+
+/// Returns the entry in upper case, with ASCII digits, and with spaces, hyphens and full stops as its only separators.
+fn text_of(entry: &str) -> String {
+    let replace = |it: char| match it {
+        '\t' | '/' | ':' | '#' | '°' | 'º' => ' ',
+        ',' => '.',
+        'ñ' => 'Ñ',
+        '\u{660}'..='\u{669}' | '\u{6f0}'..='\u{6f9}' | '\u{ff10}'..='\u{ff19}' => {
+            char::from_digit(u32::from(it) % 16, 10).unwrap_or(it)
+        }
+        _ => it.to_ascii_uppercase(),
+    };
+    let text: String = entry.chars().filter_map(plain).map(replace).collect();
+    text.trim_matches(' ').into()
+}
+
+/// Whether an entry is the authorization number `number`.
+pub(super) fn is_number(entry: &str, number: &str) -> bool {
+    let text = text_of(entry);
+    text.bytes().all(|it| it.is_ascii_alphanumeric() || b" -".contains(&it))
+        && normalize_number(&text).is_some_and(|it| it == number)
+}
+
+/// Whether an entry consists of an identifier, perhaps after the names of its register and its country.
+pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
+    let Ok(scheme) = identifier.scheme.parse::<Scheme>() else { return false };
+    let in_tin = |it: &Scheme| Some((*it, identifier.value.strip_prefix(country(*it)?.as_str())?));
+    let national = Scheme::ALL.iter().filter(|_| scheme == Scheme::Tin).find_map(in_tin);
+    let (scheme, value) = national.unwrap_or((scheme, identifier.value.as_str()));
+
+    let (text, is_national) = (text_of(entry), country(scheme).is_some());
+    let zeros: &[char] = if is_national { &['0'] } else { &[] };
+    let (value, compact) = (value.trim_start_matches(zeros), text.replace([' ', '-', '.'], ""));
+    let Some(prefix) = compact.strip_suffix(value) else { return false };
+    if value.is_empty() || (is_national && may_be_damaged(&text)) {
+        return false;
+    }
+    let name = scheme.name().to_ascii_uppercase();
+    let parts = name.split('-').filter(|_| scheme != Scheme::Aeo);
+    let labels: Vec<&str> = parts.chain(is_national.then_some("TIN")).collect();
+    let prefix = prefix.trim_end_matches(zeros);
+    prefix.len() <= MAX_PREFIX_CHARS && is_labels(prefix, &labels, &[])
+}
+
+/// Returns the country of a national tax register, in upper case.
+fn country(scheme: Scheme) -> Option<String> {
+    let (country, _) = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid)?;
+    Some(country.to_ascii_uppercase())
+}
+
+/// Whether a text may be a number without its check digit, or with decimals.
+fn may_be_damaged(text: &str) -> bool {
+    let ends_in_thousands = match text.as_bytes() {
+        [.., before, b' ' | b'.' | b'-', a, b, c] => {
+            [before, a, b, c].into_iter().all(u8::is_ascii_digit)
+        }
+        _ => false,
+    };
+    ends_in_thousands || text.ends_with('-') || text.trim_end_matches('0').ends_with('.')
+}
+
+/// Whether a text is a sequence of labels and words. Its first item is one of `labels` or `words`.
+fn is_labels(text: &str, labels: &[&str], words: &[&str]) -> bool {
+    let mut rests = labels.iter().chain(words).filter_map(|it| text.strip_prefix(*it));
+    text.is_empty() || rests.any(|rest| is_labels(rest, labels, &NUMBER_WORDS))
+}

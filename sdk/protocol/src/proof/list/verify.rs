@@ -1,0 +1,224 @@
+//! Verification of a list proof (docs/assurance/FORMATS.md).
+
+use alloc::vec::Vec;
+
+use super::{
+    ListProof, ListRow, ListSubject, MAX_LIST_ROWS,
+    entry::{is_number, spells},
+};
+use crate::{
+    aeo::{
+        AsOf, Authorization, Date, Mra, PublicIdentifier, identifier,
+        proven::{ProvenOperators, read_arrangements},
+        verdict::{Inquiry, Verdict},
+    },
+    proof::{ChainError, ProofError, Proven, Removals, Verifier},
+};
+
+/// Subjects of a row. A node states a tax number and its TIN at most.
+const MAX_SUBJECTS: usize = 8;
+
+const NOT_IDENTIFIED: &str = "not-identified";
+const UNPROVEN: &str = "unproven";
+
+/// The refusal of a file in which a lookup tag contradicts the lookup key.
+pub const WRONG_TAG: ProofError =
+    ProofError::Mismatch("a row's lookup tag is not that of its identifier");
+
+/// The results of a verified list.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct ProvenList {
+    /// Index of the part with the earliest head, whose time is the time of the proof.
+    pub earliest: usize,
+    /// The checkpoint and the signers of that part.
+    pub proven: Proven,
+    /// The effective time, and the recorded time of that part.
+    pub as_of: AsOf,
+    /// One result for each of [`ListProof::rows`].
+    pub rows: Vec<ProvenRow>,
+}
+
+/// The result for one row.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct ProvenRow {
+    /// [`Verdict::reason`] or `no-authorization`. A row that is not proven has `not-identified` or `unproven`.
+    pub reason: &'static str,
+    /// The deciding authorization, and the name of its status after removals.
+    pub verdict: Option<(Verdict, &'static str)>,
+    /// The evidence that the entry names that authorization, if there is any.
+    pub tie: Option<Tie>,
+    /// The identifiers for which the result is proven, whatever the entry says.
+    pub identifiers: Vec<PublicIdentifier>,
+}
+
+/// The evidence that an entry names an authorization.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Tie {
+    /// The entry is the authorization's number.
+    Number,
+    /// The entry spells identifiers whose lookup tags lead to the authorization.
+    LookupKey,
+    /// The entry spells the identifier that the authorization publishes.
+    Published,
+}
+
+impl Tie {
+    /// Returns the name that verifiers report.
+    pub fn name(self) -> &'static str {
+        match self {
+            Tie::Number => "number",
+            Tie::LookupKey => "lookup-key",
+            Tie::Published => "published",
+        }
+    }
+}
+
+impl ProvenRow {
+    fn without_verdict(reason: &'static str) -> ProvenRow {
+        ProvenRow { reason, verdict: None, tie: None, identifiers: Vec::new() }
+    }
+
+    /// Whether the file has everything on which the row's result depends.
+    pub fn is_proven(&self) -> bool {
+        ![NOT_IDENTIFIED, UNPROVEN].contains(&self.reason)
+    }
+
+    /// Whether the row is proven and eligible.
+    pub fn is_due(&self) -> bool {
+        self.verdict.as_ref().is_some_and(|it| it.0.is_due())
+    }
+}
+
+impl ListProof {
+    /// Verifies the file, and derives the result of each row. The `aeo` contract has the id `contract`.
+    ///
+    /// # Errors
+    /// [`ProofError::Mismatch`] if the file exceeds a limit, [`WRONG_TAG`], or the reason why a bundle is refused.
+    pub fn verify(
+        &self,
+        verifier: &Verifier,
+        contract: u32,
+        lookup_key: Option<&[u8; 32]>,
+    ) -> Result<ProvenList, ChainError> {
+        self.check_limits()?;
+        let mut rows = Vec::new();
+        let mut heads = Vec::new();
+        for (index, part) in self.parts.iter().enumerate() {
+            let (proven, time_ms) =
+                (verifier.bundle(&part.bundle)?, part.bundle.head.block.time_ms);
+            let as_of = AsOf { recorded_ms: self.as_of.recorded_ms.min(time_ms), ..self.as_of };
+            let removals = Removals::proven(&part.bundle, &proven.signers);
+            let inputs = Inputs {
+                inquiry: Inquiry {
+                    party: self.party.clone(),
+                    as_of,
+                    aeo_type: self.aeo_type,
+                    role: self.role,
+                },
+                operators: ProvenOperators::read(&part.bundle, contract).with_removals(removals),
+                mras: read_arrangements(&part.bundle, contract),
+                has_key: lookup_key.is_some(),
+            };
+            rows.extend(part.rows.iter().map(|row| inputs.decide(row)));
+            heads.push((time_ms, index, proven, as_of));
+        }
+        let contradicts = |subject: &ListSubject| {
+            let stated = lookup_key.zip(subject.identifier.as_ref());
+            stated
+                .is_some_and(|(key, it)| identifier::tag(key, &it.scheme, &it.value) != subject.tag)
+        };
+        if self.rows().flat_map(|it| &it.subjects).any(contradicts) {
+            return Err(WRONG_TAG.into());
+        }
+        let first = heads.into_iter().min_by_key(|it| it.0);
+        let (_, earliest, proven, as_of) =
+            first.ok_or(ProofError::Mismatch("the list is empty"))?;
+        Ok(ProvenList { earliest, proven, as_of, rows })
+    }
+
+    fn check_limits(&self) -> Result<(), ProofError> {
+        let problem = if self.rows().count() > MAX_LIST_ROWS {
+            "the list has more than 10,000 rows"
+        } else if self.parts.iter().any(|it| it.rows.is_empty()) {
+            "a part of the list has no rows"
+        } else if self.rows().any(|it| it.subjects.len() > MAX_SUBJECTS) {
+            "a row has too many lookup tags"
+        } else if self.as_of.effective_ms.max(self.as_of.recorded_ms) >= Date::LAST.end_ms() {
+            "the list states a time after the year 9999"
+        } else {
+            return Ok(());
+        };
+        Err(ProofError::Mismatch(problem))
+    }
+}
+
+/// What the rows of one part are decided from.
+struct Inputs {
+    inquiry: Inquiry,
+    operators: ProvenOperators,
+    mras: Option<Vec<Mra>>,
+    /// Whether the file is refused unless each identifier has its tag.
+    has_key: bool,
+}
+
+impl Inputs {
+    fn decide(&self, row: &ListRow) -> ProvenRow {
+        let (Inquiry { party, as_of, .. }, removals) = (&self.inquiry, self.operators.removals());
+        if row.subjects.is_empty() {
+            return ProvenRow::without_verdict(NOT_IDENTIFIED);
+        }
+        let is_listed = row.subjects.iter().all(|it| self.operators.is_complete(it.tag));
+        let Some(mras) = self.mras.as_ref().filter(|_| is_listed) else {
+            return ProvenRow::without_verdict(UNPROVEN);
+        };
+        let reach =
+            |it: &ListSubject| self.operators.authorizations(it.tag, Some(party.as_str()), *as_of);
+        let mut reached: Vec<_> = row.subjects.iter().flat_map(reach).collect();
+        if let Some((member, number)) = &row.only {
+            reached.retain(|it| {
+                it.authorization.member == *member && it.authorization.number == *number
+            });
+        }
+        if reached.iter().any(|it| removals.is_unproven(&it.authorization.member))
+            || (removals.is_unproven(party)
+                && mras.iter().any(|it| it.terms.parties.contains(party)))
+        {
+            return ProvenRow::without_verdict(UNPROVEN);
+        }
+        let mut result = ProvenRow::without_verdict("no-authorization");
+        if self.has_key && row.only.is_none() {
+            result.identifiers.extend(row.subjects.iter().filter_map(|it| it.identifier.clone()));
+        }
+        if let Some(verdict) = self.inquiry.verdict(&reached, mras, removals) {
+            let deciding = &verdict.authorization.authorization;
+            (result.reason, result.tie) = (verdict.reason(), self.tie(row, deciding));
+            if result.tie == Some(Tie::Published) {
+                result.identifiers = deciding.terms.identifier.iter().cloned().collect();
+            }
+            let (standing, _) = removals.authorization(&verdict.authorization, *as_of);
+            result.verdict = Some((verdict, standing));
+        }
+        result
+    }
+
+    fn tie(&self, row: &ListRow, deciding: &Authorization) -> Option<Tie> {
+        if row.only.is_some() {
+            return is_number(&row.entry, &deciding.number).then_some(Tie::Number);
+        }
+        let is_spelt =
+            |it: &ListSubject| it.identifier.as_ref().is_some_and(|it| spells(&row.entry, it));
+        if self.has_key && row.subjects.iter().all(is_spelt) {
+            return Some(Tie::LookupKey);
+        }
+        // The contract cannot compare a published identifier with its tag, so only the issuer's own statement counts.
+        let is_published = |it: &ListSubject| {
+            it.tag == deciding.operator
+                && it.identifier == deciding.terms.identifier
+                && is_spelt(it)
+        };
+        row.subjects.iter().any(is_published).then_some(Tie::Published)
+    }
+}
