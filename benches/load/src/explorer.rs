@@ -1,5 +1,7 @@
 //! Response times of the explorer's searches and lists at a large node.
 
+mod checks;
+
 use std::{
     fs,
     time::{Duration, Instant},
@@ -15,6 +17,9 @@ use crate::{exchange, lists, network::Bench, say};
 /// The node that has the records and gets the requests.
 const NODE: u64 = VOTERS[0];
 
+/// Step between the records of consecutive requests: a prime.
+const STEP: usize = 7_919;
+
 /// Requests of each kind.
 const REQUESTS: usize = 60;
 
@@ -25,8 +30,25 @@ const TRADES: [&str; 5] = ["Frigorífico", "Logística", "Química", "Textiles",
 const SYLLABLES: [&str; 10] = ["ba", "ce", "di", "fo", "gu", "la", "mé", "ña", "ro", "tu"];
 
 /// Description and path of each request, and the array of the response that must not be empty. `{n}` stands for the
-/// number of a record, `{name}` for the start of that operator's name, and `{reference}` for that result's reference.
-const KINDS: [(&str, &str, Option<&str>); 13] = [
+/// number of a record, `{name}` for the start of that operator's name, `{whole}` for the name without its legal form,
+/// `{misspelt}` for the same with a typing error, and `{reference}` for that result's reference.
+const KINDS: [(&str, &str, Option<&str>); 21] = [
+    ("search: another spelling of the legal form", "search?q={whole} SA", Some("operators")),
+    ("search: another legal form", "search?q={whole} Ltda", Some("similar")),
+    ("search: a misspelt name", "search?q={misspelt}", Some("similar")),
+    ("register by name", "aeo/register", Some("authorizations")),
+    ("register by name, descending", "aeo/register?descending=true", Some("authorizations")),
+    ("register by name, a later page", "aeo/register?cursor={cursor}", Some("authorizations")),
+    (
+        "register by last day, with filters",
+        "aeo/register?sort=valid-until&standing=valid&role=exporter",
+        Some("authorizations"),
+    ),
+    (
+        "register by number, for a past day",
+        "aeo/register?sort=number&effective=2026-01-02",
+        Some("authorizations"),
+    ),
     ("search: part of a name", "search?q={name}", Some("operators")),
     ("search: a word of every fifth name", "search?q=frigorifico", Some("operators")),
     ("search: an identifier", "search?q=LIST{n}", Some("operators")),
@@ -74,27 +96,60 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
         let is_complete = async || api.get(path).await.ok().filter(|it| it["indexing"] == false);
         eventually("the indexes are complete", INDEXED_WITHIN, is_complete).await;
     }
+    let first = api.get("aeo/register?limit=500").await?;
+    let cursor = first["next"].as_str().context("the register has only one page")?;
     let mut requests = Vec::new();
     for (what, template, filled) in KINDS {
         let mut times = Vec::new();
         for round in 0..REQUESTS {
-            let n = (round * 7_919 + 13) % records;
+            let n = (round * STEP + 13) % records;
             let path = template
                 .replace("{n}", &n.to_string())
                 .replace("{name}", &brand(n).chars().take(8).collect::<String>())
+                .replace("{whole}", &name(n))
+                .replace("{misspelt}", &misspelt(n))
+                .replace("{cursor}", cursor)
                 .replace("{reference}", &format!("SAMPLE-1/CR-{:06}", n + 1));
             let began = Instant::now();
             let response = api.get(&path).await?;
             times.push(began.elapsed().as_secs_f64() * 1e3);
             ensure!(filled.is_none_or(|it| !response[it][0].is_null()), "{path} found nothing");
+            if template.contains("{whole}") || template.contains("{misspelt}") {
+                let hits = filled.and_then(|it| response[it].as_array()).into_iter().flatten();
+                let numbers: Vec<_> = hits.filter_map(|it| it["number"].as_str()).collect();
+                ensure!(
+                    numbers.contains(&format!("LIST-{n}").as_str()),
+                    "{path} found only {numbers:?}"
+                );
+            } else if template.starts_with("aeo/register") {
+                ensure!(
+                    response["total"] == records && response["indexing"] == false,
+                    "{path} is incomplete"
+                );
+            }
         }
-        times.sort_by(f64::total_cmp);
-        let (p50_ms, p95_ms) = (times[REQUESTS / 2], times[REQUESTS * 95 / 100]);
-        requests.push(Timed { what: what.into(), p50_ms, p95_ms });
+        requests.push(timed(what.into(), times));
     }
-    let figures = Explorer { records, optimized: !cfg!(debug_assertions), requests };
+    let checks = checks::measure(network, records).await?;
+    let figures = Explorer { records, optimized: !cfg!(debug_assertions), requests, checks };
     say(format_args!("{}", figures.table()))?;
     Ok(figures)
+}
+
+/// Summarizes response times in milliseconds.
+fn timed(what: String, mut times: Vec<f64>) -> Timed {
+    times.sort_by(f64::total_cmp);
+    Timed { what, p50_ms: times[times.len() / 2], p95_ms: times[times.len() * 95 / 100] }
+}
+
+/// Returns an operator's name without its legal form.
+fn name(n: usize) -> String {
+    format!("{} {}", TRADES[n % TRADES.len()], brand(n))
+}
+
+/// Returns that name with two additional letters in its first word, so that no other name is within two typing errors.
+fn misspelt(n: usize) -> String {
+    name(n).replacen(' ', "xz ", 1)
 }
 
 /// Returns a word that is different for each number.
@@ -106,7 +161,7 @@ fn brand(n: usize) -> String {
 fn details(n: usize) -> Value {
     json!({
         "number": format!("LIST-{n}"),
-        "names": [{"kind": "legal", "name": format!("{} {} S.A.", TRADES[n % TRADES.len()], brand(n))}],
+        "names": [{"kind": "legal", "name": format!("{} S.A.", name(n))}],
         "addresses": [{"kind": "registered", "city": "Montevideo", "country": "UY"}],
         "identifiers": [{"scheme": "aeo", "value": format!("LIST{n}")}],
     })

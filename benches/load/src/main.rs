@@ -122,7 +122,7 @@ enum Command {
         #[arg(long, default_value_t = 100_000)]
         results: usize,
     },
-    /// Response times of the explorer's searches and lists
+    /// Response times of the explorer's searches, lists and list checks
     Explorer {
         /// Number of authorizations, and of control results
         #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..))]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     tables::Table,
-    targets::{mark, whole},
+    targets::{verdict, whole},
 };
 
 /// Target for the 95th percentile of every request, in milliseconds.
@@ -19,6 +19,18 @@ pub struct Explorer {
     pub optimized: bool,
     /// One entry for each kind of request.
     pub requests: Vec<Timed>,
+    /// One entry for each kind of list check; empty in the results of earlier releases.
+    #[serde(default)]
+    pub checks: Vec<TimedCheck>,
+}
+
+/// Response times of one kind of list check.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct TimedCheck {
+    /// The times. There are so few rounds that the 95th percentile is the slowest one.
+    pub timed: Timed,
+    /// The target for the slowest round, in milliseconds, if there is one.
+    pub target_ms: Option<f64>,
 }
 
 /// Response times of one kind of request.
@@ -33,24 +45,35 @@ pub struct Timed {
 }
 
 impl Explorer {
-    /// Returns the slowest search and the slowest other request beside their target, as a Markdown table.
+    /// Returns the slowest request of each group and the list checks beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
         let build = if self.optimized { "release" } else { "development" };
         let title = format!("{} records of each kind, {build} build", whole(self.records as f64));
-        let target = format!("p95 under {TARGET_MS} ms");
-        let mut table = Table::new(&[title.as_str(), "p50 ms", "p95 ms", target.as_str()]);
+        let mut table = Table::new(&[title.as_str(), "p50 ms", "p95 ms", "target for p95"]);
+        let mut row = |what: &str, it: &Timed, target_ms: Option<f64>| {
+            let target =
+                target_ms.map(|ms| verdict(&format!("under {} ms", whole(ms)), it.p95_ms < ms));
+            let (p50, p95) = (format!("{:.1}", it.p50_ms), format!("{:.1}", it.p95_ms));
+            table.row([what.to_owned(), p50, p95, target.unwrap_or_else(|| "none".into())]);
+        };
         let (searches, others): (Vec<&Timed>, Vec<&Timed>) =
             self.requests.iter().partition(|it| it.what.starts_with("search"));
-        for (name, group) in [("searches", searches), ("other requests", others)] {
-            let Some(slowest) = group.iter().max_by(|a, b| a.p95_ms.total_cmp(&b.p95_ms)) else {
+        let (sorted, others): (Vec<&Timed>, Vec<&Timed>) =
+            others.into_iter().partition(|it| it.what.starts_with("register"));
+        for (name, group) in
+            [("searches", searches), ("sorted lists", sorted), ("other requests", others)]
+        {
+            let Some(&slowest) = group.iter().max_by(|a, b| a.p95_ms.total_cmp(&b.p95_ms)) else {
                 continue;
             };
-            table.row([
-                format!("slowest of {} {name} ({})", group.len(), slowest.what),
-                format!("{:.1}", slowest.p50_ms),
-                format!("{:.1}", slowest.p95_ms),
-                mark(slowest.p95_ms < TARGET_MS).to_owned(),
-            ]);
+            row(
+                &format!("slowest of {} {name} ({})", group.len(), slowest.what),
+                slowest,
+                Some(TARGET_MS),
+            );
+        }
+        for it in &self.checks {
+            row(&it.timed.what, &it.timed, it.target_ms);
         }
         table.finish()
     }

@@ -262,7 +262,7 @@ const NODE: &[CodeInfo] = &[
     info(NODE_BEHIND, 503, "Node behind", "Try again shortly, or continue at the node that issued the cursor."),
     info(NOT_CAUGHT_UP, 503, "Not caught up", "Try again shortly. If the error persists, the node cannot reach a majority of the voters (see /readyz): use another node."),
     info(RATES_LOADING, 503, "Rates are loading", "The node reads its control results once after each start. Try again shortly."),
-    info(INDEX_INCOMPLETE, 503, "Index incomplete", "The node indexes its records once after an upgrade or a restore. Try again shortly. If the error persists, the node's log names the cause."),
+    info(INDEX_INCOMPLETE, 503, "Index incomplete", "The node builds some indexes after each start, and others once after an upgrade or a restore. Try again shortly. If the error persists, the node's log names the cause."),
     info(NODE_STOPPING, 503, "Node stopping", "The node is shutting down; use another one or try again."),
 ];
 

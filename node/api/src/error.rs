@@ -32,8 +32,30 @@ pub(crate) struct ApiError {
     hint: Option<String>,
     retryable: bool,
     /// What `Retry-After` says of a retryable one, seconds.
-    retry_after_s: u64,
+    retry_after_s: u32,
     transaction: Option<String>,
+    /// Boxed, because clippy refuses an error of 128 bytes or more in a `Result`.
+    field: Option<Box<str>>,
+    cause: Option<Cause>,
+}
+
+/// The reason why a field or parameter is invalid, for clients that translate errors. The names are stable, and
+/// [`Problem::cause`] lists them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Cause {
+    Required,
+    TooLong,
+    OutOfRange,
+    UnknownValue,
+    BadIdentifier,
+    WrongCheckDigit,
+    IrregularRfc,
+    BadAuthorizationNumber,
+    BadHsCode,
+    BadDate,
+    BadTime,
+    EndsBeforeStart,
 }
 
 impl ApiError {
@@ -48,17 +70,25 @@ impl ApiError {
             hint: None,
             retry_after_s: 1,
             transaction: None,
+            field: None,
+            cause: None,
         }
     }
 
     /// A field of the body that is not what it must be.
     pub(crate) fn field(name: &str, rule: impl std::fmt::Display) -> ApiError {
-        ApiError::new(codes::INVALID_FIELD, format!("{name}: {rule}"))
+        let plain = ApiError::new(codes::INVALID_FIELD, format!("{name}: {rule}"));
+        ApiError { field: Some(name.into()), ..plain }
     }
 
     /// A parameter of path or query that is not what it must be.
     pub(crate) fn parameter(name: &str, rule: impl std::fmt::Display) -> ApiError {
-        ApiError::new(codes::INVALID_PARAMETER, format!("{name}: {rule}"))
+        ApiError { code: codes::INVALID_PARAMETER.into(), ..ApiError::field(name, rule) }
+    }
+
+    /// Sets the cause of an invalid field or parameter.
+    pub(crate) fn because(self, cause: impl Into<Option<Cause>>) -> ApiError {
+        ApiError { cause: cause.into(), ..self }
     }
 
     /// The account lacks `role`.
@@ -79,7 +109,8 @@ impl ApiError {
 
     /// The same, of the kind that passes after `wait`.
     pub(crate) fn retryable_after(self, wait: Duration) -> ApiError {
-        ApiError { retryable: true, retry_after_s: wait.as_secs() + 1, ..self }
+        let retry_after_s = u32::try_from(wait.as_secs() + 1).unwrap_or(u32::MAX);
+        ApiError { retryable: true, retry_after_s, ..self }
     }
 
     /// What an answer of the node's contracts could not be decoded as: a defect, not the client's.
@@ -139,6 +170,8 @@ impl ApiError {
             hint: self.hint.clone().unwrap_or_else(|| info.hint.into()),
             retryable: self.retryable,
             transaction: self.transaction.clone(),
+            field: self.field.as_deref().map(str::to_owned),
+            cause: self.cause,
         }
     }
 }
@@ -226,6 +259,16 @@ pub(crate) struct Problem {
     /// Id of the transaction, if the transaction was executed and refused, or expired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) transaction: Option<String>,
+    /// With `invalid-field` and `invalid-parameter`: the name of the field or parameter, if the error concerns one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) field: Option<String>,
+    /// With `field`: a stable name of the mistake, if it is a common one. One of `required`, `too-long`,
+    /// `out-of-range`, `unknown-value`, `bad-identifier`, `wrong-check-digit`, `irregular-rfc`,
+    /// `bad-authorization-number`, `bad-hs-code`, `bad-date`, `bad-time` and `ends-before-start`. Later releases may
+    /// add causes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub(crate) cause: Option<Cause>,
 }
 
 #[cfg(test)]

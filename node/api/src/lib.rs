@@ -37,6 +37,7 @@ mod error;
 mod extract;
 mod feed;
 mod governance;
+mod json_file;
 mod library;
 pub mod limits;
 mod metrics;
@@ -63,6 +64,7 @@ mod tls;
 mod training;
 pub mod trust;
 mod unread;
+mod watching;
 mod webhooks;
 
 /// What [`router`] makes and [`serve`] serves.
@@ -100,9 +102,8 @@ pub use records::{
 pub use routes::imports::ImportJob;
 pub use routes::{no_fault_tolerance, openapi, read_time, router, uploads::Upload};
 pub use search::{
-    CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, NameMatches,
-    OperatorDetails, OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline,
-    TransactionPage,
+    CategoryCount, ChapterCount, ControlSummary, DelayCount, Held, HitRateRow, NameMatches,
+    OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline, TransactionPage,
 };
 pub use serve::{serve, serve_with};
 pub use sso::{Sso, SsoError, SsoSettings};

@@ -49,6 +49,18 @@ pub const DEFAULT_PAGE: u32 = 50;
 /// filter with few matches gets a response, with a cursor, within 100 ms.
 pub const MAX_LIST_CALLS: usize = 10;
 
+/// Concurrent list checks of a channel: each takes a core, and its proof tens of megabytes. Further ones wait.
+pub const MAX_CHECKS: usize = 2;
+
+/// Operators on an account's watch list: two full list checks.
+pub const MAX_WATCHED: usize = 20_000;
+
+/// How long a request waits for the register or the names after a start, before it fails with `index-incomplete`.
+pub const INDEX_WAIT: Duration = Duration::from_secs(20);
+
+/// How long a list waits for the names, before it responds without them.
+pub const NAMES_WAIT: Duration = Duration::from_secs(5);
+
 /// Whole blocks in one answer, in bytes: as much as a request may bring, several thousand transactions,
 /// so that a reader far away is not slowed down by the way there and back.
 pub const MAX_BLOCKS_BYTES: usize = 4 * 1024 * 1024;

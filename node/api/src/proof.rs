@@ -101,7 +101,8 @@ pub(crate) async fn bundle_with(
     Ok(download(name, with_fields(decoded(node, format, what).await?, disclosure)?))
 }
 
-async fn decoded(
+/// Returns the bundle that proves `what`.
+pub(crate) async fn decoded(
     node: &dyn NodePort,
     format: ProofParam,
     what: Vec<ProofOf>,
@@ -178,6 +179,13 @@ pub(crate) fn of_benefit(
         }
     }
     Ok(operators.iter().map(of_operator).chain([of_aeo(aliases), of_mra(mra)]).collect())
+}
+
+/// All inputs of the verdicts on these `tags`, whose aliases have these `meanings`.
+pub(crate) fn of_list(tags: &BTreeSet<Hash>, meanings: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
+    let operators: BTreeSet<Hash> = meanings.chain(tags.iter().copied()).collect();
+    let aliases = tags.iter().map(|tag| of_aeo([aeo::ALIAS, tag.as_bytes()]));
+    operators.iter().map(of_operator).chain(aliases).chain([of_aeo([aeo::MRA])]).collect()
 }
 
 /// The history of one authorization.

@@ -496,6 +496,8 @@ pub struct RecordQuestion {
     pub purpose: Option<Purpose>,
     /// Only records that changed or arrived since this point.
     pub changed_since: Option<ChangedSince>,
+    /// Whether the order is reversed. Changes have no order.
+    pub oldest_first: bool,
 }
 
 /// The point from which changes are listed.

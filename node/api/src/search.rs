@@ -1,15 +1,21 @@
 //! The port for lookups across records: operators' names, counts of control results, and recent
 //! transactions.
 
+use std::{ops::Deref, time::Duration};
+
 use precinto_protocol::{
-    aeo::PublicIdentifier, agreements::RecordRef, identity::MemberId, outcome::Outcome,
-    records::RecordId, transaction::TransactionId,
+    identity::MemberId,
+    outcome::{Event, Outcome},
+    transaction::TransactionId,
 };
-use precinto_records::RecordType;
+use precinto_register::{NameIndex, OperatorDetails, Register};
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::port::{BoxFuture, Cursor, PortFuture};
+
+/// Read access to an index, which does not follow the ledger meanwhile.
+pub type Held<T> = Box<dyn Deref<Target = T> + Send + Sync>;
 
 /// Lookups in the ledger, and in the private records that the node's member may use now. No method scans the vault.
 pub trait SearchPort: Send + Sync + 'static {
@@ -17,7 +23,13 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Does not wait while there is no leader.
     fn is_ready(&self) -> BoxFuture<'_, bool>;
 
-    /// Finds up to `limit` operators with a name in which each word of `text` starts a word.
+    /// Returns the register with everything that the node has executed; `index-incomplete` if that takes too long.
+    fn register(&self) -> PortFuture<'_, Held<Register>>;
+
+    /// Returns the names that the member may use now; `index-incomplete` if that takes longer than `within`.
+    fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>>;
+
+    /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is similar.
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches>;
 
     /// Returns the details of those authorizations, given by member and number, that have a usable record.
@@ -35,31 +47,12 @@ pub trait SearchPort: Send + Sync + 'static {
 pub struct NameMatches {
     /// Member and number of each matching authorization.
     pub authorizations: Vec<(MemberId, String)>,
+    /// Member and number of each authorization with a similar name.
+    pub similar: Vec<(MemberId, String)>,
     /// Whether there may be further matches.
     pub more: bool,
     /// Whether the index is incomplete.
     pub indexing: bool,
-}
-
-/// The name and identifiers in an `aeo` record.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct OperatorDetails {
-    /// Owner of the record, which granted the authorization.
-    pub member: MemberId,
-    /// Authorization number.
-    pub number: String,
-    /// Id of the record.
-    pub id: RecordId,
-    /// Legal name.
-    pub name: String,
-    /// Identifiers; empty if an agreement withholds them.
-    pub identifiers: Vec<PublicIdentifier>,
-}
-
-impl OperatorDetails {
-    pub(crate) fn record(&self) -> RecordRef {
-        RecordRef { owner: self.member.clone(), record_type: RecordType::Aeo, id: self.id }
-    }
 }
 
 /// Counts of the control results that a member may use. Withdrawn results are not counted.
@@ -201,4 +194,6 @@ pub struct TransactionOutline {
     pub method: String,
     /// Outcome of the execution.
     pub outcome: Outcome,
+    /// The events that the transaction emitted, in order.
+    pub events: Vec<Event>,
 }

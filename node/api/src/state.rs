@@ -1,6 +1,6 @@
 //! What every handler shares.
 
-use std::{net::IpAddr, sync::Arc};
+use std::{net::IpAddr, path::PathBuf, sync::Arc};
 
 use axum::extract::FromRef;
 use precinto_decoder::Decoder;
@@ -14,16 +14,18 @@ use crate::{
     channels::{FurtherChannels, Siblings},
     governance::GovernancePort,
     library::LibraryPort,
-    limits::{MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
+    limits::{MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
     metrics::HttpMetrics,
     port::NodePort,
     reading::FilesRead,
     records::RecordsPort,
+    routes::mappings::Mappings,
     search::SearchPort,
     shedding::Shedder,
     sso::Sso,
     tlog::TlogPort,
     training::Trainer,
+    watching::Watching,
     webhooks::Webhooks,
 };
 
@@ -51,6 +53,8 @@ pub struct ApiConfig {
     pub sso: Option<Sso>,
     /// Whom the node tells by itself.
     pub webhooks: Webhooks,
+    /// The directory of what accounts save at the node. It is created on first use.
+    pub saved: PathBuf,
     /// Where reads are recorded.
     pub trail: Trail,
     /// The node's other channels.
@@ -85,6 +89,8 @@ pub(crate) struct Shared {
     pub(crate) accounts: Accounts,
     pub(crate) sso: Option<Sso>,
     pub(crate) webhooks: Webhooks,
+    pub(crate) watching: Watching,
+    pub(crate) mappings: Mappings,
     pub(crate) trail: Trail,
     pub(crate) files_read: FilesRead,
     pub(crate) trainer: Trainer,
@@ -99,6 +105,7 @@ pub(crate) struct Shared {
     pub(crate) strangers: Arc<Semaphore>,
     pub(crate) event_streams: Arc<Semaphore>,
     pub(crate) previews: Arc<Semaphore>,
+    pub(crate) checks: Semaphore,
 }
 
 impl AppState {
@@ -115,6 +122,8 @@ impl AppState {
             accounts: config.accounts,
             sso: config.sso,
             webhooks: config.webhooks,
+            watching: Watching::new(config.saved.join("watch")),
+            mappings: Mappings::new(config.saved.join("mappings")),
             trail: config.trail,
             files_read: FilesRead::default(),
             trainer: Trainer::new(),
@@ -128,6 +137,7 @@ impl AppState {
             shedder: Shedder::default(),
             strangers: Arc::new(Semaphore::new(MAX_STRANGERS)),
             event_streams: Arc::new(Semaphore::new(MAX_EVENT_STREAMS)),
+            checks: Semaphore::new(MAX_CHECKS),
             previews: Arc::new(Semaphore::new(MAX_PREVIEWS)),
         });
         shared.siblings.add(&shared);

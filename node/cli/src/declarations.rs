@@ -136,7 +136,8 @@ impl TableOptions {
 fn fault(first: Place, error: RowError) -> Fault {
     let row = (error.place() != first).then(|| format!("on line {}:", error.place()));
     let RowError { field, value, reason, hint, .. } = error;
-    let value = (!value.is_empty()).then(|| format!("{value:?}"));
+    // A validation error has no hint, and its reason describes the value.
+    let value = (!value.is_empty() && !hint.is_empty()).then(|| format!("{value:?}"));
     let words = [row, value, Some(reason), (!hint.is_empty()).then(|| format!("({hint})"))];
     let hint = words.into_iter().flatten().collect::<Vec<_>>().join(" ");
     Fault { pointer: field, code: "bad-row".into(), hint }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context;
-use precinto_protocol::proof::ProofBundle;
+use precinto_protocol::proof::{ProofBundle, ProofError};
 use qrcode::{EcLevel, QrCode, QrResult, Version, bits::Bits, render::svg};
 
 use super::{exit::Failure, output};
@@ -59,10 +59,37 @@ fn encode(text: &str, version: i16) -> QrResult<QrCode> {
     QrCode::with_bits(bits, EcLevel::L)
 }
 
-/// The proof in a scanned text, if `bytes` are one.
+/// The proof in a scanned text, if `bytes` are one. Line breaks separate the texts of several codes.
 pub fn read(bytes: &[u8]) -> Option<Vec<u8>> {
     let text = std::str::from_utf8(bytes).ok()?.trim().strip_prefix(PREFIX)?;
-    base45::decode(text).ok()
+    base45::decode(text.replace(['\r', '\n'], "")).ok()
+}
+
+/// Returns the content of a scanned text, and any other file unchanged.
+///
+/// # Errors
+/// If a code is missing, repeated, misread or out of order.
+pub fn unscanned(file: Vec<u8>) -> Result<Vec<u8>, Failure> {
+    let text = file.trim_ascii();
+    let is_base45 = |byte: &u8| {
+        byte.is_ascii_digit() || byte.is_ascii_uppercase() || b" $%*+-./:\r\n".contains(byte)
+    };
+    // Only the first code has the prefix. Without that code, the alphabet identifies the text.
+    let is_scanned =
+        text.starts_with(PREFIX.as_bytes()) || (!text.is_empty() && text.iter().all(is_base45));
+    let is_broken = |content: &[u8]| {
+        matches!(ProofBundle::decode(content), Err(ProofError::Encoding(_) | ProofError::Damaged))
+    };
+    match read(&file) {
+        Some(content) if !is_broken(&content) => Ok(content),
+        None if !is_scanned => Ok(file),
+        _ => Err(Failure::failed(
+            "proof-refused",
+            "PROVES NOTHING: the scanned text is not a whole proof: a QR code is missing, repeated, misread or \
+             out of order",
+            "scan each code once, in the order of their numbers, and put each text on a new line",
+        )),
+    }
 }
 
 #[cfg(test)]
@@ -76,6 +103,28 @@ mod tests {
         assert_eq!(read(text.as_bytes()).as_deref(), Some(&proof[..]));
         for other in [&b"PRECINTO:\xc3\xa9"[..], b"\x83", b"precinto:00", b""] {
             assert_eq!(read(other), None);
+        }
+    }
+
+    #[test]
+    fn the_texts_of_several_codes_must_be_complete_and_in_order() {
+        use base64ct::{Base64, Encoding};
+
+        let vectors: serde_json::Value =
+            serde_json::from_str(include_str!("../../../schemas/vectors/proof.json")).unwrap();
+        let proof = Base64::decode_vec(vectors["accepted"][0]["bundle"].as_str().unwrap()).unwrap();
+        let text = format!("{PREFIX}{}", base45::encode(&proof));
+        let parts: Vec<&[u8]> = text.as_bytes().chunks(text.len().div_ceil(3)).collect();
+        let scan = |order: &[usize]| {
+            unscanned(order.iter().map(|at| parts[*at]).collect::<Vec<_>>().join(&b"\r\n"[..]))
+        };
+        assert_eq!(scan(&[0, 1, 2]).unwrap(), proof);
+        assert_eq!(unscanned(proof.clone()).unwrap(), proof);
+        for order in [&[0][..], &[0, 1], &[0, 2], &[1, 2], &[0, 2, 1], &[1, 0, 2], &[0, 1, 2, 2]] {
+            assert!(
+                scan(order).unwrap_err().to_string().contains("a QR code is missing"),
+                "{order:?}"
+            );
         }
     }
 

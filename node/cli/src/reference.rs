@@ -13,8 +13,9 @@ This page is generated from the help text (`UPDATE_CLI=1 cargo test --workspace 
 the doc comments in `node/cli/src/`.
 
 Commands print results to standard output, and everything else to standard error. Times in tables are UTC. With `--json`,
-a command prints one JSON document (one per line for streams) with the same fields as the HTTP API
-(`schemas/openapi.json`), and prints an error as one line `{\"error\": {\"detail\", \"code\", \"hint\", \"exit\"}}` on standard
+a command prints one JSON document (one per line for streams). A response or a listed item in that document has every
+field that the node sent (`schemas/openapi.json`); a command that gathers pages or responses has its own top level. A
+command prints an error as one line `{\"error\": {\"detail\", \"code\", \"hint\", \"exit\"}}` on standard
 error. Progress is shown only on a terminal. The target node is the node that a command connects to (`--at`, `--url`).
 ";
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_tabular::{Cell, Error, Evidence, Head, Row, RowKind, Spelling};
+use precinto_tabular::{Cell, Error, Evidence, Head, Misread, Row, RowKind, Spelling};
 use serde_json::Value;
 
 use crate::{
@@ -286,8 +286,8 @@ impl Binding {
     /// # Errors
     /// If the row is malformed or needs a decision, a cell holds no value, or a step of the mapping fails.
     pub(crate) fn cells(&self, row: &Row) -> Result<Vec<Cell>, Vec<RowError>> {
-        if let Some((reason, hint)) = self.objection(row) {
-            return Err(vec![RowError::of_row(self.place(row), reason, hint)]);
+        if let Some(objection) = self.objection(row) {
+            return Err(vec![RowError::of_cell(self.place(row), "", "", objection)]);
         }
         let (mut cells, mut errors) = (Vec::with_capacity(self.fields.len()), Vec::new());
         for (at, field) in self.fields.iter().enumerate() {
@@ -299,24 +299,24 @@ impl Binding {
         if errors.is_empty() { Ok(cells) } else { Err(errors) }
     }
 
-    /// Returns the reason and the hint if a whole row cannot be read.
-    fn objection(&self, row: &Row) -> Option<(String, &'static str)> {
+    /// Returns the cause if a whole row cannot be read.
+    fn objection(&self, row: &Row) -> Option<Misread> {
         if row.kind == RowKind::Title {
             let hint = "remove the row, and move what it says about the rows below into a column";
-            return Some((format!("the row is a subheading: {:?}", shortened(&row.text())), hint));
+            let reason = format!("the row is a subheading: {:?}", shortened(&row.text()));
+            return Some(Misread::new(reason, hint).coded("subheading"));
         }
         if row.hidden && self.mapping.hidden_rows.is_none() {
-            return Some((
-                "the row is hidden".into(),
-                "decide with --hidden-rows skip or --hidden-rows read",
-            ));
+            let hint = "decide with --hidden-rows skip or --hidden-rows read";
+            return Some(Misread::new("the row is hidden", hint).coded("hidden-row"));
         }
         if let Some(at) = row.struck.first().filter(|_| self.mapping.struck_rows.is_none()) {
             let hint = "decide with --struck-rows skip or --struck-rows read";
-            return Some((format!("the row is struck through in column {}", at + 1), hint));
+            let reason = format!("the row is struck through in column {}", at + 1);
+            return Some(Misread::new(reason, hint).coded("struck-row"));
         }
         let hint = "write one cell for each column, and put quotes around a cell that contains the separator";
-        row.problem.clone().map(|problem| (problem, hint))
+        row.problem.clone().map(|problem| Misread::new(problem, hint).coded("malformed-row"))
     }
 
     /// Returns the value of one field, even in a malformed row.

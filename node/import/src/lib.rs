@@ -4,21 +4,27 @@
 //! `precinto-tabular` turns a file into headings and rows of cells. A [`Mapping`] binds the columns to the fields of
 //! an import, and reports all problems with columns once. [`aeo`], [`records`] and [`tables`] then give each cell
 //! the meaning of its field. Lists and records are read twice: the first pass decides what only a whole column or file
-//! can show, such as the decimal sign.
+//! can show, such as the decimal sign. [`entries`] reads lists of operators to check, which need no mapping.
 //!
 //! # Invariants
 //! * A value with two possible readings is refused, with the option that settles it.
 //! * No row is dropped silently: each row is part of a result, a [`RowError`] or a [`Notice`].
 //! * A [`Place`] identifies a row. A line alone does not.
+//! * Hints name the CLI's flags. Other clients get them through [`without_flags`].
 //! * Time is linear in the size of the file.
 //!
 //! # What this crate must never depend on
 //! Storage, network and clocks: the caller supplies the file and the state of the ledger.
 #![forbid(unsafe_code)]
+#![allow(
+    clippy::result_large_err,
+    reason = "a `RowError` is a result of the import, which is collected by value"
+)]
 
 pub mod aeo;
 mod binding;
 mod currency;
+pub mod entries;
 mod mapping;
 mod placeholder;
 mod problem;
@@ -26,6 +32,8 @@ pub mod records;
 mod steps;
 mod survey;
 pub mod tables;
+mod template;
+mod wording;
 mod zeros;
 
 pub use binding::{Binding, BoundField};
@@ -33,3 +41,5 @@ pub use mapping::{Decision, Mapping, Rule, Source};
 pub use precinto_tabular::Error;
 pub use problem::{Notice, Place, RowError};
 pub use records::declarations;
+pub use template::Template;
+pub use wording::without_flags;

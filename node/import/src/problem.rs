@@ -1,9 +1,11 @@
 //! Places and errors of single rows, and notices about a file.
 
-use std::fmt;
+use std::{borrow::Cow, fmt};
 
-use precinto_tabular::Misread;
+use precinto_records::Problem;
+use precinto_tabular::{Finding, Misread};
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
 /// Characters of a bad value that an error repeats.
 const MAX_VALUE_SHOWN: usize = 60;
@@ -41,6 +43,33 @@ pub struct Notice {
     pub code: &'static str,
     /// The fact, for people.
     pub detail: String,
+    /// For `spelling`: the [`cause`](precinto_tabular::Finding::cause).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<&'static str>,
+    /// The value that the notice concerns, or the list with which `detail` ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// For `spelling`: the line of the value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<u64>,
+}
+
+impl Notice {
+    pub(crate) fn new(code: &'static str, detail: String) -> Notice {
+        Notice { code, detail, cause: None, value: None, line: None }
+    }
+}
+
+impl From<Finding> for Notice {
+    fn from(Finding { cause, value, line, detail }: Finding) -> Notice {
+        Notice {
+            code: "spelling",
+            detail,
+            cause: Some(cause),
+            value: Some(value),
+            line: Some(line),
+        }
+    }
 }
 
 /// The first of the rows or values that a notice concerns, and the number of the others.
@@ -62,8 +91,10 @@ impl Examples {
     /// Returns a notice that ends with the examples, if there are any.
     pub(crate) fn notice(&self, code: &'static str, start: &str) -> Option<Notice> {
         let more = if self.more > 0 { format!(" and {} more", self.more) } else { String::new() };
-        let detail = format!("{start}: {}{more}", self.first.join(", "));
-        (!self.first.is_empty()).then_some(Notice { code, detail })
+        let list = self.first.join(", ");
+        let notice = Notice::new(code, format!("{start}: {list}{more}"));
+        let value = Some(if self.more > 0 { list + ", ..." } else { list });
+        (!self.first.is_empty()).then_some(Notice { value, ..notice })
     }
 }
 
@@ -83,6 +114,8 @@ pub struct RowError {
     pub reason: String,
     /// The remedy.
     pub hint: String,
+    /// Stable name of the cause. docs/using/IMPORT.md lists the codes.
+    pub code: Cow<'static, str>,
 }
 
 impl RowError {
@@ -102,8 +135,29 @@ impl RowError {
         value: &str,
         misread: Misread,
     ) -> RowError {
-        let (Place { line, position }, Misread { reason, hint }) = (place.into(), misread);
-        RowError { line, position, field: column.into(), value: shortened(value), reason, hint }
+        let (Place { line, position }, Misread { code, reason, hint }) = (place.into(), misread);
+        let (field, value) = (column.into(), shortened(value));
+        RowError { line, position, field, value, reason, hint, code: code.into() }
+    }
+
+    /// Returns the error for a validation error of `document`, at the row and the column of its value.
+    pub fn of_fault(
+        (place, column): (Place, String),
+        fault: Problem,
+        document: &Value,
+    ) -> RowError {
+        let value = match document.pointer(&fault.pointer) {
+            Some(Value::String(text)) => text.clone(),
+            Some(Value::Number(number)) => number.to_string(),
+            _ => String::new(),
+        };
+        RowError::of_cell(place, &column, &value, misread(fault.hint, "").coded(fault.code.code()))
+    }
+
+    /// Sets the code.
+    #[must_use]
+    pub fn coded(self, code: &'static str) -> RowError {
+        RowError { code: code.into(), ..self }
     }
 
     /// Returns the place of the row.
@@ -119,5 +173,5 @@ pub(crate) fn shortened(value: &str) -> String {
 }
 
 pub(crate) fn misread(reason: impl Into<String>, hint: impl Into<String>) -> Misread {
-    Misread { reason: reason.into(), hint: hint.into() }
+    Misread::new(reason, hint)
 }

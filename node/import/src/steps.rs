@@ -95,7 +95,8 @@ impl Steps {
         if parts.len() < cells.len()
             && !matches!(self.class, Class::Text | Class::Name | Class::Choice | Class::Date)
         {
-            return Err(misread("lacks one of the joined values", "fill in each of the columns"));
+            return Err(misread("lacks one of the joined values", "fill in each of the columns")
+                .coded("missing"));
         }
         Ok(Cell::Text(parts.join(self.rule.join.as_deref().unwrap_or(" "))))
     }
@@ -135,7 +136,8 @@ impl Steps {
                 return Err(misread(
                     format!("is a spreadsheet error ({error})"),
                     "correct the cell",
-                ));
+                )
+                .coded("spreadsheet-error"));
             }
             (_, Class::Unchecked) if !is_reshaped => false,
             (Cell::Text(text), Class::Text | Class::Choice) if !is_reshaped => is_marker(text),
@@ -154,7 +156,8 @@ impl Steps {
         }
         let is_padded = matches!(cell, Cell::Shown(it) if it.padded);
         if !is_padded && self.lengths.as_ref().is_some_and(|it| it.suspects(&digits(cell))) {
-            return Err(misread("may have lost a leading zero", RESTORE_ZEROS));
+            return Err(misread("may have lost a leading zero", RESTORE_ZEROS)
+                .coded("changed-by-spreadsheet"));
         }
         Ok(cell.clone())
     }
@@ -211,7 +214,8 @@ impl Steps {
             // A default for all other values must not give a missing value a meaning.
             Some(_) if listed.is_none() && is_marker(cell.text()) => Err(placeholder()),
             Some(code) => Ok(Some(Cell::Text(code.into()))),
-            None => Err(misread("has no translation", "add the value to `codes` in the mapping")),
+            None => Err(misread("has no translation", "add the value to `codes` in the mapping")
+                .coded("no-translation")),
         }
     }
 }
@@ -221,6 +225,7 @@ fn placeholder() -> Misread {
         "is a placeholder, not a value",
         "write the value, or read this text as an empty cell with --empty TEXT",
     )
+    .coded("placeholder")
 }
 
 /// Returns the letters and digits of a code.
@@ -247,13 +252,15 @@ fn reshape(cell: &Cell, pad: Option<u8>, take: Option<u8>) -> Result<String, Mis
     let is_digits = without_fraction(cell.text()).bytes().all(|it| it.is_ascii_digit());
     if is_bare_number(cell) && (pad.is_none() || (!is_digits && matches!(cell, Cell::Number(_)))) {
         let hint = if is_digits { RESTORE_ZEROS } else { RESTORE_DECIMALS };
-        return Err(misread("is stored as a number, and may have lost zeros", hint));
+        return Err(misread("is stored as a number, and may have lost zeros", hint)
+            .coded("changed-by-spreadsheet"));
     }
     if cell.text().contains("E+") || cell.text().contains("e+") {
         return Err(misread(
             "is in scientific notation, and has lost digits",
             "format the column as text",
-        ));
+        )
+        .coded("changed-by-spreadsheet"));
     }
     if !is_digits && code.chars().count() < width {
         let hint = "write the whole code; zeros are restored only before plain digits";

@@ -20,6 +20,8 @@ pub(crate) struct Table<'a, R> {
     pub input: R,
     pub mapping: &'a Mapping,
     pub field: &'a dyn Fn(&str) -> Option<String>,
+    /// The table that a message was turned into, which replaces `input`.
+    pub parsed: Option<(&'a Head, &'a [Row])>,
 }
 
 impl<R: Read + Seek> Table<'_, R> {
@@ -53,7 +55,7 @@ impl<R: Read + Seek> Table<'_, R> {
         let (binding, (spelling, reasons)) = (columns.as_mut(), evidence.decide());
         binding.spelling = spelling;
         let mut notices = seen.notices(&head, binding);
-        notices.extend(reasons.into_iter().map(|detail| Notice { code: "spelling", detail }));
+        notices.extend(reasons.into_iter().map(Notice::from));
         Ok((head, columns, notices))
     }
 
@@ -78,10 +80,10 @@ impl<R: Read + Seek> Table<'_, R> {
         start: impl FnOnce(Head) -> Result<S, E>,
         mut see: impl FnMut(&mut S, Row) -> Result<(), E>,
     ) -> Result<S, E> {
-        let Table { input, mapping, field } = self;
+        let Table { input, mapping, field, parsed } = self;
         let empty: BTreeSet<&str> = mapping.empty.iter().map(String::as_str).collect();
         let is_known = |heading: &str| mapping.is_known(heading, *field);
-        precinto_tabular::read(input, &mapping.options()?, is_known, start, |state, mut row| {
+        let mut visit = |state: &mut S, mut row: Row| {
             if !empty.is_empty() {
                 row.cells
                     .iter_mut()
@@ -89,7 +91,13 @@ impl<R: Read + Seek> Table<'_, R> {
                     .for_each(|it| *it = Cell::Empty);
             }
             see(state, row)
-        })
+        };
+        let Some((head, rows)) = *parsed else {
+            return precinto_tabular::read(input, &mapping.options()?, is_known, start, visit);
+        };
+        let mut state = start(head.clone())?;
+        rows.iter().try_for_each(|row| visit(&mut state, row.clone()))?;
+        Ok(state)
     }
 }
 

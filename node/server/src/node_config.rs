@@ -31,6 +31,9 @@ pub const USERS_FILE: &str = "users.json";
 
 /// Directory of the audit trail in a node's directory.
 pub const AUDIT_DIRECTORY: &str = "audit";
+/// Directory of what accounts save at the node, in the directory of a node or a channel; the running node owns it.
+pub const SAVED_DIRECTORY: &str = "saved";
+
 /// File with the webhooks in a node's directory; the running node owns it.
 pub const WEBHOOKS_FILE: &str = "webhooks.json";
 
@@ -104,6 +107,8 @@ pub struct NodeConfig {
     pub users: PathBuf,
     /// Webhooks: whom the node tells by itself.
     pub webhooks: PathBuf,
+    /// Watch lists and saved import mappings.
+    pub saved: PathBuf,
     /// Directory of the private records.
     pub vault: PathBuf,
     /// What they are sealed under (table `vault`).
@@ -252,6 +257,7 @@ impl NodeConfig {
                 timing: timing?,
                 users: base.join(USERS_FILE),
                 webhooks: base.join(WEBHOOKS_FILE),
+                saved: base.join(SAVED_DIRECTORY),
                 vault: base.join(VAULT_DIRECTORY),
                 channels: base.join(CHANNELS_DIRECTORY),
                 audit: base.join(AUDIT_DIRECTORY),

@@ -31,20 +31,38 @@ pub(crate) fn read<S, E: From<Error>>(
     Ok(state)
 }
 
+/// Passes every line that has a value to `visit`, and returns the format.
+pub(crate) fn read_lines(
+    source: &mut Source<'_>,
+    options: &Options,
+    mut visit: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
+) -> Result<Format, Error> {
+    check_separator(options)?;
+    let declared = declared(source)?;
+    let separator = options.separator.or(declared).unwrap_or(b'\t');
+    let mut parser = Parser::new(source, separator, if declared.is_some() { 2 } else { 1 })?;
+    while let Some(line) = parser.next()? {
+        visit(line.number, line.cells)?;
+    }
+    Ok(Format::Delimited(separator))
+}
+
+fn check_separator(options: &Options) -> Result<(), Error> {
+    if options.separator.is_none_or(is_separator) {
+        return Ok(());
+    }
+    let message =
+        "the separator must be an ASCII character other than a letter, digit, quote or line end";
+    Err(Error::new("bad-option", message, "pass a separator such as `;` with --separator"))
+}
+
 /// Chooses the separator that gives the most known headings, and then the most regular table.
 fn layout(
     source: &mut Source<'_>,
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
 ) -> Result<(u8, Headings), Error> {
-    if options.separator.is_some_and(|it| !is_separator(it)) {
-        let message = "the separator must be an ASCII character other than a letter, digit, quote or line end";
-        return Err(Error::new(
-            "bad-option",
-            message,
-            "pass a separator such as `;` with --separator",
-        ));
-    }
+    check_separator(options)?;
     let declared = declared(source)?;
     let first_line = options.heading_row.unwrap_or(if declared.is_some() { 2 } else { 1 });
     let candidates = options.separator.or(declared).map_or(SEPARATORS.to_vec(), |it| vec![it]);

@@ -33,6 +33,8 @@ const SIGNATURES: &[(&[u8], &str, &str)] = &[
 pub(crate) enum Kind {
     /// Text, with its encoding if the first bytes prove it.
     Text(Option<&'static Encoding>),
+    /// An XML document, with its encoding if the first bytes prove it.
+    Xml(Option<&'static Encoding>),
     Workbook(Format),
     /// A table in a format that is not read, with the error that says so.
     OtherTable(Error),
@@ -74,7 +76,7 @@ impl Kind {
             return Err(unsupported("an HTML page", SAVE));
         }
         if begins(&["<?xml", "<!"]) || (begins(&["<"]) && text.contains("</")) {
-            return Err(unsupported("an XML document", SAVE));
+            return Ok(Kind::Xml(marked));
         }
         // One stray control character does not make a file binary.
         let controls = text.bytes().filter(|it| matches!(it, 0..=8 | 14..=25)).count();
@@ -87,6 +89,10 @@ impl Kind {
 
 pub(crate) fn unsupported(what: &str, hint: &str) -> Error {
     Error::new("unsupported-file", format!("the file is {what}, which cannot be imported"), hint)
+}
+
+pub(crate) fn unsupported_xml() -> Error {
+    unsupported("an XML document", SAVE)
 }
 
 /// Recognizes UTF-16 without a byte order mark by the zero bytes of its ASCII characters.

@@ -5,6 +5,8 @@
 //! [`Row`]. The formats are delimited text, XLSX, XLS, ODS, JSON and JSON Lines. A [`Cell`] holds a value as its author
 //! sees it. The caller knows the type of each column, and converts cells with a [`Spelling`].
 //!
+//! [`read_lines`] serves files that may have no headings, and [`xml_elements`] serves XML messages.
+//!
 //! A fault has one of three sizes: an [`Error`] refuses the file, [`Row::problem`] marks a row, and a [`Misread`]
 //! refuses a value.
 //!
@@ -31,15 +33,19 @@ mod table;
 mod text;
 mod values;
 mod workbook;
+mod xml;
 
 use std::io::{Cursor, Read, Seek, SeekFrom};
 
 pub use error::Error;
 pub use formula::harmless;
-use kind::Kind;
+use kind::{Kind, unsupported, unsupported_xml};
 pub use table::{Cell, Format, Head, Options, Row, RowKind, Shown};
 use text::Source;
-pub use values::{DayOrder, DecimalSign, Evidence, Misread, Spelling, ascii, composed, fold};
+pub use values::{
+    DayOrder, DecimalSign, Evidence, Finding, Misread, Spelling, ascii, composed, fold,
+};
+pub use xml::{Element, xml_elements};
 
 /// Largest file, in bytes.
 pub const MAX_FILE_BYTES: u64 = 2 << 30;
@@ -74,18 +80,14 @@ pub fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    if input.seek(SeekFrom::End(0)).map_err(Error::io)? > MAX_FILE_BYTES {
-        return Err(
-            Error::too_large(format!("the file has more than {MAX_FILE_BYTES} bytes")).into()
-        );
-    }
     let mut position = 0;
     let row = |state: &mut S, found: Row| {
         position += 1;
         row(state, Row { position, ..found })
     };
-    match Kind::of(&mut input)? {
+    match kind_of(&mut input)? {
         Kind::Workbook(format) => workbook::read(input, format, options, &is_known, start, row),
+        Kind::Xml(_) => Err(unsupported_xml().into()),
         Kind::OtherTable(error) => Err(error.into()),
         Kind::Text(marked) => {
             let (encoding, encoding_guessed) = encoding::choose(&mut input, marked, options)?;
@@ -98,6 +100,48 @@ pub fn read<S, E: From<Error>>(
             }
         }
     }
+}
+
+/// Passes the number and the cells of every line that has a value to `line`, and returns a [`Head`] without headings.
+///
+/// Text is split at the separator that the options or the file's `sep=` line name, or else at tabs. `is_known` only
+/// helps to find the sheet of a workbook.
+///
+/// # Errors
+/// If the file is neither delimited text nor a workbook, if it exceeds a limit, or if `line` fails.
+pub fn read_lines(
+    mut input: impl Read + Seek,
+    options: &Options,
+    is_known: impl Fn(&str) -> bool,
+    line: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
+) -> Result<Head, Error> {
+    match kind_of(&mut input)? {
+        Kind::Workbook(format) => workbook::read_lines(input, format, options, &is_known, line),
+        Kind::Xml(_) => Err(unsupported_xml()),
+        Kind::OtherTable(error) => Err(error),
+        Kind::Text(marked) => {
+            let (encoding, encoding_guessed) = encoding::choose(&mut input, marked, options)?;
+            let mut source = Source { input: &mut input, encoding };
+            if json::begins(&mut source)? {
+                return Err(unsupported("a JSON document", "save the list as text, CSV or XLSX"));
+            }
+            let format = delimited::read_lines(&mut source, options, line)?;
+            Ok(Head {
+                format,
+                encoding: Some(encoding.name()),
+                encoding_guessed,
+                ..Head::default()
+            })
+        }
+    }
+}
+
+/// Recognizes a file that is within the limit of size.
+fn kind_of(input: &mut (impl Read + Seek)) -> Result<Kind, Error> {
+    if input.seek(SeekFrom::End(0)).map_err(Error::io)? > MAX_FILE_BYTES {
+        return Err(Error::too_large(format!("the file has more than {MAX_FILE_BYTES} bytes")));
+    }
+    Kind::of(input)
 }
 
 /// Splits a file into JSON documents, each with the line on which it starts.
@@ -113,6 +157,7 @@ pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
     let mut input = Cursor::new(bytes);
     let marked = match Kind::of(&mut input)? {
         Kind::Text(marked) => marked,
+        Kind::Xml(_) => return Err(unsupported_xml()),
         Kind::Workbook(_) => return Err(table(import)),
         Kind::OtherTable(error) => return Err(table(&error.hint)),
     };

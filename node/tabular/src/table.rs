@@ -34,6 +34,8 @@ pub enum Format {
     Json,
     /// One JSON object on each line.
     JsonLines,
+    /// An XML document, from whose elements the caller of [`xml_elements`](crate::xml_elements) built the table.
+    Xml,
 }
 
 impl fmt::Display for Format {
@@ -49,6 +51,7 @@ impl fmt::Display for Format {
             Format::Ods => "OpenDocument spreadsheet",
             Format::Json => "JSON",
             Format::JsonLines => "JSON Lines",
+            Format::Xml => "XML",
         })
     }
 }

@@ -163,18 +163,27 @@ impl Client {
         mode: BatchMode,
         wait: Option<Duration>,
     ) -> Result<BatchAnswer, ClientError> {
-        #[derive(Serialize)]
-        struct Form<'a> {
-            rows: Vec<WithRfcOption<'a, BatchRow>>,
-            mode: BatchMode,
-        }
         let rows = rows.iter().map(|request| WithRfcOption {
             request,
             accept_irregular_rfc: self.accept_irregular_rfc
                 && matches!(request, BatchRow::Certify(_)),
         });
-        let rows = rows.collect();
-        self.post(&["v1", "aeo", "authorizations", "batch"], wait, &Form { rows, mode }).await
+        self.aeo_batch_of(&rows.collect::<Vec<_>>(), mode, wait).await
+    }
+
+    /// Like [`Client::aeo_batch`], with rows that serialize as the API's rows. They can have the fields that
+    /// [`BatchRow`] lacks, such as `follows`.
+    ///
+    /// # Errors
+    /// If the request as a whole was refused.
+    pub async fn aeo_batch_of(
+        &self,
+        rows: &[impl Serialize],
+        mode: BatchMode,
+        wait: Option<Duration>,
+    ) -> Result<BatchAnswer, ClientError> {
+        let form = serde_json::json!({ "rows": rows, "mode": mode });
+        self.post(&["v1", "aeo", "authorizations", "batch"], wait, &form).await
     }
 
     /// What an identifier leads to: operators with all their authorizations, directly and by aliases.

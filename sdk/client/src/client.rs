@@ -435,7 +435,7 @@ pub(crate) async fn accepted(response: Response) -> Result<Response, ClientError
     }
 }
 
-async fn decode<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
+pub(crate) async fn decode<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
     let (status, url) = (response.status().as_u16(), response.url().clone());
     let body = response.bytes().await?;
     json::observe(&body);

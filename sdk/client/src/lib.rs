@@ -34,6 +34,7 @@ mod library;
 mod proof;
 mod proxy;
 mod records;
+mod register;
 mod search;
 mod signer;
 mod sse;

@@ -6,8 +6,8 @@ use crate::{
     client::Client,
     error::ClientError,
     types::{
-        Asked, DetailedFound, DetailedList, DetailedNumber, DetailedPending, EligibilityAnswer,
-        ExchangeStatus, ListFilter, SearchAnswer,
+        Asked, DetailedFound, DetailedList, DetailedNumber, DetailedPending, DetailedSearch,
+        EligibilityAnswer, ExchangeStatus, ListFilter, SearchAnswer,
     },
 };
 
@@ -19,6 +19,18 @@ impl Client {
     /// # Errors
     /// See [`ClientError`].
     pub async fn search(&self, text: &str, limit: u32) -> Result<SearchAnswer, ClientError> {
+        self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
+    }
+
+    /// [`Client::search`] with similar names, and the flaw of a mistyped identifier.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn search_in_detail(
+        &self,
+        text: &str,
+        limit: u32,
+    ) -> Result<DetailedSearch, ClientError> {
         self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
     }
 

@@ -12,6 +12,7 @@ mod governance;
 mod library;
 mod losses;
 mod records;
+mod register;
 mod scores;
 mod search;
 mod tables;
@@ -63,6 +64,11 @@ pub use records::{
     KeptRecord, Partner, PendingRecord, PendingRecords, PublicRecord, ReadBy, Reads, RecordFilter,
     RecordOpening, RecordScope, RecordVersion, RecordsAnswer, Sharing, ToldReading, ToldReads,
     VersionsAnswer,
+};
+pub use register::{
+    AuthorizationRow, CheckedDeclaration, CheckedDeclarations, CheckedEntry, CheckedList,
+    CheckedRow, DeclaredOperator, DetailedSearch, Flaw, ListCheck, MraDecision, RegisterPage,
+    RegisterQuery, RegisterRow, StatusChange, StatusChanges, WatchList,
 };
 pub use scores::{
     AtStake, DetailedReason, DetailedScore, DetailedScores, ModelHealth, ModelWarning, ThreatScore,

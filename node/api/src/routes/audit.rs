@@ -1,21 +1,24 @@
 //! The audit trail, for auditors.
 
 use axum::{Json, extract::State};
-use precinto_protocol::identity::Role;
+use precinto_protocol::{aeo::normalize_number, identity::Role};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::common::fields::read_limit;
+use super::{common::fields::read_limit, filters::check_member};
 use crate::{
     audit::{Entry, Kind, Search},
     auth::Caller,
     codes,
-    error::ApiError,
+    error::{ApiError, Cause},
     extract::ApiQuery,
     reading::Reading,
     state::AppState,
 };
+
+/// Subjects of one search: the authorizations, lookup tags and records of a company.
+const MAX_SUBJECTS: usize = 32;
 
 /// Which lines.
 #[derive(Deserialize, IntoParams)]
@@ -28,6 +31,12 @@ pub(crate) struct AuditParams {
     from_ms: Option<u64>,
     /// Only entries before this time, Unix time in milliseconds.
     to_ms: Option<u64>,
+    /// Only entries that name one of these subjects, separated by commas: the id of a record, the lookup tag of an
+    /// operator, or an authorization as `member/number`. The entry of a list without a search names no subject.
+    subject: Option<String>,
+    /// `true`: list the newest entry first. Repeat this parameter with `after`.
+    #[serde(default)]
+    newest_first: bool,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     after: Option<String>,
     /// Maximum page size: up to 100, default 50.
@@ -37,8 +46,8 @@ pub(crate) struct AuditParams {
 /// A page of the audit trail.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct AuditAnswer {
-    /// The entries, oldest first. A page may be short or empty before the end: continue while `next` is
-    /// present.
+    /// The entries, oldest first unless `newest_first` is set. A page may be short or empty before the end:
+    /// continue while `next` is present.
     entries: Vec<Entry>,
     /// Value of `after` for the next page; absent at the end of the audit trail.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -91,11 +100,14 @@ async fn search(
 ) -> Result<Json<AuditAnswer>, ApiError> {
     caller.require(Role::Auditor)?;
     let after = params.after.as_deref().map(str::parse).transpose();
-    let after = after.map_err(|rule| ApiError::parameter("after", rule))?.unwrap_or_default();
+    let after = after.map_err(|rule| ApiError::parameter("after", rule))?;
+    let subjects = read_subjects(&state, params.subject.as_deref()).await?;
     let known = params.account.as_ref().filter(|it| state.accounts.exists(it));
     let asked = json!({
         "account": known, "from_ms": params.from_ms, "to_ms": params.to_ms,
         "after": params.after,
+        // Only their number: a subject is searched text, and this entry would match every later search.
+        "subjects": Some(subjects.len()).filter(|it| *it > 0),
     });
     let search = Search {
         kind,
@@ -103,13 +115,20 @@ async fn search(
         from_ms: params.from_ms.unwrap_or(0),
         to_ms: params.to_ms.unwrap_or(u64::MAX),
         limit: read_limit(params.limit)? as usize,
+        subjects,
     };
     if search.to_ms <= search.from_ms {
-        return Err(ApiError::parameter("to_ms", "must be after `from_ms`"));
+        let error = ApiError::parameter("to_ms", "must be after `from_ms`");
+        return Err(error.because(Cause::EndsBeforeStart));
     }
     let unknown = search.account.clone().filter(|it| !state.accounts.exists(it));
     let directory = state.trail.directory().to_owned();
-    let found = tokio::task::spawn_blocking(move || search.run(&directory, after)).await;
+    let newest_first = params.newest_first;
+    let run = move || match newest_first {
+        true => search.run_backwards(&directory, after),
+        false => search.run(&directory, after.unwrap_or_default()),
+    };
+    let found = tokio::task::spawn_blocking(run).await;
     let found = found.expect("searching does not panic").map_err(|error| {
         tracing::error!(%error, "failed to read the audit trail");
         ApiError::new(
@@ -133,4 +152,32 @@ async fn search(
         head_seq: head.seq,
         head_hash: head.hash.to_hex(),
     }))
+}
+
+/// Reads the parameter `subject` into the spellings of the trail.
+async fn read_subjects(state: &AppState, list: Option<&str>) -> Result<Vec<String>, ApiError> {
+    let invalid = || {
+        let rule = format!(
+            "must be up to {MAX_SUBJECTS} record ids, lookup tags or authorizations (member/number)"
+        );
+        ApiError::parameter("subject", rule)
+    };
+    let texts: Vec<&str> = list.into_iter().flat_map(|it| it.split(',')).map(str::trim).collect();
+    if texts.len() > MAX_SUBJECTS {
+        return Err(invalid());
+    }
+    let mut subjects = Vec::new();
+    for text in texts {
+        let is_id = [32, 64].contains(&text.len()) && text.bytes().all(|it| it.is_ascii_hexdigit());
+        match text.split_once('/') {
+            Some((member, number)) => {
+                check_member(&*state.node, "subject", Some(member)).await?;
+                let number = normalize_number(number).ok_or_else(invalid)?;
+                subjects.push(format!("{member}/{number}"));
+            }
+            None if is_id => subjects.push(text.to_ascii_lowercase()),
+            None => return Err(invalid()),
+        }
+    }
+    Ok(subjects)
 }

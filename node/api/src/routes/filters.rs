@@ -4,7 +4,10 @@
 use precinto_protocol::{identity::MemberId, proof::Removals};
 use precinto_records::nearest;
 
-use crate::{error::ApiError, port::NodePort};
+use crate::{
+    error::{ApiError, Cause},
+    port::NodePort,
+};
 
 /// Known values that an error lists in full.
 const MAX_LISTED: usize = 20;
@@ -37,7 +40,8 @@ pub(super) async fn check_parties(
 ) -> Result<(), ApiError> {
     let members: Vec<_> = node.members().await?.into_iter().map(|it| it.id).collect();
     let Some(party) = parties.iter().find(|it| !members.contains(it)) else { return Ok(()) };
-    Err(ApiError::field("parties", unknown(party, "a member of this channel", &members)))
+    Err(ApiError::field("parties", unknown(party, "a member of this channel", &members))
+        .because(Cause::UnknownValue))
 }
 
 /// Refuses a `contract` parameter that names no installed contract.
@@ -59,7 +63,9 @@ pub(super) fn check_known(
 ) -> Result<(), ApiError> {
     match known.iter().any(|it| it.as_ref() == value) {
         true => Ok(()),
-        false => Err(ApiError::parameter(name, unknown(value, what, known))),
+        false => {
+            Err(ApiError::parameter(name, unknown(value, what, known)).because(Cause::UnknownValue))
+        }
     }
 }
 
@@ -77,7 +83,8 @@ pub(super) fn unknown(value: &str, what: &str, known: &[impl AsRef<str>]) -> Str
 /// Refuses an inclusive range of times that ends before it starts. Each bound has the name of its parameter.
 pub(super) fn check_range(from: (&str, u64), until: (&str, u64)) -> Result<(), ApiError> {
     if until.1 < from.1 {
-        return Err(ApiError::parameter(until.0, format!("must not be before `{}`", from.0)));
+        return Err(ApiError::parameter(until.0, format!("must not be before `{}`", from.0))
+            .because(Cause::EndsBeforeStart));
     }
     Ok(())
 }

@@ -23,9 +23,11 @@ mod identities;
 pub(crate) mod imports;
 mod ledger;
 mod library;
+pub(crate) mod mappings;
 mod network;
 mod receipts;
 mod records;
+mod register;
 mod search;
 mod session;
 mod sso;
@@ -127,6 +129,10 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::pending::list))
         .routes(routes!(aeo::benefit::benefit))
         .routes(routes!(aeo::eligibility::eligibility))
+        .routes(routes!(register::check::check))
+        .routes(routes!(register::declarations::check))
+        .routes(routes!(register::list::list))
+        .routes(routes!(register::changes::list))
         .routes(routes!(search::search))
         .routes(routes!(documents::list::list))
         .routes(routes!(documents::queries::show))
@@ -194,6 +200,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::mras::accept))
         .routes(routes!(aeo::mras::leave))
         .routes(routes!(aeo::tags::tags))
+        .routes(routes!(register::watch::show, register::watch::change))
+        .routes(routes!(register::changes::dismiss))
         .routes(routes!(documents::commands::revoke))
         .routes(routes!(documents::commands::cancel_movement))
         .routes(routes!(agreements::propose, agreements::list))
@@ -204,6 +212,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(exchange::rotate_key))
         .routes(routes!(files::show))
         .routes(routes!(files::add))
+        .routes(routes!(mappings::list, mappings::save))
+        .routes(routes!(mappings::delete))
         .routes(routes!(uploads::list))
         .routes(routes!(uploads::remove))
         .routes(routes!(tables::publish, tables::list))
@@ -268,6 +278,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(users::reset_password))
         .routes(routes!(users::add_token))
         .routes(routes!(users::revoke_token))
+        .routes(routes!(imports::templates::show))
 }
 
 /// Routes that begin a login.

@@ -15,20 +15,22 @@ use precinto_protocol::{
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType, Terms, equivalent_identifier};
+use precinto_records::{Facts, NOTARIZED, RecordType, Terms};
+use precinto_register::Readings;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
     aeo::{
-        IdentifierAnswer, fields,
+        IdentifierAnswer,
         list::next_change,
         names::{Names, key, may_read},
     },
     common::calls::{ask, ask_contract},
     filters,
     records::note_reads,
+    register::rows::FlawAnswer,
 };
 use crate::{
     auth::Caller,
@@ -62,6 +64,11 @@ pub(crate) struct SearchParams {
 pub(crate) struct SearchAnswer {
     /// Authorizations: first the matches by number or identifier, then the matches by name.
     operators: Vec<OperatorHit>,
+    /// Authorizations whose name only resembles the text: it has another legal form, or up to two typing errors.
+    similar: Vec<OperatorHit>,
+    /// Present if no operator matches, and the text seems to be a mistyped identifier.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    flaw: Option<FlawAnswer>,
     /// Private records.
     records: Vec<RecordHit>,
     /// Ids of transactions.
@@ -120,8 +127,9 @@ struct RecordHit {
 
 /// Searches operators, records, transactions, blocks and documents.
 ///
-/// The text may be: the beginnings of words in an operator's name (accents and case are ignored); an
-/// operator's identifier, with or without its scheme; an authorization number; a consignment's
+/// The text may be: the beginnings of words in an operator's name (accents, case and the spelling of a
+/// legal form are ignored), or a part of a Chinese, Japanese, Korean, Thai or Arabic word; an
+/// operator's identifier, with or without its scheme, register or country; an authorization number; a consignment's
 /// identifier; the reference of a control result or scan; the id of a record or transaction; the digest of a
 /// document; or a block height. An operator's identifier also finds the control results that name it.
 /// Names and records are returned only to roles that may read them, and
@@ -147,7 +155,12 @@ pub(crate) async fn search(
     }
     let members = filters::members(&*state.node).await?;
     let read_ms = AsOf::newest(&*state.node).await?.time_ms;
+    let countries: Vec<_> = state.node.members().await?.into_iter().map(|it| it.country).collect();
+    let Readings { identifiers, number, flaw, .. } = Readings::of(text, &countries);
     let mut search = Search {
+        identifiers: identifiers.concat(),
+        number,
+        similar: Vec::new(),
         state: &state,
         caller: &caller,
         text,
@@ -160,13 +173,20 @@ pub(crate) async fn search(
     let more = search.more || operators.len() > limit || records.len() > limit;
     operators.truncate(limit);
     records.truncate(limit);
-    let changes_ms = next_change(&*state.node, &operators, read_ms).await?;
+    let mut similar = Vec::new();
+    for (member, number) in std::mem::take(&mut search.similar) {
+        similar.extend(
+            search.authorization(member, number).await?.filter(|it| !operators.contains(it)),
+        );
+    }
+    let shown = [&operators[..], &similar].concat();
+    let changes_ms = next_change(&*state.node, &shown, read_ms).await?;
     let (transactions, documents) = search.digests().await?;
     let mut blocks = Vec::new();
     if let Some(height) = height.filter(|it| it <= &*state.node.heights().borrow()) {
         blocks.extend(state.node.block(height).await?.map(|_| height));
     }
-    let keys: Vec<_> = operators.iter().map(|it| key(&it.authorization)).collect();
+    let keys: Vec<_> = shown.iter().map(|it| key(&it.authorization)).collect();
     // The text may be a name or an identifier, so the trail has what was found instead.
     let asked = json!({
         "authorizations": keys.iter().map(|(a, b)| format!("{a}/{b}")).collect::<Vec<_>>(),
@@ -174,7 +194,7 @@ pub(crate) async fn search(
         "transactions": transactions, "documents": documents,
     });
     let names = Names::read(&state, &caller, true, keys).await;
-    let results = operators.len() + records.len() + transactions.len() + documents.len();
+    let results = shown.len() + records.len() + transactions.len() + documents.len();
     reading.record(names.audited(asked), None, results + blocks.len())?;
     let names = names.reported(&state, &caller).await;
     for same in records.chunk_by(|a, b| a.0 == b.0) {
@@ -182,11 +202,11 @@ pub(crate) async fn search(
         note_reads(&*state.records, Reader::of(&caller), same[0].0, &read).await?;
     }
     let removals = filters::removals(&*state.node).await?;
+    let hit = |it| OperatorHit::new(it, &names, &removals);
     Ok(Json(SearchAnswer {
-        operators: operators
-            .into_iter()
-            .map(|it| OperatorHit::new(it, &names, &removals))
-            .collect(),
+        flaw: flaw.filter(|_| operators.is_empty()).map(Into::into),
+        operators: operators.into_iter().map(hit).collect(),
+        similar: similar.into_iter().map(hit).collect(),
         records: records.into_iter().map(RecordHit::from).collect(),
         transactions,
         blocks,
@@ -234,6 +254,11 @@ struct Search<'a> {
     state: &'a AppState,
     caller: &'a Caller,
     text: &'a str,
+    /// The identifiers and the authorization number that the text may be.
+    identifiers: Vec<(Scheme, String)>,
+    number: Option<String>,
+    /// The authorizations with a similar name.
+    similar: Vec<(MemberId, String)>,
     limit: usize,
     members: Vec<MemberId>,
     more: bool,
@@ -244,12 +269,12 @@ impl Search<'_> {
     /// Finds authorizations by number, identifier and name.
     async fn operators(&mut self) -> Result<Vec<StandingAuthorization>, ApiError> {
         let (node, mut found) = (&*self.state.node, Vec::new());
-        if let Ok(number) = fields::number(self.text) {
+        if let Some(number) = &self.number {
             for member in &self.members {
                 found.extend(self.authorization(member.clone(), number.clone()).await?);
             }
         }
-        let identifiers = operator_identifiers(self.text);
+        let identifiers = self.identifiers.clone();
         for (scheme, identifier) in &identifiers {
             let tag = node.lookup_tag(*scheme, identifier);
             let query = FindQuery { tag, viewer: Some(node.member()), as_of: None };
@@ -290,6 +315,7 @@ impl Search<'_> {
         self.more |= named.more;
         self.indexing |= named.indexing;
         found.extend(named.authorizations);
+        self.similar = named.similar;
         Ok(found)
     }
 
@@ -320,7 +346,7 @@ impl Search<'_> {
         }
         for of in [RecordType::ControlResult, RecordType::ReferenceData] {
             if may_read(self.state, self.caller, of).await {
-                for terms in record_terms(of, self.text) {
+                for terms in record_terms(of, self.text, &self.identifiers) {
                     found.extend(self.find(of, terms).await?.into_iter().map(|it| (of, it)));
                 }
             }
@@ -337,6 +363,7 @@ impl Search<'_> {
             limit: self.limit + 1,
             purpose: None,
             changed_since: None,
+            oldest_first: false,
         };
         let found = match self.state.records.find(of, question).await {
             Err(error) if error.code == codes::INDEX_INCOMPLETE => {
@@ -364,28 +391,8 @@ impl Search<'_> {
     }
 }
 
-/// Returns the normalized identifier in each scheme that accepts the text.
-fn operator_identifiers(text: &str) -> Vec<(Scheme, String)> {
-    let named = text.split_once([' ', ':']).and_then(|(scheme, identifier)| {
-        Some((scheme.to_ascii_lowercase().parse::<Scheme>().ok()?, identifier))
-    });
-    let candidates = Scheme::ALL.iter().map(|scheme| (*scheme, text)).chain(named);
-    let normalize = |(scheme, text): (Scheme, &str)| {
-        // Other punctuation becomes a dot, because the grouping shows whether an identifier is complete.
-        let dotted = || text.replace(|it: char| !it.is_alphanumeric() && !"&-".contains(it), ".");
-        let identifier =
-            scheme.normalize_lenient(text).or_else(|_| scheme.normalize_lenient(&dotted()));
-        Some((scheme, identifier.ok()?))
-    };
-    let mut found: Vec<_> = candidates.filter_map(normalize).collect();
-    let equivalents: Vec<_> =
-        found.iter().filter_map(|it| equivalent_identifier(it.0, &it.1)).collect();
-    found.extend(equivalents);
-    distinct(found, Clone::clone)
-}
-
 /// Returns the alternative search terms of a control result or scan.
-fn record_terms(of: RecordType, text: &str) -> Vec<Terms> {
+fn record_terms(of: RecordType, text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
     let mut all = Vec::new();
     for reference in distinct(vec![text.to_owned(), text.to_uppercase()], String::clone) {
         all.push_mut(Terms::default()).reference(&reference);
@@ -399,7 +406,6 @@ fn record_terms(of: RecordType, text: &str) -> Vec<Terms> {
             }
         }
     }
-    let operators = operator_identifiers(text);
     if of == RecordType::ControlResult && !operators.is_empty() {
         let terms = all.push_mut(Terms::default());
         operators.iter().for_each(|(scheme, it)| terms.operator(*scheme, it));

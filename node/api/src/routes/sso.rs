@@ -29,7 +29,7 @@ use crate::{
 /// Groups that the log lists for a person without a role.
 const LOGGED_GROUPS: usize = 20;
 
-/// The node's single sign-on.
+/// What a login page needs: the node's single sign-on, and its member.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct SsoAnswer {
     /// Whether single sign-on is configured.
@@ -38,6 +38,22 @@ pub(crate) struct SsoAnswer {
     name: Option<String>,
     /// URL at which a login must start, because the provider redirects to it; null if single sign-on is off.
     public_url: Option<String>,
+    /// The member that runs the node; absent if the node's ledger does not list that member.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    member: Option<NodeMemberAnswer>,
+    /// Whether nobody can log in: single sign-on is off, and no enabled account has a password.
+    needs_first_login: bool,
+}
+
+/// The member that runs a node.
+#[derive(Serialize, ToSchema)]
+struct NodeMemberAnswer {
+    /// Id of the member.
+    id: String,
+    /// Official name.
+    name: String,
+    /// ISO 3166-1 alpha-2 code.
+    country: String,
 }
 
 /// A started login.
@@ -59,17 +75,23 @@ pub(crate) struct SsoFinishForm {
     iss: Option<String>,
 }
 
-/// Returns whether the node offers single sign-on.
+/// Returns the node's member, and the ways to log in.
 #[utoipa::path(
     get, path = "/v1/sso", operation_id = "show_sso", tag = "session", security(()),
-    responses((status = 200, description = "The node's single sign-on", body = SsoAnswer)),
+    responses((status = 200, description = "The node's member and single sign-on", body = SsoAnswer)),
 )]
 pub(crate) async fn show(State(state): State<AppState>) -> Json<SsoAnswer> {
     let settings = state.sso.as_ref().map(Sso::settings);
+    // The node logs the error. An unreadable ledger must not hide the login form.
+    let members = state.node.members().await.unwrap_or_default();
+    let own = members.into_iter().find(|it| it.id == state.node.member());
+    let has_login = state.accounts.list().iter().any(|it| it.has_password() && !it.is_disabled());
     Json(SsoAnswer {
         enabled: settings.is_some(),
         name: settings.map(|it| it.name.clone()),
         public_url: settings.map(|it| it.public_url.clone()),
+        member: own.map(|it| NodeMemberAnswer { id: it.id, name: it.name, country: it.country }),
+        needs_first_login: settings.is_none() && !has_login,
     })
 }
 

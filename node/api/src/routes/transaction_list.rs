@@ -1,22 +1,39 @@
 //! The list of executed transactions.
 
+use std::collections::BTreeSet;
+
 use axum::{Json, extract::State};
-use precinto_protocol::outcome::Outcome;
+use precinto_protocol::{
+    aeo::{Mra, PendingAction, Transition},
+    agreements::{Agreement, Destruction},
+    cbor::decode,
+    documents::{DocumentChange, Moved},
+    governance::ProposalEvent,
+    identity::MemberId,
+    outcome::{Event, Outcome},
+    tables::{COMMON, TableVersion},
+};
+use precinto_records::{Facts, NOTARIZED, RecordType, contract, decode_version};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
+    aeo::names::Names,
     common::fields::read_limit,
     filters::{check_contract, check_member, check_range},
 };
 use crate::{
+    auth::Caller,
     error::ApiError,
     extract::ApiQuery,
     reading::Reading,
     search::{TransactionFilter, TransactionOutline},
     state::AppState,
 };
+
+/// Length of a subject's id or member, in bytes. The built-in contracts stay within it, but their upgrades might not.
+const MAX_SUBJECT_BYTES: usize = 64;
 
 /// Filters and page of the list.
 #[derive(Deserialize, IntoParams)]
@@ -33,6 +50,10 @@ pub(crate) struct TransactionListParams {
     from_ms: Option<u64>,
     /// Latest ledger time, Unix time in milliseconds.
     until_ms: Option<u64>,
+    /// `true`: add the operator's name to each subject that has a `number`, if the caller may read the name. The
+    /// reads are reported to the owners.
+    #[serde(default)]
+    names: bool,
     /// Pagination cursor: `next` from the previous page. Repeat the filters.
     cursor: Option<String>,
     /// Maximum page size: up to 100, default 50.
@@ -75,18 +96,125 @@ struct ListedTransaction {
     /// Error code, if the transaction was rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<String>,
+    /// What the transaction is about. Absent if it was rejected, and for calls without such a subject, such as
+    /// changes of keys and calls of custom contracts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subject: Option<TransactionSubject>,
+}
+
+/// What a committed transaction is about.
+#[derive(Default, Serialize, ToSchema)]
+struct TransactionSubject {
+    /// `authorization`, `arrangement`, `agreement`, `table`, `document`, `proposal` or `record`. Later releases may
+    /// add kinds.
+    kind: &'static str,
+    /// Number of the authorization or proposal, name of the table, digest of the document, or id of the arrangement,
+    /// agreement or record.
+    id: String,
+    /// The member that granted the authorization, or owns the table or record. Absent for a common table.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    member: Option<String>,
+    /// Type of the record.
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    record_type: Option<&'static str>,
+    /// Number of the authorization, also for the `aeo` record that has its details.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    number: Option<String>,
+    /// With `names=true`: the operator's present name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+}
+
+impl TransactionSubject {
+    /// Returns the subject of an event; `None` if this release cannot decode the event. Unlike a call's arguments,
+    /// events have passed the contract's validation.
+    fn of(event: &Event) -> Option<Self> {
+        let plain = |kind: &'static str, id: String| Self { kind, id, ..Self::default() };
+        let authorization = |member: MemberId, number: String| Self {
+            member: Some(member),
+            number: Some(number.clone()),
+            ..plain("authorization", number)
+        };
+        let record = |of: RecordType, owner: MemberId, id: String| Self {
+            member: Some(owner),
+            record_type: Some(of.name()),
+            ..plain("record", id)
+        };
+        let bytes = &event.payload[..];
+        let subject = match (event.contract.as_str(), event.topic.split_once('.')?.1) {
+            ("aeo", "proposed" | "declined") => {
+                let pending: PendingAction = decode(bytes).ok()?;
+                authorization(pending.member, pending.number)
+            }
+            ("aeo", "mra-proposed" | "mra-accepted" | "mra-left") => {
+                plain("arrangement", decode::<Mra>(bytes).ok()?.id)
+            }
+            ("aeo", _) => {
+                let changed = decode::<Transition>(bytes).ok()?.authorization;
+                authorization(changed.member, changed.number)
+            }
+            ("agreements", "destroyed") => {
+                let erased = decode::<Destruction>(bytes).ok()?.record;
+                record(erased.record_type, erased.owner, erased.id.to_string())
+            }
+            ("agreements", _) => plain("agreement", decode::<Agreement>(bytes).ok()?.id),
+            ("documents", "moved" | "movement-cancelled") => {
+                plain("document", decode::<Moved>(bytes).ok()?.movement.carnet.to_hex())
+            }
+            ("documents", _) => {
+                plain("document", decode::<DocumentChange>(bytes).ok()?.document.digest.to_hex())
+            }
+            ("governance", "proposal") => {
+                plain("proposal", decode::<ProposalEvent>(bytes).ok()?.proposal.to_string())
+            }
+            ("reference-tables", _) => {
+                let TableVersion { owner, name, .. } = decode(bytes).ok()?;
+                Self { member: Some(owner).filter(|it| it != COMMON), ..plain("table", name) }
+            }
+            (other, _) => {
+                let of = NOTARIZED.into_iter().find(|it| contract(*it) == Some(other))?;
+                let version = decode_version(of, bytes).ok()?;
+                let number = match version.facts {
+                    Facts::Details(facts) => Some(facts.number),
+                    _ => None,
+                };
+                Self { number, ..record(of, version.member, version.id.to_string()) }
+            }
+        };
+        let texts = [Some(&subject.id), subject.member.as_ref(), subject.number.as_ref()];
+        let is_short = texts.into_iter().flatten().all(|it| it.len() <= MAX_SUBJECT_BYTES);
+        is_short.then_some(subject)
+    }
+
+    /// Returns the member and number of the authorization, if the subject has one.
+    fn authorization(&self) -> Option<(MemberId, String)> {
+        self.member.clone().zip(self.number.clone())
+    }
 }
 
 impl From<TransactionOutline> for ListedTransaction {
     fn from(outline: TransactionOutline) -> ListedTransaction {
-        let TransactionOutline { id, position, time_ms, member, contract, method, outcome } =
+        let TransactionOutline { id, position, time_ms, member, contract, method, outcome, events } =
             outline;
+        // Side effects come first: the retirement of the previous model, or the cancellation of another proposal.
+        let subject = events.iter().rev().find_map(TransactionSubject::of);
         let (status, code) = match outcome {
             Outcome::Committed => ("committed", None),
             Outcome::Rejected { code } => ("rejected", Some(code)),
         };
         let (id, height, index) = (id.to_string(), position.height, position.index);
-        ListedTransaction { id, height, index, time_ms, member, contract, method, status, code }
+        ListedTransaction {
+            id,
+            height,
+            index,
+            time_ms,
+            member,
+            contract,
+            method,
+            status,
+            code,
+            subject,
+        }
     }
 }
 
@@ -100,6 +228,7 @@ impl From<TransactionOutline> for ListedTransaction {
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,
+    caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<TransactionListParams>,
 ) -> Result<Json<TransactionListAnswer>, ApiError> {
@@ -130,10 +259,89 @@ pub(crate) async fn list(
     check_range(("from_ms", filter.from_ms), ("until_ms", filter.until_ms))?;
     let history_from = Some(state.node.first_height().await?).filter(|first| *first > 1);
     let page = state.search.transactions(filter).await?;
-    reading.record(asked, None, page.transactions.len())?;
+    let mut transactions: Vec<_> =
+        page.transactions.into_iter().map(ListedTransaction::from).collect();
+    let of: BTreeSet<_> =
+        transactions.iter().filter_map(|it| it.subject.as_ref()?.authorization()).collect();
+    let names = Names::read(&state, &caller, params.names, of.into_iter().collect()).await;
+    reading.record(names.audited(asked), None, transactions.len())?;
+    let names = names.reported(&state, &caller).await;
+    for subject in transactions.iter_mut().filter_map(|it| it.subject.as_mut()) {
+        let details = subject.authorization().and_then(|(member, it)| names.get(&member, &it));
+        subject.name = details.map(|it| it.name.clone());
+    }
     Ok(Json(TransactionListAnswer {
-        transactions: page.transactions.into_iter().map(ListedTransaction::from).collect(),
+        transactions,
         next: page.next.map(|it| it.to_string()),
         history_from,
     }))
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{
+        agreements::RecordRef, cbor::encode, governance::ProposalStatus, hash::Hash,
+        records::RecordId, transaction::TransactionId,
+    };
+    use serde_json::Value;
+
+    use super::*;
+    use crate::port::Cursor;
+
+    fn event(contract: &str, topic: &str, payload: Vec<u8>) -> Event {
+        Event { contract: contract.into(), topic: topic.into(), payload }
+    }
+
+    fn subject(events: Vec<Event>) -> Value {
+        let row = ListedTransaction::from(TransactionOutline {
+            id: TransactionId(Hash::ZERO),
+            position: Cursor { height: 1, index: 0 },
+            time_ms: 1,
+            member: "uy-dna".into(),
+            contract: "any".into(),
+            method: "any".into(),
+            outcome: Outcome::Committed,
+            events,
+        });
+        json!(row.subject)
+    }
+
+    fn proposal(proposal: u64) -> Vec<u8> {
+        encode(&ProposalEvent {
+            proposal,
+            change: "vote".into(),
+            status: ProposalStatus::Withdrawn,
+        })
+    }
+
+    fn erasure(owner: String) -> Event {
+        let record = RecordRef { owner, record_type: RecordType::Aeo, id: RecordId([0xab; 16]) };
+        let payload = Destruction { record, holder: "br-rfb".into(), declared_ms: 1, node: 2 };
+        event("agreements", "agreements.destroyed", encode(&payload))
+    }
+
+    #[test]
+    fn the_last_event_with_a_subject_names_it() {
+        let events = vec![
+            event("governance", "governance.proposal", proposal(3)),
+            event("governance", "governance.proposal", proposal(4)),
+            event("governance", "governance.node", Vec::new()),
+        ];
+        assert_eq!(subject(events), json!({ "kind": "proposal", "id": "4" }));
+        let record =
+            json!({ "kind": "record", "id": "ab".repeat(16), "member": "uy-dna", "type": "aeo" });
+        assert_eq!(subject(vec![erasure("uy-dna".into())]), record);
+    }
+
+    #[test]
+    fn an_undecodable_foreign_or_oversized_event_has_no_subject() {
+        for event in [
+            event("aeo", "aeo.suspended", vec![0xff; 9]),
+            event("control-results", "control-results.notarized", Vec::new()),
+            event("custom", "governance.proposal", proposal(3)),
+            erasure("x".repeat(MAX_SUBJECT_BYTES + 1)),
+        ] {
+            assert_eq!(subject(vec![event]), Value::Null);
+        }
+    }
 }

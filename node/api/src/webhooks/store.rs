@@ -3,9 +3,8 @@
 
 use std::{
     collections::BTreeMap,
-    fs::{self, File, OpenOptions},
-    io::{self, Write},
-    os::unix::fs::{OpenOptionsExt, PermissionsExt},
+    fs, io,
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     sync::{Mutex, MutexGuard, PoisonError},
 };
@@ -13,7 +12,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::signature;
-use crate::{clock::now_ms, port::Cursor};
+use crate::{clock::now_ms, json_file, port::Cursor};
 
 /// A webhook as it is stored.
 #[derive(Clone, Serialize, Deserialize)]
@@ -164,7 +163,7 @@ impl Store {
         for webhook in changed.values_mut() {
             webhook.previous.take_if(|it| it.until_ms <= now_ms());
         }
-        write(&self.path, &changed)
+        json_file::write(&self.path, &changed.values().collect::<Vec<_>>())
             .map_err(|error| StoreError::Io { path: self.path.clone(), error })?;
         *webhooks = changed;
         Ok(())
@@ -193,19 +192,6 @@ fn read(path: &Path) -> Result<BTreeMap<String, Webhook>, StoreError> {
         return Err(damaged(format!("webhook {} has an invalid secret", bad.id)));
     }
     Ok(webhooks.into_iter().map(|webhook| (webhook.id.clone(), webhook)).collect())
-}
-
-/// Writes beside it, syncs, and takes its place: a crash leaves the old file or the new one.
-fn write(path: &Path, webhooks: &BTreeMap<String, Webhook>) -> io::Result<()> {
-    let all: Vec<_> = webhooks.values().collect();
-    let text = serde_json::to_string_pretty(&all)?;
-    let beside = path.with_extension("new");
-    let mut file =
-        OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&beside)?;
-    file.write_all(text.as_bytes())?;
-    file.sync_all()?;
-    fs::rename(&beside, path)?;
-    File::open(path.parent().unwrap_or(Path::new(".")))?.sync_all()
 }
 
 mod cursor_text {

@@ -18,6 +18,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/agreements",
     "/v1/exchange",
     "/v1/aeo/mras",
+    "/v1/aeo/watch",
     "/v1/aeo/mras/abababababababababababababababababababababababababababababababab",
     "/v1/analytics/tables",
     "/v1/analytics/training",
@@ -143,6 +144,25 @@ async fn pages_follow_each_other_to_the_end() {
     assert_eq!(found, 5);
     for bad in ["after=x", "after=1-", "after=%2B1-2", "limit=0", "from_ms=-1", "who=olga"] {
         let answer = api.get(&format!("/v1/audit/reads?{bad}")).await;
+        answer.problem(400, "invalid-parameter");
+    }
+}
+
+#[tokio::test]
+async fn the_trail_is_listed_newest_first_and_by_subject() {
+    let api = api();
+    let ids = ["aa", "bb", "cc"].map(|it| it.repeat(16));
+    for id in &ids {
+        api.call(Method::GET, OFFICER, &format!("/v1/records/aeo/{id}"), None).await;
+    }
+    trail(&api, "reads", "account=olga", 3).await;
+    let query =
+        format!("newest_first=true&subject={},uy-dna/uy+1,{}", ids[0], ids[2].to_uppercase());
+    let lines = trail(&api, "reads", &query, 2).await;
+    let read: Value = lines.iter().map(|it| it["asked"]["id"].clone()).collect();
+    assert_eq!(read, json!([ids[2], ids[0]]));
+    for bad in ["", "Molino", "uy/UY-1", "uy-dna/", &["uy-dna/A"; 33].join(",")] {
+        let answer = api.get(&format!("/v1/audit/reads?subject={bad}")).await;
         answer.problem(400, "invalid-parameter");
     }
 }

@@ -15,7 +15,7 @@ use precinto_decoder::{Decoder, Entry, serve};
 use precinto_protocol::{
     aeo::{
         Action, StandingAuthorization,
-        query::{AsOf, FindAnswer, FoundOperator},
+        query::{AsOf, FindAnswer, FoundOperator, PendingPage},
     },
     hash::sha256,
 };
@@ -26,10 +26,12 @@ use tower::ServiceExt;
 use crate::{
     aeo_changes, aeo_queries,
     audit::trail,
+    fake::TIME_MS,
     support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, api, request},
 };
 
 const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/good/exporter.json");
+const MESSAGE: &str = include_str!("../../../import/tests/meaning/message.xml");
 const RESULTS: &str = "reference;kind;controlled;direction;transport_mode;hs_edition;selection/reason;\
                        controls/0;result;author/method;lines/0/line;lines/0/hs;lines/0/net_mass\n";
 const LIST: &str = "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish";
@@ -91,9 +93,15 @@ async fn every_bad_record_is_marked_and_the_others_can_be_filed() {
     for bad in &rows[1..] {
         assert!(bad["errors"][0].is_object() && bad["document"].is_null(), "{bad}");
     }
-    assert_eq!(rows[2]["errors"][0]["field"], "lines/0/net_mass");
+    let error = &rows[2]["errors"][0];
+    assert_eq!(
+        json!([error["code"], error["field"], error["value"]]),
+        json!(["ambiguous-number", "lines/0/net_mass", "24.000"])
+    );
+    assert!(error["hint"].as_str().unwrap().contains("the option `decimal = comma`"), "{error}");
     let faults = rows[4]["errors"].as_array().unwrap();
     assert!(faults.iter().all(|it| it["line"] == 7 && it["code"].is_string()), "{faults:?}");
+    assert!(faults.iter().any(|it| it["value"] == "2999-03-14T09:30:00Z"), "{faults:?}");
 
     let line = &trail(&api, "reads", "account=olga", 1).await[0];
     assert_eq!(line["asked"], json!({ "kind": "control-result", "bytes": file.len() }));
@@ -207,6 +215,138 @@ async fn authorizations_are_compared_with_the_ledger() {
     assert_eq!((&outdated["verdict"], outdated.get("request")), (&json!("conflict"), None));
     let newer = listed(&api, "UY-1", "2033-12-31", ("status", "valid")).await;
     assert_eq!(newer["request"]["follows"], 2);
+}
+
+#[tokio::test]
+async fn a_status_that_differs_becomes_a_guarded_request() {
+    let api = api();
+    api.node.answer("pending", &PendingPage { items: Vec::new(), next: Vec::new() });
+    let row_of = async |until: &str, status: &str| {
+        let row =
+            format!("uy-rut,214033020011,UY-1,AEOC,importer,2026-01-01,{until},yes,no,{status}");
+        let mut form = form(&format!("{LIST},status\n{row}\n"));
+        form["statuses"] = json!("criteria");
+        preview(&api, "authorizations", form).await.json()["rows"][0].clone()
+    };
+    aeo_changes::record(&api, &[]);
+    let suspended = row_of("2028-12-31", "suspended").await;
+    assert_eq!((&suspended["verdict"], suspended.get("request")), (&json!("status"), None));
+    let request = json!({ "action": "suspend", "number": "UY-1", "class": "criteria", "reference": "", "follows": 1 });
+    assert_eq!(suspended["status_change"]["request"], request);
+    let batch = json!({ "rows": [request] });
+    assert_eq!(api.post("/v1/aeo/authorizations/batch", batch).await.json()["accepted"], 1);
+
+    aeo_changes::record(&api, &[(Action::Suspend, TIME_MS)]);
+    let renewed = row_of("2030-12-31", "valid").await;
+    let (first, change) = (&renewed["request"], &renewed["status_change"]);
+    assert_eq!(
+        json!([renewed["verdict"], first["follows"], change["code"], change["request"]["follows"]]),
+        json!(["amend", 2, "reinstate", 3])
+    );
+    assert!(change["undoes"].is_string(), "{change}");
+    let mut wrong = form("a");
+    wrong["statuses"] = json!("because");
+    preview(&api, "authorizations", wrong).await.problem(400, "invalid-field");
+}
+
+/// Gives the node an empty ledger.
+fn without_authorizations(api: &Api) {
+    api.node.answer("number", &None::<StandingAuthorization>);
+    let as_of = AsOf { effective_ms: 0, recorded_ms: 0 };
+    api.node.answer("find", &FindAnswer { as_of, operators: Vec::new() });
+}
+
+#[tokio::test]
+async fn a_message_is_previewed_like_a_table() {
+    let api = api();
+    without_authorizations(&api);
+    let answer = preview(&api, "authorizations", form(MESSAGE)).await.json();
+    let row = &answer["rows"][0];
+    assert_eq!(
+        json!([
+            answer["format"],
+            row["verdict"],
+            row["request"]["number"],
+            row["request"]["consent"]
+        ]),
+        json!(["XML", "new", "WM-1", false])
+    );
+    assert_eq!(row["document"]["addresses"][0]["city"], "Paysandú");
+    let consent = json!({ "name": "consent", "required": false });
+    assert!(answer["fields"].as_array().unwrap().contains(&consent), "{answer}");
+    preview(&api, "control-result", form(MESSAGE)).await.problem(422, "bad-file");
+}
+
+#[tokio::test]
+async fn common_errors_and_notices_have_codes_and_name_no_flag() {
+    let api = api();
+    without_authorizations(&api);
+    let good = "uy-rut,214033020011,UY-1,AEOC,importer,2026-01-01,,yes,no\n";
+    for (from, to, code, field, value) in [
+        ("0011", "0012", "check-digit", "identifier", "214033020012"),
+        ("2026-01-01", "2026-02-30", "bad-date", "valid_from", "2026-02-30"),
+        ("2026-01-01", "04/05/2026", "ambiguous-date", "valid_from", "04/05/2026"),
+        ("yes", "", "missing", "consent", ""),
+        ("AEOC", "AEOX", "unknown-value", "types", "AEOX"),
+        ("AEOC", "AEOS", "repeated-number", "number", "UY-1"),
+    ] {
+        let file = format!("{LIST}\n{good}{}", good.replace(from, to));
+        let answer = preview(&api, "authorizations", form(&file)).await.json();
+        let error = &answer["rows"][1]["errors"][0];
+        assert_eq!(
+            json!([error["code"], error["field"], error["value"]]),
+            json!([code, field, value])
+        );
+        assert!(!answer.to_string().contains("--"), "{answer}");
+    }
+    let file = format!("{LIST}\n{}", good.replace("2026-01-01,", "04/05/2026,31/12/2028"));
+    let notice = &preview(&api, "authorizations", form(&file)).await.json()["notices"][0];
+    assert_eq!(
+        json!([notice["cause"], notice["value"], notice["line"]]),
+        json!(["day-first", "04/05/2026", 2])
+    );
+    let unfit = preview(&api, "declarations", form("a,b\n1,2\n")).await.json();
+    assert!(
+        unfit["problem"]["hint"].as_str().unwrap().ends_with("the option `defaults`"),
+        "{unfit}"
+    );
+}
+
+#[tokio::test]
+async fn every_template_imports() {
+    let api = api();
+    without_authorizations(&api);
+    for kind in ["authorizations", "control-result", "declarations"] {
+        let template = api.get(&format!("/v1/imports/{kind}/template")).await.json();
+        let line = |name: &str| {
+            serde_json::from_value::<Vec<String>>(template[name].clone()).unwrap().join(",")
+        };
+        let file = format!("{}\n{}\n", line("headings"), line("example"));
+        let answer = preview(&api, kind, form(&file)).await.json();
+        let row = &answer["rows"][0];
+        assert_eq!(
+            json!([row["errors"], answer["unread"], answer["notices"]]),
+            json!([[], [], null]),
+            "{answer}"
+        );
+        assert!(row["document"].is_object(), "{answer}");
+    }
+    api.get("/v1/imports/table/template").await.problem(400, "invalid-parameter");
+}
+
+#[tokio::test]
+async fn any_account_reads_the_entries_of_a_list() {
+    let api = api();
+    let mut list = form("Consignor\tConsignee\nLanas, S.A.\tHilos\n");
+    let answer = api.post_as(ADMIN, "/v1/imports/entries", list.clone()).await.json();
+    assert_eq!((&answer["problem"]["code"], &answer["rows"]), (&json!("bad-columns"), &json!([])));
+    assert_eq!(answer["columns"][1], json!({ "heading": "Consignee", "samples": ["Hilos"] }));
+    list["column"] = json!("Consignor");
+    let answer = api.post_as(AUDITOR, "/v1/imports/entries", list.clone()).await.json();
+    assert_eq!(answer["rows"], json!([{ "lines": [2], "errors": [], "entry": "Lanas, S.A." }]));
+    assert_eq!(answer["fields"][0]["column"], "Consignor");
+    preview(&api, "authorizations", list).await.problem(400, "invalid-field");
+    preview(&api, "entries", form(&"21\n".repeat(10_001))).await.problem(413, "too-many-items");
 }
 
 #[tokio::test]

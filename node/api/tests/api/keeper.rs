@@ -2,13 +2,14 @@
 //! person must approve.
 
 use std::sync::Mutex;
+use std::time::Duration;
 
 use precinto_api::{
     AnalyticsPort, BoxFuture, Checked, Comparison, ControlSummary, Coverage, Cursor, EventView,
-    ExchangeStatus, FileState, Filed, Holder, KeptRecord, LabelTable, LibraryPort, NameMatches,
-    NodeError, OperatorDetails, Partner, Pending, PendingPage, PortFuture, Proposed,
-    RecordQuestion, RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores,
-    SearchPort, Submission, Told, TransactionFilter, TransactionPage, Unfiled,
+    ExchangeStatus, FileState, Filed, Held, Holder, KeptRecord, LabelTable, LibraryPort,
+    NameMatches, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed, RecordQuestion,
+    RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores, SearchPort,
+    Submission, Told, TransactionFilter, TransactionPage, Unfiled,
 };
 use precinto_import::tables::{Contents, Correlation};
 use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
@@ -23,6 +24,7 @@ use precinto_protocol::{
     transaction::TransactionId,
 };
 use precinto_records::{Checker, Record, RecordType, Schema, Tables, encode_version};
+use precinto_register::{NameIndex, OperatorDetails, Register};
 use tokio::sync::watch;
 
 use crate::fake::TIME_MS;
@@ -411,6 +413,14 @@ impl AnalyticsPort for FakeKeeper {
 impl SearchPort for FakeKeeper {
     fn is_ready(&self) -> BoxFuture<'_, bool> {
         Box::pin(async { true })
+    }
+
+    fn register(&self) -> PortFuture<'_, Held<Register>> {
+        Box::pin(async { Ok(Box::new(Box::<Register>::default()) as Held<Register>) })
+    }
+
+    fn names(&self, _: Duration) -> PortFuture<'_, Held<NameIndex>> {
+        Box::pin(async { Ok(Box::new(Box::<NameIndex>::default()) as Held<NameIndex>) })
     }
 
     fn find_names(&self, _: String, _: usize) -> PortFuture<'_, NameMatches> {

@@ -24,6 +24,7 @@ mod governance;
 mod hardening;
 mod imports;
 mod keeper;
+mod mappings;
 mod models;
 mod openapi;
 mod problems;

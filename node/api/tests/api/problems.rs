@@ -72,6 +72,50 @@ async fn bad_parameters_are_problems_that_name_them() {
 }
 
 #[tokio::test]
+async fn common_mistakes_have_a_field_and_a_cause() {
+    let api = api();
+    for (path, field, cause) in [
+        ("aeo/operators/uy-rut/214033020012", "identifier", "wrong-check-digit"),
+        ("aeo/operators/uy-rut/ABC", "identifier", "bad-identifier"),
+        ("aeo/operators/rut/1", "scheme", "unknown-value"),
+        ("aeo/operators/eori/UY77?effective=soon", "effective", "bad-time"),
+        (
+            "records/control-result?identifier=container+CSQU3054384",
+            "identifier",
+            "wrong-check-digit",
+        ),
+        ("records/control-result?hs=123", "hs", "bad-hs-code"),
+        ("records/control-result?member=uy", "member", "unknown-value"),
+        ("records/control-result?from=31.12.2026", "from", "bad-time"),
+        ("records/control-result?from=2026-02-01&until=2026-01-01", "until", "ends-before-start"),
+        ("transactions?limit=0", "limit", "out-of-range"),
+    ] {
+        let answer = api.get(&format!("/v1/{path}")).await;
+        let (detail, problem) = (answer.problem(400, "invalid-parameter"), answer.json());
+        assert_eq!([&problem["field"], &problem["cause"]], [field, cause], "{detail}");
+    }
+    for (field, value, cause) in [
+        ("identifier", json!("GODE561231GR9"), "irregular-rfc"),
+        ("number", json!("N?1"), "bad-authorization-number"),
+        ("number", json!("N".repeat(200)), "too-long"),
+        ("roles", json!([]), "required"),
+        ("valid_from", json!("2026-02-30"), "bad-date"),
+        ("valid_until", json!("2025-12-31"), "ends-before-start"),
+    ] {
+        let mut form = json!({
+            "scheme": "mx-rfc", "identifier": "GODE561231GR8", "number": "N-1", "types": ["AEOC"],
+            "roles": ["importer"], "valid_from": "2026-01-01",
+        });
+        form[field] = value;
+        let answer = api.post("/v1/aeo/authorizations", form).await;
+        let (detail, problem) = (answer.problem(400, "invalid-field"), answer.json());
+        assert_eq!([&problem["field"], &problem["cause"]], [field, cause], "{detail}");
+    }
+    let other = api.get("/v2/status").await.json();
+    assert_eq!((other.get("field"), other.get("cause")), (None, None));
+}
+
+#[tokio::test]
 async fn blocks_page_from_the_newest_and_unknown_ones_are_problems() {
     let api = api();
     let newest = api.get("/v1/blocks?limit=2").await.json();

@@ -56,6 +56,19 @@ async fn records_are_filed_found_and_shown_as_they_were_written() {
 }
 
 #[tokio::test]
+async fn a_total_counts_beyond_the_page_and_reports_no_further_read() {
+    let api = api();
+    file(&api, OFFICER, &[RICE, COCAINE], "strict").await;
+    let page = api.get(&format!("{PATH}?limit=1&total=true")).await.json();
+    assert_eq!(page["total"], json!({ "count": 2, "exact": true }));
+    assert_eq!(*api.keeper.reads.lock().unwrap(), [Content::Document]);
+    assert_eq!(api.get(&format!("{PATH}?hs=0803&total=true")).await.json()["total"]["count"], 1);
+    assert_eq!(api.get(PATH).await.json().get("total"), None);
+    let changes = api.get(&format!("{PATH}?total=true&changed_since=2026-01-01")).await;
+    changes.problem(400, "invalid-parameter");
+}
+
+#[tokio::test]
 async fn records_are_listed_without_their_documents_and_proven_together() {
     let api = api();
     file(&api, OFFICER, &[RICE, COCAINE], "strict").await;

@@ -29,6 +29,16 @@ async fn reset(api: &Api, name: &str, password: &str) {
     assert_eq!(answer.status, StatusCode::OK, "{}", answer.json());
 }
 
+#[tokio::test]
+async fn the_first_login_is_needed_until_an_enabled_account_has_a_password() {
+    let api = api();
+    assert_eq!(api.get("/v1/sso").await.json()["needs_first_login"], true);
+    reset(&api, "olga", PASSWORD).await;
+    assert_eq!(api.get("/v1/sso").await.json()["needs_first_login"], false);
+    api.call(Method::POST, ADMIN, "/v1/users/olga/disable", None).await;
+    assert_eq!(api.get("/v1/sso").await.json()["needs_first_login"], true);
+}
+
 pub(crate) async fn log_in_from(api: &Api, last: u8, name: &str, password: &str) -> Answer {
     // As a socket that listens on IPv6, too, tells of it.
     let from = SocketAddr::from((Ipv4Addr::new(192, 0, 2, last).to_ipv6_mapped(), 4000));

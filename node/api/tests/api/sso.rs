@@ -100,6 +100,7 @@ async fn who(api: &Api, session: &str) -> Answer {
 async fn the_first_login_creates_an_account_with_a_stable_name_and_pseudonym() {
     let (api, provider) = setup().await;
     assert_eq!(api.get("/v1/sso").await.json()["name"], "Customs login");
+    assert_eq!(api.get("/v1/sso").await.json()["needs_first_login"], false);
     assert_eq!(provider.script().requests, 0);
     let session = cookie(&log_in(&api, &provider, json!({})).await);
     let ana = who(&api, &session).await.json();
@@ -325,7 +326,11 @@ async fn a_failing_provider_affects_only_single_sign_on() {
 #[tokio::test]
 async fn missing_or_invalid_settings_are_reported() {
     let (api, provider) = (api(), Provider::start().await);
-    let off = json!({ "enabled": false, "name": null, "public_url": null });
+    let member =
+        json!({ "id": "uy-dna", "name": "Dirección Nacional de Aduanas", "country": "UY" });
+    let off = json!({
+        "enabled": false, "name": null, "public_url": null, "member": member, "needs_first_login": true,
+    });
     assert_eq!(api.get("/v1/sso").await.json(), off);
     browse(&api, START, "", Value::Null).await.problem(404, "sso-disabled");
     let file = api.directory.path().join("secret");

@@ -112,6 +112,7 @@ fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) 
     let router = router(ApiConfig {
         decoder: &crate::imports::DECODER,
         webhooks: Webhooks::open(&webhooks, node.clone(), keeper.clone()).unwrap(),
+        saved: directory.path().join("saved"),
         node: node.clone(),
         tlog: node.clone(),
         records: keeper.clone(),

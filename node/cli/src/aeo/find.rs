@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use clap::Args;
 use precinto_client::{
     Client, ClientError, Consistency,
-    types::{Asked, DetailedNumber, EligibilityAnswer, OperatorHit},
+    types::{Asked, DetailedNumber, DetailedSearch, EligibilityAnswer, OperatorHit, SearchAnswer},
 };
 use serde_json::json;
 
@@ -27,7 +27,8 @@ const MAX_MATCHES: u32 = 50;
 /// `aeo find`.
 #[derive(Debug, Args)]
 pub struct Find {
-    /// Beginnings of words in a name (accents and case are ignored), an identifier, or an authorization number
+    /// Beginnings of words in a name (accents and case are ignored), an identifier, or an authorization number.
+    /// Similar names are listed separately
     #[arg(required = true)]
     text: Vec<String>,
     /// Maximum number of authorizations to list
@@ -39,15 +40,24 @@ impl Find {
     /// Lists the matching authorizations.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let text = self.text.join(" ");
-        let found = client.search(&text, self.limit).received().await?;
+        let search = client.search_in_detail(&text, self.limit).received().await?;
+        let found = &search.matches;
         if json {
-            let (more, indexing) = (found.more, found.indexing);
-            let operators = found.part("operators", |it| it.operators.clone());
-            output::json(&json!({"operators": operators, "more": more, "indexing": indexing}));
+            output::json(&json!({
+                "operators": search.part("operators", |it| it.matches.operators.clone()),
+                "similar": search.part("similar", |it| it.similar.clone()),
+                "flaw": search.part("flaw", |it| it.flaw.clone()),
+                "more": found.more, "indexing": found.indexing,
+            }));
             return Ok(());
         }
         print_matches(&text, &found.operators);
-        print_former(client, found.operators.iter().map(|it| &it.member).collect()).await?;
+        print_suggestions(&search);
+        print_former(
+            client,
+            found.operators.iter().chain(&search.similar).map(|it| &it.member).collect(),
+        )
+        .await?;
         if found.more {
             output::line(format_args!("There may be more matches: add words, or use --limit"));
         }
@@ -68,15 +78,31 @@ fn print_matches(text: &str, matches: &[OperatorHit]) {
     for OperatorHit { member, number, standing, name, identifier } in matches.iter().cloned() {
         let identifier = identifier.map(|it| format!("{} {}", it.scheme, it.value));
         let [name, identifier] = [name, identifier].map(|it| it.unwrap_or_else(|| "-".into()));
-        table.row([member, number, name, identifier, standing]);
+        table.row([member, number, output::plain(&name), identifier, standing]);
     }
     output::table(&table);
+}
+
+/// Prints the flaw of a mistyped identifier, and the similar names.
+fn print_suggestions(search: &DetailedSearch) {
+    if let Some(flaw) = &search.flaw {
+        output::line(format_args!(
+            "The text may be mistyped: {} [{}]",
+            output::plain(&flaw.explanation),
+            flaw.code
+        ));
+    }
+    if !search.similar.is_empty() {
+        output::line(format_args!("Similar names, which may be those of other companies:"));
+        print_matches("", &search.similar);
+    }
 }
 
 /// `aeo eligibility`.
 #[derive(Debug, Args)]
 pub struct Eligibility {
-    /// An authorization number, an identifier, or enough of a name to match one operator
+    /// An authorization number, an identifier, or enough of a name to match one operator. A similar name is only
+    /// suggested
     #[arg(required = true)]
     text: Vec<String>,
     /// Only authorizations that this member issued
@@ -98,7 +124,11 @@ impl Eligibility {
         let (text, asked) = (self.text.join(" "), Asked::from(self.times));
         let own = client.status().await?.member;
         let mut results = Vec::new();
-        for hit in of_one_operator(client, &text, self.member.as_deref(), json).await? {
+        let mut search = client.search_in_detail(&text, MAX_MATCHES).await?;
+        search.similar.retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
+        for hit in
+            of_one_operator(client, (&text, &search.matches), self.member.as_deref(), json).await?
+        {
             let found = match client
                 .aeo_number_with_names(&hit.member, &hit.number, &asked)
                 .received()
@@ -123,7 +153,9 @@ impl Eligibility {
                     json!({ "authorization": authorization, "arrangements": arrangements })
                 };
             let results: Vec<_> = results.iter().map(entry).collect();
-            output::json(&json!({ "due": due, "results": results, "as_of": as_of }));
+            output::json(&json!({
+                "due": due, "results": results, "as_of": as_of, "similar": search.similar, "flaw": search.flaw,
+            }));
         } else if let Some(as_of) = &as_of {
             for (found, answer) in &results {
                 print_eligibility(&own, found, answer);
@@ -136,6 +168,7 @@ impl Eligibility {
             print_as_known(as_of);
         } else {
             print_matches(&text, &[]);
+            print_suggestions(&search);
         }
         if self.check && !due { Err(Negative.into()) } else { Ok(()) }
     }
@@ -144,12 +177,11 @@ impl Eligibility {
 /// Returns the matching authorizations, or lists them and fails if they belong to several operators.
 async fn of_one_operator(
     client: &Client,
-    text: &str,
+    (text, found): (&str, &SearchAnswer),
     member: Option<&str>,
     json: bool,
 ) -> anyhow::Result<Vec<OperatorHit>> {
-    let found = client.search(text, MAX_MATCHES).await?;
-    let mut hits = found.operators;
+    let mut hits = found.operators.clone();
     hits.retain(|it| member.is_none_or(|member| member == it.member));
     let number = normal_number(text);
     let is_number = |it: &OperatorHit| it.number == number;

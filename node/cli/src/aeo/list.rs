@@ -3,23 +3,27 @@
 use clap::Args;
 use precinto_client::{
     Client,
-    types::{AsKnown, ListFilter, StandingAuthorization},
+    types::{AsKnown, ListFilter, RegisterQuery, RegisterRow, StandingAuthorization},
 };
 use precinto_protocol::aeo::{AeoType, Standing, SupplyChainRole};
 
 use super::{
     args::Times,
+    check::yes_or_no,
     show::{print_as_known, standings},
 };
 use crate::{
     members::{known_member, print_former},
     named::{self, Named},
-    output,
+    output::{self, Table},
     received::{Receive, Received},
 };
 
 /// Authorizations of one page: the most that the interface gives.
 const PAGE: u32 = 100;
+
+/// Authorizations of one page of the register: the most that the API returns.
+const REGISTER_PAGE: usize = 1000;
 
 /// `aeo list`.
 #[derive(Debug, Args)]
@@ -53,6 +57,13 @@ pub struct List {
     /// List all matching authorizations, without a limit
     #[arg(long)]
     all: bool,
+    /// Sort by this column, and also show each authorization's eligibility and the total
+    #[arg(long, value_name = "COLUMN", conflicts_with_all = ["ends_by", "linearizable"])]
+    #[arg(value_parser = ["name", "number", "member", "standing", "since", "valid-until"])]
+    sort: Option<String>,
+    /// List the greatest value first
+    #[arg(long, requires = "sort")]
+    descending: bool,
 }
 
 impl List {
@@ -72,6 +83,16 @@ impl List {
             ends_within_days: self.ends_within_days,
             asked: self.times.into(),
         };
+        if self.sort.is_some() {
+            let mut query = RegisterQuery::default();
+            (query.member, query.standing, query.mra) =
+                (filter.member, filter.standing, filter.mra);
+            (query.aeo_type, query.role) = (filter.aeo_type, filter.role);
+            (query.effective, query.known) = (filter.asked.effective, filter.asked.known);
+            (query.ends_within_days, query.sort, query.descending) =
+                (filter.ends_within_days, self.sort, self.descending);
+            return print_register(client, query, limit, json).await;
+        }
         let (mut found, mut cursor) = (Received::list(), None::<String>);
         let (mut more, mut as_of) = (true, None);
         while more && found.len() < limit {
@@ -100,6 +121,69 @@ impl List {
         }
         Ok(())
     }
+}
+
+/// Prints up to `limit` rows of the register, with their total.
+pub(super) async fn print_register(
+    client: &Client,
+    mut query: RegisterQuery,
+    limit: usize,
+    json: bool,
+) -> anyhow::Result<()> {
+    let mut found = Received::list();
+    let last = loop {
+        query.limit =
+            Some(u32::try_from(limit.saturating_sub(found.len()).clamp(1, REGISTER_PAGE))?);
+        let page = client.aeo_register(&query).received().await?;
+        let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
+        if page.next.is_none() || found.len() >= limit {
+            break page;
+        }
+        query.cursor = page.next;
+    };
+    found.value.truncate(limit);
+    let (total, complete) = (last.total, found.len() >= last.total);
+    if last.indexing {
+        output::notice(format_args!(
+            "The node is still indexing names: names are missing, and do not affect the order"
+        ));
+    }
+    if json {
+        let list = serde_json::json!({ "authorizations": found, "total": total, "complete": complete, "as_of": last.as_of });
+        output::json(&list);
+        return Ok(());
+    }
+    let mut table = Table::new([
+        "NAME",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
+        "STATUS",
+        "SINCE (UTC)",
+        "VALID UNTIL",
+        "ELIGIBLE",
+        "REASON",
+    ]);
+    for RegisterRow { authorization: it, decision, .. } in found.iter().cloned() {
+        let (name, since) =
+            (output::plain(it.name.as_deref().unwrap_or("-")), output::time(it.since_ms));
+        let until = it.valid_until.unwrap_or_else(|| "-".into());
+        table.row([
+            name,
+            it.member,
+            it.number,
+            it.standing,
+            since,
+            until,
+            yes_or_no(decision.eligible),
+            decision.reason,
+        ]);
+    }
+    output::table(&table);
+    print_former(client, found.iter().map(|it| &it.authorization.member).collect()).await?;
+    let rest = if complete { "" } else { "; use --limit or --all for more" };
+    output::line(format_args!("{} of {total} authorizations{rest}", found.len()));
+    print_as_known(&last.as_of);
+    Ok(())
 }
 
 /// A list, page by page, all as of one moment.

@@ -3,12 +3,15 @@
 pub mod alias;
 pub mod args;
 pub mod change;
+pub mod check;
+mod declared;
 pub mod export;
 pub mod find;
 pub mod list;
 pub mod mra;
 pub mod scheduled;
 pub mod show;
+pub mod watch;
 
 use std::path::PathBuf;
 
@@ -25,6 +28,13 @@ pub enum AeoCommand {
     Find(find::Find),
     /// Check whether an operator is eligible for benefits under each arrangement with the member that authorized it
     Eligibility(find::Eligibility),
+    /// Check the status and the eligibility of a list of operators, or of the operators in declarations
+    Check(check::Check),
+    /// List the authorizations that lost or regained their validity, until you dismiss the changes
+    Changes(watch::Changes),
+    /// Manage your watch list: the operators whose changes come first
+    #[command(subcommand)]
+    Watch(watch::WatchCommand),
     /// Show the history of an operator: which member recorded each change, and when
     History(show::History),
     /// Check whether an operator is eligible for benefits under a mutual recognition arrangement, and show the reason
@@ -62,13 +72,13 @@ pub enum AeoCommand {
     /// Import authorizations from a file
     #[command(after_long_help = import::HELP)]
     Import {
-        /// Import file: CSV, TSV, XLSX, XLS, ODS, JSON or JSON Lines; - for standard input
+        /// Import file: CSV, TSV, XLSX, XLS, ODS, JSON, JSON Lines or XML; - for standard input
         file: PathBuf,
         #[command(flatten)]
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         options: import::Options,
     },
-    /// Export a member's authorizations as CSV, XLSX or JSON Lines, with their status; days are UTC
+    /// Export a member's authorizations as CSV, XLSX, JSON Lines or XML, with their status; days are UTC
     Export(export::Export),
 }
 
@@ -79,6 +89,9 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Show(show) => show.run(&client, json).await,
         AeoCommand::Find(find) => find.run(&client, json).await,
         AeoCommand::Eligibility(check) => check.run(&client, json).await,
+        AeoCommand::Check(list) => list.run(&client, json).await,
+        AeoCommand::Changes(changes) => changes.run(&client, json).await,
+        AeoCommand::Watch(command) => watch::run(command, &client, json).await,
         AeoCommand::History(history) => history.run(&client, json).await,
         AeoCommand::Benefit(benefit) => benefit.run(&client, target.channel(), json).await,
         AeoCommand::List(list) => list.run(&client, json).await,

@@ -6,22 +6,24 @@ use std::{
     time::{Duration, Instant},
 };
 
-use futures::{StreamExt, stream};
-use precinto_client::{Client, ClientError, Problem};
+use futures::{StreamExt, future, stream};
+use precinto_client::{Client, ClientError, Consistency, Problem};
 use precinto_import::{
     RowError,
-    aeo::{Ledger, Row, Verdict, missing},
+    aeo::{Ledger, Row, StatusChange, Statuses, Verdict, disagreement, missing},
 };
 use precinto_protocol::{
     aeo::{Date, Standing},
     hash::Hash,
 };
+use serde_json::Value;
 
 use super::{
     Options, asking,
     ledger::{self, Write},
     names::Names,
-    report::{Report, Understood, print_errors},
+    report::{Report, StatusRow, Understood, print_errors},
+    statuses,
 };
 use crate::{output, progress::Progress};
 
@@ -30,6 +32,9 @@ const BATCH: usize = 250;
 
 /// Requests at once: while one is ordered the next is on its way.
 const IN_FLIGHT: usize = 4;
+
+/// Changes of status that are in flight together.
+const STATUSES_IN_FLIGHT: usize = 16;
 
 /// Looks at the ledger in a row without a row being done, after which an import gives up. With the
 /// pauses between them as long as an election may take.
@@ -60,6 +65,17 @@ enum Fate {
     Refused(Box<Problem>),
 }
 
+/// A row with a change of status to send.
+struct Due {
+    /// Index of the row.
+    at: usize,
+    /// Index in [`Report::statuses`].
+    listed: usize,
+    /// The grant or amendment that must be committed first.
+    first: Option<Value>,
+    request: Value,
+}
+
 impl Import {
     /// An import of `rows` at the node of `client`, for its member.
     pub async fn new(client: Client, rows: Arc<Vec<Row>>) -> Result<Import, ClientError> {
@@ -76,16 +92,8 @@ impl Import {
         talk: bool,
     ) -> anyhow::Result<Report> {
         let ledger = self.ledger(options).await?;
-        let mut open = Vec::new();
-        for at in 0..self.rows.len() {
-            let verdict = self.verdict(at, &ledger);
-            match verdict {
-                Verdict::New => open.push(at),
-                Verdict::Amend(_) if !options.no_amend => open.push(at),
-                _ => {}
-            }
-            report.note(self.understood(at, &ledger), verdict);
-        }
+        let rules = options.statuses.map(|reason| Statuses { reason, today: self.today });
+        let (open, due) = self.compare(&ledger, options, rules, &mut report).await?;
         if options.report_missing {
             let missing = missing(&self.rows, &ledger);
             report.missing = Some(missing.into_iter().map(str::to_owned).collect());
@@ -96,6 +104,9 @@ impl Import {
         if !options.dry_run {
             if talk && !report.new.is_empty() {
                 asking::confirm(&report.unknown)?;
+            }
+            if let Some(rules) = rules.filter(|_| !due.is_empty()) {
+                self.change_statuses(&due, rules, &mut report, talk).await;
             }
             self.write(open, ledger, options, &mut report, talk).await?;
         }
@@ -109,6 +120,157 @@ impl Import {
             report.print_names(talk);
         }
         Ok(report)
+    }
+
+    /// Adds the meaning of each row to the report. Returns the rows to write in batches, and those with a change of status.
+    async fn compare(
+        &self,
+        ledger: &Ledger,
+        options: &Options,
+        rules: Option<Statuses>,
+        report: &mut Report,
+    ) -> Result<(Vec<usize>, Vec<Due>), ClientError> {
+        let (mut open, mut due, mut listed) = (Vec::new(), Vec::new(), Vec::new());
+        let proposed = match rules {
+            Some(_) => statuses::proposed(&self.client).await?,
+            None => BTreeSet::new(),
+        };
+        for (at, row) in self.rows.iter().enumerate() {
+            let (verdict, recorded) = (self.verdict(at, ledger), ledger.get(&row.number));
+            let amends = matches!(verdict, Verdict::Amend(_)) && !options.no_amend;
+            let mut change: Option<StatusChange> = None;
+            if let Some(rules) = rules
+                && !matches!(verdict, Verdict::Conflict { .. })
+                && disagreement(row, recorded.map(|it| it.standing), self.today).is_some()
+            {
+                let has_proposal = proposed.contains(&row.number);
+                let timeline = match recorded {
+                    Some(_) => Some(
+                        statuses::timeline(&self.client, &self.member, &row.number, has_proposal)
+                            .await?,
+                    ),
+                    None => None,
+                };
+                match rules.decide(row, recorded.zip(timeline.as_ref()), amends) {
+                    Ok(decided) => change = decided,
+                    Err(RowError { field, value, reason, hint, .. }) => {
+                        report.note_conflict(row, format!("{field} {value:?} {reason}"), hint);
+                        continue;
+                    }
+                }
+            }
+            let mut understood = self.understood(at, ledger);
+            let is_skipped = change.as_ref().is_some_and(StatusChange::skips_row);
+            let writes = amends || (verdict == Verdict::New && !is_skipped);
+            match change.as_ref().and_then(|it| it.request.clone()) {
+                Some(request) => {
+                    match request["action"].as_str() {
+                        Some("suspend") => understood.standing = Standing::Suspended,
+                        Some("reinstate") => understood.standing = Standing::Valid,
+                        _ => {}
+                    }
+                    let first = writes.then(|| row.request(recorded));
+                    due.push(Due { at, listed: listed.len(), first, request });
+                }
+                None => open.extend(writes.then_some(at)),
+            }
+            if !is_skipped && (change.is_none() || verdict != Verdict::Unchanged) {
+                report.note(understood, verdict);
+            }
+            if let Some(change) = change {
+                listed.push(StatusRow {
+                    place: row.place,
+                    number: row.number.clone(),
+                    change,
+                    done: false,
+                });
+            }
+        }
+        report.statuses = rules.map(|_| listed);
+        Ok((open, due))
+    }
+
+    /// Sends the changes of status. They precede the other rows, so that no suspension waits for a long list.
+    async fn change_statuses(&self, due: &[Due], rules: Statuses, report: &mut Report, talk: bool) {
+        let (mut done, mut proposals) = (0, 0);
+        for chunk in due.chunks(STATUSES_IN_FLIGHT) {
+            let fates =
+                future::join_all(chunk.iter().map(|it| self.change_status(it, rules))).await;
+            for (due, (wrote_first, fate)) in chunk.iter().zip(fates) {
+                let row = &self.rows[due.at];
+                report.done += usize::from(wrote_first);
+                match fate {
+                    Fate::Done => {
+                        done += 1;
+                        proposals += usize::from(due.request["action"] == "revoke");
+                        if let Some(listed) = &mut report.statuses {
+                            listed[due.listed].done = true;
+                        }
+                    }
+                    Fate::Open => report.unfinished += 1,
+                    Fate::Refused(problem) => {
+                        let mut error = refused(row, &problem);
+                        let kept = if wrote_first {
+                            "has the row's terms, but not its status"
+                        } else {
+                            "keeps its status"
+                        };
+                        error.reason = format!("{kept}: {}", error.reason);
+                        report.refused.push(error);
+                    }
+                }
+            }
+        }
+        if talk {
+            output::line(format_args!("Recorded {done} of {} changes of status", due.len()));
+        }
+        if talk && proposals > 0 {
+            output::line(format_args!(
+                "{proposals} revocations take effect only when another person approves them: see `precinto aeo pending`"
+            ));
+        }
+    }
+
+    /// Sends a row's requests in order. Returns whether a grant or amendment was committed, and the fate of the status.
+    async fn change_status(&self, due: &Due, rules: Statuses) -> (bool, Fate) {
+        let fate_of = |sent: Result<bool, ClientError>| match sent {
+            Ok(true) => Fate::Done,
+            Err(ClientError::Problem(problem)) if !problem.retryable => Fate::Refused(problem),
+            _ => Fate::Open,
+        };
+        if let Some(first) = &due.first {
+            // Otherwise a colleague's change could have the version that the second request follows.
+            match fate_of(statuses::send(&self.client, first).await) {
+                Fate::Done => {}
+                fate => return (false, fate),
+            }
+        }
+        let fate = fate_of(statuses::send(&self.client, &due.request).await);
+        let is_done = matches!(fate, Fate::Refused(_)) && self.has_status(due.at, rules).await;
+        (due.first.is_some(), if is_done { Fate::Done } else { fate })
+    }
+
+    /// Whether the ledger now has a row's status or its proposal, because another import made the same change.
+    async fn has_status(&self, at: usize, rules: Statuses) -> bool {
+        let (client, row) = (&self.client, &self.rows[at]);
+        let Ok(found) =
+            client.aeo_number(&self.member, &row.number, Consistency::Linearizable).await
+        else {
+            return false;
+        };
+        let (Some(recorded), Ok(proposed)) =
+            (ledger::to_recorded(&found.authorization), statuses::proposed(client).await)
+        else {
+            return false;
+        };
+        let has_proposal = proposed.contains(&row.number);
+        let Ok(timeline) =
+            statuses::timeline(client, &self.member, &row.number, has_proposal).await
+        else {
+            return false;
+        };
+        let decided = rules.decide(row, Some((&recorded, &timeline)), false);
+        decided.is_ok_and(|it| it.is_none_or(|change| change.request.is_none()))
     }
 
     /// Reads the member's authorizations, with the versions of those that a row would amend.
@@ -153,7 +315,7 @@ impl Import {
         report: &mut Report,
         talk: bool,
     ) -> anyhow::Result<()> {
-        let (began, wanted) = (Instant::now(), open.len());
+        let (began, wanted, earlier) = (Instant::now(), open.len(), report.done);
         let mut progress = Progress::new("Importing", Some(wanted), talk);
         let mut stalled = 0;
         while !open.is_empty() {
@@ -164,7 +326,7 @@ impl Import {
             }
             stalled = if open.len() < before { 0 } else { stalled + 1 };
             if stalled > MAX_STALLED {
-                report.unfinished = open.len();
+                report.unfinished += open.len();
                 break;
             }
             tokio::time::sleep(PAUSE).await;
@@ -178,11 +340,13 @@ impl Import {
         drop(progress);
         if talk {
             print_errors(&report.file, &report.refused);
-            let (done, seconds) = (report.done, began.elapsed().as_secs_f64());
+            let (done, seconds) = (report.done - earlier, began.elapsed().as_secs_f64());
             let rate = done as f64 / seconds.max(0.001);
-            output::line(format_args!(
-                "Imported {done} of {wanted} rows in {seconds:.1} s ({rate:.0} rows/s)"
-            ));
+            if wanted > 0 || options.statuses.is_none() {
+                output::line(format_args!(
+                    "Imported {done} of {wanted} rows in {seconds:.1} s ({rate:.0} rows/s)"
+                ));
+            }
         }
         Ok(())
     }
@@ -279,6 +443,7 @@ fn refused(row: &Row, problem: &Problem) -> RowError {
     RowError {
         field: "number".into(),
         value: row.number.clone(),
+        code: problem.code.clone().into(),
         ..RowError::of_row(row.place, reason, problem.hint.clone())
     }
 }

@@ -3,8 +3,7 @@
 use precinto_client::{
     Client, ClientError, Consistency, Problem,
     types::{
-        Asked, BatchMode, BatchRow, ItemAnswer, ListFilter, StandingAuthorization, Terms,
-        WrittenIdentifier,
+        Asked, BatchMode, ItemAnswer, ListFilter, StandingAuthorization, Terms, WrittenIdentifier,
     },
 };
 use precinto_import::aeo::{Ledger, ListedTerms, Recorded, Row};
@@ -61,10 +60,7 @@ async fn read_at(client: &Client, member: &str, day: Option<Date>) -> Result<Led
         let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
         for standing in &page.authorizations {
             let number = &standing.authorization.number;
-            let recorded = to_recorded(standing).ok_or_else(|| ClientError::Unexpected {
-                status: 200,
-                reason: format!("authorization {number} has a value that this release does not know; upgrade precinto"),
-            })?;
+            let recorded = to_recorded(standing).ok_or_else(|| unknown_value(number))?;
             ledger.insert(number.clone(), recorded);
         }
         match page.next {
@@ -74,8 +70,16 @@ async fn read_at(client: &Client, member: &str, day: Option<Date>) -> Result<Led
     }
 }
 
+/// Returns the error for a response about an authorization that this release cannot interpret.
+pub(crate) fn unknown_value(number: &str) -> ClientError {
+    let reason = format!(
+        "authorization {number} has a value that this release does not know; upgrade precinto"
+    );
+    ClientError::Unexpected { status: 200, reason }
+}
+
 /// Converts an authorization of a response; `None` if it has a value that this release does not know.
-fn to_recorded(standing: &StandingAuthorization) -> Option<Recorded> {
+pub(crate) fn to_recorded(standing: &StandingAuthorization) -> Option<Recorded> {
     let authorization = &standing.authorization;
     let terms = &authorization.terms;
     Some(Recorded {
@@ -147,15 +151,11 @@ pub async fn write(
     client: &Client,
     writes: &[Write<'_>],
 ) -> Result<Vec<Result<bool, Box<Problem>>>, ClientError> {
-    let rows: Vec<BatchRow> = writes.iter().map(request).collect();
-    let answer = client.aeo_batch(&rows, BatchMode::SkipBad, Some(WAIT)).await?;
+    let rows: Vec<_> = writes.iter().map(|it| it.row.request(it.amends)).collect();
+    let answer = client.aeo_batch_of(&rows, BatchMode::SkipBad, Some(WAIT)).await?;
     let results = answer.results.into_iter().map(|result| match result {
         Some(item) => ItemAnswer::into_result(item).map(|done| done.height.is_some()),
         None => Ok(false),
     });
     Ok(results.collect())
-}
-
-fn request(write: &Write<'_>) -> BatchRow {
-    serde_json::from_value(write.row.request(write.amends)).expect("a row gives a valid request")
 }

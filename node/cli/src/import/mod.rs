@@ -2,14 +2,15 @@
 //!
 //! # Mental model
 //! [`precinto_import::aeo`] reads and checks the whole list, and compares its rows with the member's authorizations
-//! ([`ledger`]). Only the difference is written: first the authorizations ([`apply`]), then the company names
-//! ([`names`]). An interrupted import can therefore be run again.
+//! ([`ledger`]). Only the difference is written: first the changes of status (`statuses`), then the other
+//! authorizations ([`apply`]), then the company names ([`names`]). An interrupted import can therefore be run again.
 
 pub mod apply;
 mod asking;
 pub mod ledger;
 pub mod names;
 pub mod report;
+mod statuses;
 
 use std::{
     io::BufRead,
@@ -22,9 +23,13 @@ use precinto_import::{
     Mapping, RowError,
     aeo::{List, disagreement},
 };
+use precinto_protocol::aeo::ReasonClass;
 
 use super::{exit::Failure, output, target::Target};
-use crate::reading::{self, Reading};
+use crate::{
+    named::Named,
+    reading::{self, Reading},
+};
 use apply::Import;
 use report::Report;
 
@@ -33,7 +38,8 @@ pub const HELP: &str = "\
 An import file is a table with the columns below in any order: CSV or TSV with any usual separator and encoding, XLSX,
 XLS, ODS, JSON or JSON Lines. Headings and coded values match regardless of case, spaces and accents. Other columns are
 reported and ignored, and on a terminal the import asks about each before it grants authorizations. An unknown JSON field
-is an error, and so are two columns for one field. `aeo export` writes the format that `aeo import` reads.
+is an error, and so are two columns for one field. `aeo export` writes the format that `aeo import` reads. The file may
+also be an XML message that follows the structure of the WCO's AEO Master Data package: see docs/using/IMPORT.md.
 
   scheme       identifier scheme (register), such as uy-rut, pe-ruc, br-cnpj, eori
   identifier   identifier of the operator; spaces, hyphens, dots and slashes are ignored
@@ -50,11 +56,13 @@ is an error, and so are two columns for one field. `aeo export` writes the forma
   country      (optional) two-letter country code of that address
   operator     (optional) lookup tag of an operator whose identifier is not in the file
   status       (optional) valid, suspended, expired, revoked, withdrawn or annulled
-  status_since (optional) written by `aeo export`; ignored on import
+  status_since (optional) day or time since which the status applies; read only for --statuses
 
 Days are UTC: an authorization ends at 24:00 UTC on its last day. Use --dry-run to see how each row is understood.
 
-An import never changes a status. A row is invalid if its status differs from the status on the ledger, or if the row
+With --statuses, the import suspends and reinstates authorizations, and proposes to revoke those that the file lists as
+ended; another person must approve. A row is in conflict if its status_since is older than the change that it would undo.
+Without --statuses, a row is invalid if its status differs from the status on the ledger, or if the row
 is new and is suspended or ended. Status columns and their values are also recognized in Spanish, Portuguese and French.
 Any other column whose heading or cells look like a status (\"Revoked on\", \"Suspendido desde junio\") stops the import,
 unless you name it with --ignore-column.
@@ -81,6 +89,9 @@ pub struct Options {
     /// Also import rows that equal an earlier version, which undoes the later changes
     #[arg(long, conflicts_with = "no_amend")]
     restore: bool,
+    /// Apply the file's statuses with this reason: suspend, reinstate, and propose revocations
+    #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    statuses: Option<ReasonClass>,
     /// Also list the authorizations that are on the ledger but not in the file
     #[arg(long)]
     report_missing: bool,
@@ -124,7 +135,12 @@ pub async fn import(
 ) -> anyhow::Result<Report> {
     let mut list = read(file, &options.reading.mapping()?, options.accept_irregular_rfc)?;
     let name = file.display().to_string();
-    if list.rows.iter().any(|row| row.status.is_some()) {
+    if options.statuses.is_some() && list.columns.iter().all(|(field, _)| field != "status") {
+        let message = format!("{name} has no statuses to apply");
+        let hint = "add a column named status, assign one with --mapping, or omit --statuses";
+        return Err(Failure::failed("failed", message, hint).into());
+    }
+    if options.statuses.is_none() && list.rows.iter().any(|row| row.status.is_some()) {
         check_statuses(&mut list, &target.client()?).await?;
     }
     if let Some(errors) = &options.errors {

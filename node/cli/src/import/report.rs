@@ -9,7 +9,7 @@ use std::{
 
 use precinto_import::{
     Notice, Place, RowError,
-    aeo::{Change, List, Row, UnknownColumn, Verdict},
+    aeo::{Change, List, Row, StatusChange, UnknownColumn, Verdict},
 };
 use precinto_protocol::aeo::Standing;
 use serde::{Serialize, Serializer};
@@ -67,7 +67,14 @@ impl fmt::Display for Understood {
             "" => f.write_str(" without an end")?,
             last => write!(f, " until {last}")?,
         }
-        write!(f, ", consent {}, publish {}, {}", get("consent"), get("publish"), get("status"))
+        let stated = |field: &str| values.get(field).map_or("not stated", String::as_str);
+        write!(
+            f,
+            ", consent {}, publish {}, {}",
+            stated("consent"),
+            stated("publish"),
+            get("status")
+        )
     }
 }
 
@@ -86,7 +93,22 @@ pub struct Conflict {
     place: Place,
     number: String,
     reason: String,
-    hint: &'static str,
+    hint: String,
+}
+
+/// A row whose status differs from the ledger.
+#[derive(Debug, Serialize)]
+pub struct StatusRow {
+    /// Place of the row.
+    #[serde(flatten)]
+    pub place: Place,
+    /// Authorization number.
+    pub number: String,
+    /// What the import does about it.
+    #[serde(flatten)]
+    pub change: StatusChange,
+    /// Whether the ledger has the change or the proposal after this import.
+    pub done: bool,
 }
 
 /// What an import found and did: the document of `--json`.
@@ -113,6 +135,9 @@ pub struct Report {
     pub notices: Vec<Notice>,
     /// Lines whose city and country were not read, because they are not a complete address.
     pub unaddressed: Vec<u64>,
+    /// With `--statuses`: the rows whose status differed from the ledger.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub statuses: Option<Vec<StatusRow>>,
     /// Rows that the ledger did not have.
     pub new: Vec<Understood>,
     /// Rows that differed from the ledger.
@@ -143,16 +168,55 @@ impl Report {
             Verdict::Unchanged => self.unchanged += 1,
             Verdict::Amend(changes) => self.to_amend.push(Amendment { row, changes }),
             Verdict::Conflict { reason, hint } => {
-                let (place, number) = (row.row().place, row.row().number.clone());
-                self.conflicts.push(Conflict { place, number, reason, hint });
+                self.note_conflict(row.row(), reason, hint.into())
             }
         }
     }
 
-    /// Returns the places of the rows that are in conflict or that the ledger refused.
+    /// Records a row that cannot be imported.
+    pub fn note_conflict(&mut self, row: &Row, reason: String, hint: String) {
+        self.conflicts.push(Conflict {
+            place: row.place,
+            number: row.number.clone(),
+            reason,
+            hint,
+        });
+    }
+
+    /// Prints every change of status, beginning with those that undo a decision, and then the rows that cause none.
+    fn print_statuses(&self, statuses: &[StatusRow]) {
+        let text = |it: &&StatusRow| {
+            let mark = if it.change.undoes.is_some() { "CHECK: " } else { "" };
+            format!("{}:{}: {}: {mark}{}", self.file, it.place, it.number, it.change.detail)
+        };
+        let (mut due, others): (Vec<&StatusRow>, Vec<&StatusRow>) =
+            statuses.iter().partition(|it| it.change.request.is_some());
+        due.sort_by_key(|it| it.change.undoes.is_none());
+        due.iter().for_each(|it| output::line(format_args!("{}", text(it))));
+        shown(&others, text, output::line);
+        let count =
+            |codes: &[&str]| due.iter().filter(|it| codes.contains(&it.change.code)).count();
+        output::line(format_args!(
+            "{}: statuses: {} to suspend, {} to reinstate, {} revocations to propose, {} without a change",
+            self.file,
+            count(&["suspend", "grant-suspended"]),
+            count(&["reinstate"]),
+            count(&["revoke"]),
+            others.len()
+        ));
+        if let undone @ 1.. = due.iter().filter(|it| it.change.undoes.is_some()).count() {
+            output::notice(format_args!(
+                "warning: {undone} rows end a suspension or a reinstatement that is on the ledger; check that the file is newer"
+            ));
+        }
+    }
+
+    /// Returns the places of the rows that are in conflict, that the ledger refused, or that are left out.
     pub fn failed_places(&self) -> BTreeSet<Place> {
         let conflicts = self.conflicts.iter().map(|it| it.place);
-        conflicts.chain(self.refused.iter().map(RowError::place)).collect()
+        let skipped = self.statuses.iter().flatten().filter(|it| it.change.skips_row());
+        let refused = self.refused.iter().map(RowError::place);
+        conflicts.chain(refused).chain(skipped.map(|it| it.place)).collect()
     }
 
     /// Prints the names that were not kept, and with `talk` also the other names.
@@ -177,13 +241,16 @@ impl Report {
         if names.proposed > 0 {
             let proposed = names.proposed;
             output::line(format_args!(
-                "{proposed} names await a second person's approval: see `precinto record pending aeo`"
+                "Names that await a second person's approval: {proposed}; see `precinto record pending aeo`"
             ));
         }
     }
 
     /// Prints what the rows mean.
     pub fn print_difference(&self) {
+        if let Some(statuses) = &self.statuses {
+            self.print_statuses(statuses);
+        }
         let file = &self.file;
         let place = |at: Place, number: &str| format!("{file}:{at}: {number}");
         if self.dry_run {
@@ -214,8 +281,13 @@ impl Report {
                 output::line,
             );
         }
+        let counted = self.new.len() + self.to_amend.len() + self.unchanged + self.conflicts.len();
+        let others = match self.rows.saturating_sub(counted) {
+            0 => String::new(),
+            count => format!(", {count} with only another status"),
+        };
         output::line(format_args!(
-            "{file}: {} rows: {} new, {} to amend, {} unchanged, {} in conflict",
+            "{file}: {} rows: {} new, {} to amend, {} unchanged, {} in conflict{others}",
             self.rows,
             self.new.len(),
             self.to_amend.len(),
@@ -229,12 +301,6 @@ impl Report {
 pub fn print_unread(file: &str, list: &List) {
     if !list.unread.is_empty() {
         output::notice(format_args!("{file}: ignored columns: {}", list.unread.join(", ")));
-    }
-    if !list.unaddressed.is_empty() {
-        let rows = rows_from(&list.unaddressed);
-        output::notice(format_args!(
-            "{file}: ignored addresses ({rows}): an address needs a city and a two-letter country code, such as UY"
-        ));
     }
 }
 

@@ -12,7 +12,7 @@ use precinto_client::Client;
 use precinto_protocol::{
     checkpoint::Checkpoint,
     log::verify_consistency,
-    proof::{DatedSeal, Pin, ProofBundle, ProofError, Verifier, trace::Trace},
+    proof::{DatedSeal, Pin, ProofBundle, ProofError, Verifier, list::ListProof, trace::Trace},
     receipt::SealedStatement,
 };
 use serde_json::json;
@@ -184,6 +184,9 @@ fn checkpoints(file: &[u8], verifier: &Verifier) -> anyhow::Result<Vec<Checkpoin
     }
     let bundles = match (exported::read(file)?, Trace::decode(file)) {
         (Some((_, bundle)), _) => Ok(vec![bundle]),
+        _ if ListProof::has_label(file) => {
+            ListProof::decode(file).map(|it| it.parts.into_iter().map(|part| part.bundle).collect())
+        }
         (None, Err(ProofError::UnknownFormat)) => ProofBundle::decode(file).map(|it| vec![it]),
         (None, trace) => trace.map(|it| vec![it.model, it.record]),
     };

@@ -7,6 +7,7 @@ mod convicted;
 pub mod current;
 mod documents;
 mod exported;
+pub(crate) mod list;
 mod lookup;
 mod note;
 mod receipts;
@@ -29,7 +30,11 @@ use precinto_protocol::{
     checkpoint::VerifierKey,
     evidence::Evidence,
     hash::Hash,
-    proof::{ProofBundle, ProofError, Proven, Removals, trace::Trace},
+    proof::{
+        ProofBundle, ProofError, Proven, Removals,
+        list::{ListProof, MAX_LIST_BYTES},
+        trace::Trace,
+    },
     receipt::SealedStatement,
     registry::FIRST_ROOT_SIGNER,
 };
@@ -74,9 +79,9 @@ pub struct Verify {
     /// Operator that the proof must be about; needs the channel's lookup key
     #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
     operator: Option<Vec<String>>,
-    /// File with the channel's lookup key; default: the key of the proof's channel, beside the genesis or in the
-    /// network directory
-    #[arg(long, value_name = "FILE", requires = "operator")]
+    /// File with the channel's lookup key, for --operator or the proof of a list; default: the key of the proof's
+    /// channel, beside the genesis or in the network directory
+    #[arg(long, value_name = "FILE")]
     lookup_key: Option<PathBuf>,
     /// Document that the proof must be about: the document's file or its SHA-256
     #[arg(long, value_name = "FILE|SHA256", conflicts_with = "operator")]
@@ -97,7 +102,8 @@ pub struct Verify {
     /// operator's own authorizations count, not those of operators reached through an alias. For a proof from `model
     /// trace`, exit with code 5 unless the record is in the training set. For an exported record, exit with code 5
     /// unless the record is the newest version and is not withdrawn. For a proof with an arrangement, exit with code 5
-    /// unless the operator is eligible at some party; aliases count as in `aeo benefit`
+    /// unless the operator is eligible at some party; aliases count as in `aeo benefit`. For the proof of a list, exit with
+    /// code 5 unless every row is proven and eligible, whether or not its entry is tied to the authorization
     #[arg(long)]
     check: bool,
 }
@@ -137,6 +143,17 @@ impl Verify {
         let mut trusted = trust::read(self.trust.as_deref(), &genesis)?;
         trusted.members = self.members.or(trusted.members);
         let file = read(&self.file)?;
+        let is_list = ListProof::has_label(&file);
+        if self.lookup_key.is_some() && self.operator.is_none() && !is_list {
+            let message =
+                "--lookup-key requires --operator, unless the file is the proof of a list";
+            return Err(Failure::usage(
+                "invalid-argument",
+                message,
+                "add --operator, or leave out --lookup-key",
+            )
+            .into());
+        }
         if let Some(note) = NoteFile::read(&file)? {
             self.refuse_questions("a signed note proves only the state of the log")?;
             return Ok(note.verify(&trust::parse(&trusted)?, &self.witnesses, json)?);
@@ -145,6 +162,9 @@ impl Verify {
             let message = "only signed notes and tlog-proofs have cosignatures of witnesses";
             let hint = "leave out --witness, or request /tlog/checkpoint from a node";
             return Err(Failure::failed("no-proof", message, hint).into());
+        }
+        if is_list {
+            return self.list(&file, (&trusted, target), json);
         }
         if let Some((exported, bundle)) = exported::read(&file)? {
             return self.bundle(&bundle, Some(&exported), (&trusted, target), json);
@@ -319,9 +339,7 @@ impl Verify {
         let scheme: Scheme = scheme.parse().map_err(|error| bad(format!("{error}")))?;
         let identifier =
             scheme.normalize_lenient(identifier).map_err(|error| bad(error.to_string()))?;
-        let beside = self.genesis.as_deref().and_then(Path::parent);
-        let own =
-            beside.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir));
+        let own = self.own_key(target, channel);
         let file = self.lookup_key.clone().or_else(|| own.clone());
         let file = file.unwrap_or_else(|| target.genesis_and_keys().1.join("lookup.key"));
         let key = keyfile::read(&file)
@@ -329,6 +347,12 @@ impl Verify {
         let unconfirmed_key = Some(file).filter(|file| Some(file) != own.as_ref());
         let tag = aeo::lookup_tag(&key, scheme, &identifier).to_hex();
         Ok(Some(Subject::Operator { tag, name: format!("{scheme} {identifier}"), unconfirmed_key }))
+    }
+
+    /// Finds the lookup key of `channel` beside the genesis, or in the network directory.
+    fn own_key(&self, target: &TargetArgs, channel: Hash) -> Option<PathBuf> {
+        let beside = self.genesis.as_deref().and_then(Path::parent);
+        beside.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir))
     }
 
     /// The times that are asked about; the proof's own where none is named.
@@ -365,8 +389,11 @@ impl Verify {
 
 /// A file, or as much of it as shows that it is too large.
 fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let bytes = input::read(file, exported::MAX_BYTES + 1)?;
-    Ok(qr::read(&bytes).unwrap_or(bytes))
+    let mut bytes = input::read(file, MAX_LIST_BYTES + 1)?;
+    if !ListProof::has_label(&bytes) {
+        bytes.truncate(exported::MAX_BYTES + 1);
+    }
+    Ok(qr::unscanned(bytes)?)
 }
 
 fn refused(error: &ProofError) -> Failure {

@@ -3,6 +3,7 @@
 use base64ct::{Base64, Encoding};
 use clap::Parser;
 use precinto_protocol::{cbor, genesis::Genesis, proof::ProofBundle};
+use precinto_server::keyfile;
 use serde_json::Value;
 
 use super::{Verify, current, refused_by_chain, trust, trust::TrustFile};
@@ -10,6 +11,7 @@ use crate::{exit::Negative, target::TargetArgs};
 
 const GOVERNANCE: &str = include_str!("../../../../schemas/vectors/governance.json");
 const CHAIN: &str = include_str!("../../../../schemas/vectors/chain.json");
+const LISTS: &str = include_str!("../../../../schemas/vectors/list.json");
 const PROOFS: &str = include_str!("../../../../schemas/vectors/proof.json");
 
 #[derive(Parser)]
@@ -76,6 +78,33 @@ fn a_check_fails_for_an_issuer_that_left_or_is_unproven() {
             assert_eq!(passes(&bundle, &[]), now["standing"] == "valid", "{now}");
         }
     }
+}
+
+#[test]
+fn the_check_of_a_list_needs_every_row_and_the_right_key() {
+    let vectors: Value = serde_json::from_str(LISTS).unwrap();
+    let trusted: TrustFile = serde_json::from_value(vectors["trust"].clone()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let key = directory.path().join("lookup.key");
+    keyfile::create(&key, &keyfile::parse(vectors["lookup_key"].as_str().unwrap()).unwrap())
+        .unwrap();
+    let check = |vector: &Value, more: &[&str]| {
+        let Command { verify, target } =
+            Command::parse_from([&["verify", "-", "--check"], more].concat());
+        verify.list(&bytes(&vector["file"]), (&trusted, &target), false)
+    };
+    let with_key = ["--lookup-key", key.to_str().unwrap()];
+    for vector in vectors["accepted"].as_array().unwrap() {
+        let is_due = vector["rows"].as_array().unwrap().iter().all(|it| it["reason"] == "due");
+        let outcome = check(vector, &with_key).map_err(|it| it.is::<Negative>());
+        assert_eq!(outcome, if is_due { Ok(()) } else { Err(true) }, "{}", vector["name"]);
+    }
+    for vector in vectors["refused"].as_array().unwrap() {
+        let error = check(vector, &with_key).unwrap_err().to_string();
+        assert!(error.starts_with("PROVES NOTHING"), "{error}");
+    }
+    let error = check(&vectors["accepted"][0], &["--party", "cl-sna"]).unwrap_err();
+    assert!(error.to_string().contains("its own question"), "{error}");
 }
 
 #[test]

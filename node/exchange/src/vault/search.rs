@@ -1,7 +1,5 @@
 //! Searches in the [`index`](super::index).
 
-use std::cmp::Reverse;
-
 use precinto_protocol::{hash::Hash, records::RecordId};
 use rocksdb::{DBIterator, Direction, IteratorMode, ReadOptions};
 
@@ -32,9 +30,11 @@ pub struct Search {
     pub after: Option<Place>,
     /// At most this many: 1 to [`MAX_FOUND`].
     pub limit: usize,
+    /// Whether the order is reversed.
+    pub oldest_first: bool,
 }
 
-/// A page of records, the newest first. Not every one needs to be on the ledger.
+/// A page of records, the newest first unless the search reverses the order. Not every one needs to be on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Found {
     /// Their commitments.
@@ -109,7 +109,10 @@ impl Vault {
         search: &Search,
         lookups: &[Vec<String>],
     ) -> Result<(Vec<Place>, Option<Place>), VaultError> {
-        let order = |place: &Place| (Reverse(place.time_ms), place.head);
+        let order = |place: &Place| match search.oldest_first {
+            true => (place.time_ms, !u64::from_be_bytes(place.head)),
+            false => (!place.time_ms, u64::from_be_bytes(place.head)),
+        };
         let (mut places, mut ends) = (Vec::new(), Vec::new());
         for terms in lookups {
             let (found, end) = self.places(&Search { terms: terms.clone(), ..search.clone() })?;
@@ -138,13 +141,20 @@ impl Vault {
         }
         let (first, others) = tokens.split_first().expect("there is one at least");
         let newest = Place { time_ms: search.until_ms, head: [0; 8] };
-        let from = match search.after {
-            Some(after) => index::key_after(first, &after),
-            None => index::key(first, &newest).to_vec(),
+        let oldest = Place { time_ms: search.from_ms, head: [0xff; 8] };
+        let rows = match (search.oldest_first, search.after) {
+            (false, Some(after)) => self.scan(first, &index::key_after(first, &after)),
+            (false, None) => self.scan(first, &index::key(first, &newest)),
+            (true, Some(after)) => self.scan_back(first, index::key(first, &after).to_vec()),
+            (true, None) => self.scan_back(first, index::key_after(first, &oldest)),
         };
-        for (step, item) in self.scan(first, &from).enumerate() {
+        for (step, item) in rows.enumerate() {
             let place = index::place(&item?.0)?;
-            if place.time_ms < search.from_ms {
+            let is_past_end = match search.oldest_first {
+                true => place.time_ms > search.until_ms,
+                false => place.time_ms < search.from_ms,
+            };
+            if is_past_end {
                 return Ok(None);
             }
             let mut has_all = true;
@@ -177,6 +187,14 @@ impl Vault {
     /// All keys of a record in the index.
     pub(super) fn index_keys(&self, entry: &Entry) -> impl Iterator<Item = Vec<u8>> {
         self.index.keys(std::slice::from_ref(entry)).into_iter().map(Vec::from)
+    }
+
+    /// Returns the index under a token in reverse, from the last key that is smaller than `before`.
+    fn scan_back(&self, token: &[u8; TOKEN_BYTES], before: Vec<u8>) -> DBIterator<'_> {
+        let mut options = ReadOptions::default();
+        options.set_iterate_lower_bound(token.to_vec());
+        options.set_iterate_upper_bound(before);
+        self.db.iterator_cf_opt(self.table(TERMS), options, IteratorMode::End)
     }
 
     /// The index under a token, from a key on.

@@ -59,6 +59,7 @@ fn search(terms: &[&str]) -> Search {
         until_ms: u64::MAX,
         after: None,
         limit: 10,
+        oldest_first: false,
     }
 }
 
@@ -184,18 +185,23 @@ proptest! {
         expected.sort_by_key(|it| (u64::MAX - it.time_ms, it.commitment));
         let expected: Vec<Hash> = expected.into_iter().map(|it| it.commitment).collect();
         let terms: Vec<&str> = wanted.into_iter().collect();
-        let mut search = Search { from_ms, until_ms, limit, ..search(&terms) };
-        let mut found = Vec::new();
-        loop {
-            let page = vault.find(&search).unwrap();
-            prop_assert!(page.commitments.len() <= limit);
-            found.extend(page.commitments);
-            match page.next {
-                None => break,
-                next => search.after = next,
+        for oldest_first in [false, true] {
+            let mut search = Search { from_ms, until_ms, limit, oldest_first, ..search(&terms) };
+            let mut found = Vec::new();
+            loop {
+                let page = vault.find(&search).unwrap();
+                prop_assert!(page.commitments.len() <= limit);
+                found.extend(page.commitments);
+                match page.next {
+                    None => break,
+                    next => search.after = next,
+                }
             }
+            if oldest_first {
+                found.reverse();
+            }
+            prop_assert_eq!(&found, &expected);
         }
-        prop_assert_eq!(found, expected);
     }
 }
 

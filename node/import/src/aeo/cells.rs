@@ -9,21 +9,25 @@ use precinto_protocol::{
     },
     hash::Hash,
 };
-use precinto_tabular::{Cell, Misread, composed, fold};
+use precinto_records::parse_time;
+use precinto_tabular::{Cell, Misread, fold};
 
 use super::{
     columns::{Columns, OPERATOR, suggestion},
-    details::Address,
+    details::{Address, plain},
     labels,
     remarks::{marks_name, marks_number},
-    row::{ListedTerms, Row},
-    status::{Listed, Status},
+    row::{ListedTerms, Omissions, Row},
+    status::{Listed, Since, Status},
 };
 use crate::{Place, RowError, placeholder::is_placeholder, steps::is_bare_number};
 
 /// Hint for a value that a spreadsheet converted.
 const AS_TEXT: &str =
     "a spreadsheet changed the value: format the column as text and enter the value again";
+
+/// Code of such a value.
+const CHANGED: &str = "changed-by-spreadsheet";
 
 /// Digits that a spreadsheet stores exactly.
 const MAX_EXACT_DIGITS: usize = 15;
@@ -59,8 +63,14 @@ impl Checker {
         let (number, types, roles) = (fields.number(), fields.types(), fields.roles());
         let valid_from = fields.date("valid_from");
         let valid_until = fields.valid_until(valid_from);
-        let (consent, publish) = (fields.boolean("consent"), fields.boolean("publish"));
-        let status = fields.status();
+        let omissions = Omissions {
+            consent: fields.heading("consent").is_none(),
+            publish: fields.heading("publish").is_none(),
+            end_of_name: fields.checker.columns.is_message,
+        };
+        let consent = if omissions.consent { Some(false) } else { fields.boolean("consent") };
+        let publish = if omissions.publish { Some(false) } else { fields.boolean("publish") };
+        let (status, since) = (fields.status(), fields.since());
         if status.is_none() {
             fields.unmarked("number", marks_number);
             fields.unmarked("name", marks_name);
@@ -96,6 +106,8 @@ impl Checker {
                 valid_from: valid_from?,
                 terms: shared(&mut self.terms, terms),
                 status: status.map(|it| shared(&mut self.statuses, it)),
+                since,
+                omissions,
                 name,
                 address: address.map(|it| shared(&mut self.addresses, it)),
             })
@@ -135,28 +147,26 @@ impl<'a> Fields<'a> {
     }
 
     /// Records an error of a field's value.
-    fn wrong<T>(&mut self, field: &str, reason: &str, hint: &str) -> Option<T> {
+    fn wrong<T>(&mut self, field: &str, code: &'static str, reason: &str, hint: &str) -> Option<T> {
         let value = self.get(field).map_or("", Cell::text);
-        self.wrong_part(field, value, reason, hint)
+        self.wrong_part(field, value, Misread::new(reason, hint).coded(code))
     }
 
-    fn wrong_part<T>(&mut self, field: &str, value: &str, reason: &str, hint: &str) -> Option<T> {
+    fn wrong_part<T>(&mut self, field: &str, value: &str, misread: Misread) -> Option<T> {
         // The error has the field's name, unless the file calls the column something else.
         let is_other = |it: &&str| field == "status" || !fold(it).starts_with(&fold(field));
         let column = self.heading(field).filter(is_other).unwrap_or(field);
-        let misread = Misread { reason: reason.into(), hint: hint.into() };
         self.errors.push(RowError::of_cell(self.place, column, value, misread));
         None
     }
 
     fn required(&mut self, field: &str, hint: &str) -> Option<&'a Cell> {
-        self.get(field).or_else(|| self.wrong(field, "is empty", hint))
+        self.get(field).or_else(|| self.wrong(field, "missing", "is empty", hint))
     }
 
     /// Returns a text with single spaces between its words.
     fn words(&self, field: &str) -> Option<String> {
-        let text = composed(self.get(field)?.text());
-        Some(text.split_whitespace().collect::<Vec<_>>().join(" "))
+        Some(plain(self.get(field)?.text()))
     }
 
     /// Returns the text of a code, unless a spreadsheet turned the code into a date or a rounded number.
@@ -167,7 +177,7 @@ impl<'a> Fields<'a> {
             Cell::Number(text) if is_digits(text) && text.len() <= MAX_EXACT_DIGITS => {
                 Some(text.as_str())
             }
-            _ => self.wrong(field, "is not stored as text", AS_TEXT),
+            _ => self.wrong(field, CHANGED, "is not stored as text", AS_TEXT),
         }
     }
 
@@ -180,16 +190,26 @@ impl<'a> Fields<'a> {
             let hint = format!(
                 "write valid, suspended, expired or revoked; if the column is not a status, use --ignore-column {column:?}"
             );
-            return self.wrong("status", "is not a known status", &hint);
+            return self.wrong("status", "unknown-value", "is not a known status", &hint);
         };
         Some(Status { column: column.into(), text: text.into(), listed })
+    }
+
+    /// Reads the date of the status. An unreadable one does not make the row invalid.
+    fn since(&self) -> Since {
+        let Some(cell) = self.get("status_since") else { return Since::Unstated };
+        let spelling = &self.checker.columns.binding.spelling;
+        let time = cell.text().contains(':').then(|| spelling.time(cell).ok()).flatten();
+        let second = time.and_then(|it| parse_time(&it.to_ascii_uppercase())).map(|it| it + 999);
+        let day = || Some(Date::parse(&spelling.date(cell).ok()?)?.end_ms() - 1);
+        second.or_else(day).map_or(Since::Unreadable, Since::NoLaterThan)
     }
 
     /// Records an error if a field of a row without a status includes one.
     fn unmarked(&mut self, field: &str, is_marked: fn(&str) -> bool) {
         if self.get(field).is_some_and(|it| is_marked(it.text())) {
             let hint = "move the status into a column named status; if the value is correct, write valid there";
-            self.wrong::<()>(field, "may include a status", hint);
+            self.wrong::<()>(field, "status-in-value", "may include a status", hint);
         }
     }
 
@@ -197,11 +217,11 @@ impl<'a> Fields<'a> {
         let tag = self.get(OPERATOR)?.text().to_ascii_lowercase().parse::<Hash>().ok();
         let hint =
             "leave it empty, or write 64 hex digits; a company name belongs in the column name";
-        tag.or_else(|| self.wrong(OPERATOR, "is not a valid lookup tag", hint))
+        tag.or_else(|| self.wrong(OPERATOR, "wrong-form", "is not a valid lookup tag", hint))
     }
 
-    /// Reads the identifier. A row with a lookup tag may have an irregular RFC, as an export does: the comparison
-    /// with the ledger checks the identifier against the tag.
+    /// Reads the identifier. A message or a row with a lookup tag may have an irregular RFC, as an export does: the
+    /// comparison with the ledger refuses to grant it.
     fn identifier(&mut self, has_tag: bool) -> Option<(Scheme, String)> {
         if self.get("scheme").or(self.get("identifier")).is_none() && self.get(OPERATOR).is_some() {
             return None;
@@ -214,16 +234,23 @@ impl<'a> Fields<'a> {
         let is_number = self.get("identifier").is_some_and(is_bare_number);
         if is_number && scheme == Scheme::Aeo {
             // This scheme has neither a fixed length nor a check digit that would reveal lost zeros.
-            return self.wrong("identifier", "is a number, which has no leading zeros", AS_TEXT);
+            return self.wrong(
+                "identifier",
+                CHANGED,
+                "is a number, which has no leading zeros",
+                AS_TEXT,
+            );
         }
         let whole = self.with_check_digit(scheme, written)?;
-        let normalized = match self.checker.accept_irregular_rfc || has_tag {
+        let may_be_export = has_tag || self.checker.columns.is_message;
+        let normalized = match self.checker.accept_irregular_rfc || may_be_export {
             true => scheme.normalize_lenient(&whole),
             false => scheme.normalize(&whole),
         };
-        let error = match normalized {
+        let (code, error) = match normalized {
             Ok(identifier) => return Some((scheme, identifier)),
-            Err(error) => error.to_string(),
+            Err(error @ IdentifierError::CheckDigit { .. }) => ("check-digit", error.to_string()),
+            Err(error) => ("bad-identifier", error.to_string()),
         };
         let hint = if scheme.normalize_lenient(&whole).is_ok() {
             "check the RFC; if it was issued like this, use --accept-irregular-rfc"
@@ -233,7 +260,7 @@ impl<'a> Fields<'a> {
             "correct the identifier; the import never guesses one"
         };
         let reason = error.strip_prefix(&format!("{whole:?} ")).unwrap_or(&error);
-        self.wrong_part("identifier", &whole, reason, hint)
+        self.wrong_part("identifier", &whole, Misread::new(reason, hint).coded(code))
     }
 
     /// Returns the identifier with the check digit that a separate column holds.
@@ -248,21 +275,31 @@ impl<'a> Fields<'a> {
             // In these schemes, a number without its check digit can be another taxpayer's complete number.
             let schemes = [Scheme::ClRut, Scheme::CoNit, Scheme::GtNit, Scheme::PyRuc];
             if schemes.contains(&scheme) && suffix.is_none() {
-                return self.wrong(FIELD, "is empty", "write the identifier's check digit");
+                return self.wrong(
+                    FIELD,
+                    "missing",
+                    "is empty",
+                    "write the identifier's check digit",
+                );
             }
             return Some(written.into());
         };
         let width: usize = if scheme == Scheme::BrCnpj { 2 } else { 1 };
         if digit.len() > width || !digit.bytes().all(|it| it.is_ascii_alphanumeric()) {
             let hint = "write the check digit alone; if the column holds something else, use --ignore-column";
-            return self.wrong(FIELD, "is not a check digit", hint);
+            return self.wrong(FIELD, "wrong-form", "is not a check digit", hint);
         }
         let digit = format!("{digit:0>width$}");
         match suffix.filter(|it| it.len() == width) {
             Some(own) if own.eq_ignore_ascii_case(&digit) => Some(written.into()),
             Some(_) => {
                 let hint = "correct the identifier or the check digit";
-                self.wrong(FIELD, "differs from the check digit in the identifier", hint)
+                self.wrong(
+                    FIELD,
+                    "check-digit",
+                    "differs from the check digit in the identifier",
+                    hint,
+                )
             }
             None => {
                 let whole = format!("{}-{digit}", without_point(written));
@@ -280,7 +317,7 @@ impl<'a> Fields<'a> {
             let hint = format!(
                 "write 1 to {MAX_NUMBER_BYTES} letters and digits, with hyphens, spaces or slashes between them"
             );
-            self.wrong("number", "is not a valid authorization number", &hint)
+            self.wrong("number", "wrong-form", "is not a valid authorization number", &hint)
         })
     }
 
@@ -299,7 +336,7 @@ impl<'a> Fields<'a> {
         });
         found.copied().or_else(|| {
             let names: Vec<&str> = all.iter().map(|it| name(*it)).collect();
-            self.wrong_part(field, written, "is unknown", &suggestion(written, &names))
+            self.wrong_part(field, written, unknown(&suggestion(written, &names)))
         })
     }
 
@@ -317,7 +354,12 @@ impl<'a> Fields<'a> {
             set.extend(read(self, name)?);
         }
         if set.is_empty() {
-            return self.wrong(field, "is empty", "write one or more names, separated by +");
+            return self.wrong(
+                field,
+                "missing",
+                "is empty",
+                "write one or more names, separated by +",
+            );
         }
         set.sort_unstable();
         set.dedup();
@@ -327,9 +369,7 @@ impl<'a> Fields<'a> {
     fn types(&mut self) -> Option<Vec<AeoType>> {
         self.set("types", |fields, name| {
             let types = parse_types(&fold(name).to_uppercase()).map(<[AeoType]>::to_vec);
-            types.or_else(|| {
-                fields.wrong_part("types", name, "is unknown", "write AEOC, AEOS or AEOF")
-            })
+            types.or_else(|| fields.wrong_part("types", name, unknown("write AEOC, AEOS or AEOF")))
         })
     }
 
@@ -346,9 +386,9 @@ impl<'a> Fields<'a> {
         match self.checker.columns.binding.spelling.date(cell) {
             Ok(day) => Date::parse(&day).or_else(|| {
                 let hint = format!("write a date from {} to {}", Date(0), Date::LAST);
-                self.wrong(field, "is out of range", &hint)
+                self.wrong(field, "out-of-range", "is out of range", &hint)
             }),
-            Err(Misread { reason, hint }) => self.wrong(field, &reason, &hint),
+            Err(misread) => self.wrong_part(field, cell.text(), misread),
         }
     }
 
@@ -360,7 +400,7 @@ impl<'a> Fields<'a> {
         let until = self.date("valid_until")?;
         if valid_from.is_some_and(|from| until < from) {
             let hint = "the last day of validity must not be before the first day";
-            return self.wrong("valid_until", "is before valid_from", hint);
+            return self.wrong("valid_until", "too-early", "is before valid_from", hint);
         }
         Some(Some(until))
     }
@@ -369,9 +409,13 @@ impl<'a> Fields<'a> {
         let cell = self.required(field, "write yes or no")?;
         match self.checker.columns.binding.spelling.boolean(cell) {
             Ok(value) => Some(value),
-            Err(Misread { reason, hint }) => self.wrong(field, &reason, &hint),
+            Err(misread) => self.wrong_part(field, cell.text(), misread),
         }
     }
+}
+
+fn unknown(hint: &str) -> Misread {
+    Misread::new("is unknown", hint).coded("unknown-value")
 }
 
 fn is_digits(text: &str) -> bool {

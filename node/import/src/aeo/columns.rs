@@ -33,12 +33,15 @@ pub const OPERATOR: &str = "operator";
 /// Columns that an export has after [`OPERATOR`]: the status, and the time since which it applies.
 pub const STATUS_COLUMNS: [&str; 2] = ["status", "status_since"];
 
+/// Columns with which an export ends.
+pub const DETAIL_COLUMNS: [&str; 3] = ["name", "city", "country"];
+
 /// Number of [`COLUMNS`] and [`OPERATOR`].
 pub const WIDTH: usize = COLUMNS.len() + 1;
 
 /// Every field with its other headings in English, Spanish, Portuguese and French, folded. "Número" is absent
 /// because it often counts the rows.
-const FIELDS: [(&str, &str); 15] = [
+const FIELDS: [(&str, &str); 16] = [
     ("scheme", "identifierscheme esquema tipodeidentificador typedidentifiant"),
     ("identifier", "identificador identifiant"),
     (
@@ -68,6 +71,7 @@ const FIELDS: [(&str, &str); 15] = [
     ("city", "ciudad cidade ville"),
     ("country", "pais pays"),
     ("status", ""),
+    ("status_since", "statusdate fechadeestado fechadelestado datadasituacao datedustatut"),
     (OPERATOR, ""),
 ];
 
@@ -121,12 +125,8 @@ fn likely_field(heading: &str) -> Option<String> {
         if is_check_digit {
             return Some("check_digit".into());
         }
-        (status::is_heading(heading) && !is_status_since(heading)).then(|| "status".into())
+        status::is_heading(heading).then(|| "status".into())
     })
-}
-
-fn is_status_since(heading: &str) -> bool {
-    fold(heading) == fold(STATUS_COLUMNS[1])
 }
 
 /// Returns a hint for a word that is none of the known names.
@@ -145,6 +145,8 @@ pub(super) struct Columns {
     pub(super) unread: Vec<String>,
     /// Whether the rows are JSON objects, which may leave fields out.
     pub(super) is_json: bool,
+    /// Whether the rows come from an XML message, which has neither consent nor publication.
+    pub(super) is_message: bool,
     /// The unread columns that the user did not ignore.
     pub(super) watched: Vec<Watch>,
 }
@@ -161,7 +163,7 @@ fn class(field: &str) -> Class {
         "number" => Class::Key,
         "name" => Class::Name,
         "valid_from" | "valid_until" => Class::Date,
-        "city" | "country" => Class::Unchecked,
+        "city" | "country" | "status_since" => Class::Unchecked,
         _ => Class::Choice,
     }
 }
@@ -190,9 +192,8 @@ impl Columns {
         let is_read = |heading: &str, field: &str| {
             has_name || !matches!(field, "city" | "country") || mapping.fields.contains_key(heading)
         };
-        let mut binding =
+        let binding =
             mapping.bind(head, |it| find(it).filter(|field| is_read(it, field)), class)?;
-        binding.unread.retain(|(_, heading)| !is_status_since(heading));
         let is_unread = |(at, heading): &(usize, &String)| {
             let is_other = mapping.ignores(&head.headings, *at)
                 || binding.unread.iter().any(|(it, _)| it == at);
@@ -202,7 +203,8 @@ impl Columns {
         let unread = unread.map(|(_, heading)| heading.clone()).collect();
         let is_json = matches!(head.format, Format::Json | Format::JsonLines);
         let watched = binding.unread.iter().map(|(at, _)| Watch::new(head, *at)).collect();
-        let columns = Columns { binding, unread, is_json, watched };
+        let is_message = head.format == Format::Xml;
+        let columns = Columns { binding, unread, is_json, is_message, watched };
         columns.check().map_err(|error| error.at(head.line))?;
         if let Some(sheet) = head.sheet.as_ref().filter(|it| is_adverse(it))
             && columns.places("status").next().is_none()
@@ -220,7 +222,8 @@ impl Columns {
     fn check(&self) -> Result<(), Error> {
         let optional = ["scheme", "identifier", "valid_until"];
         let is_missing = |name: &&str| {
-            let may_be_absent = self.is_json && optional.contains(name);
+            let may_be_absent = (self.is_json && optional.contains(name))
+                || (self.is_message && ["consent", "publish"].contains(name));
             !may_be_absent && self.places(name).next().is_none()
         };
         let missing: Vec<&str> = COLUMNS.into_iter().filter(is_missing).collect();
@@ -284,7 +287,8 @@ impl Columns {
         let error = |(_, heading): &(usize, String)| {
             let known = suggestion(heading, &FIELDS.map(|(name, _)| name));
             let hint = format!("correct the name, or use --ignore-column {heading:?}; {known}");
-            let error = RowError::of_row(self.binding.place(row), "is an unknown field", hint);
+            let error = RowError::of_row(self.binding.place(row), "is an unknown field", hint)
+                .coded("unknown-field");
             RowError { field: heading.clone(), ..error }
         };
         let errors: Vec<_> = self.binding.unread.iter().filter(is_unknown).map(error).collect();

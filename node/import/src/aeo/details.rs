@@ -1,9 +1,11 @@
 //! The private `aeo` record that holds the name of a listed operator.
 
+use precinto_protocol::aeo::Scheme;
+use precinto_tabular::composed;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::row::Row;
+use super::{row::Row, wco};
 
 /// The registered address of an operator.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -12,6 +14,50 @@ pub struct Address {
     pub city: String,
     /// ISO 3166-1 code: two capital letters.
     pub country: String,
+}
+
+/// What an export takes from an operator's `aeo` record. An absent value is empty.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Holder {
+    /// The legal name.
+    pub name: String,
+    /// Street of the registered address.
+    pub street: String,
+    /// City of that address.
+    pub city: String,
+    /// Postcode of that address.
+    pub postcode: String,
+    /// Country of that address.
+    pub country: String,
+    /// The identifiers, normalized.
+    pub identifiers: Vec<(Scheme, String)>,
+}
+
+impl Holder {
+    /// Reads an `aeo` record.
+    pub fn of(record: &Value) -> Holder {
+        let text = |value: &Value| plain(value.as_str().unwrap_or_default());
+        let entries = |name: &str| record[name].as_array().into_iter().flatten();
+        let address = entries("addresses").find(|it| it["kind"] == "registered");
+        let part = |name: &str| address.map(|it| text(&it[name])).unwrap_or_default();
+        let identifier = |it: &Value| {
+            let scheme: Scheme = it["scheme"].as_str()?.parse().ok()?;
+            Some((scheme, scheme.normalize_stored(it["value"].as_str()?).ok()?))
+        };
+        Holder {
+            name: text(&record["names"][0]["name"]),
+            street: part("street"),
+            city: part("city"),
+            postcode: part("postcode"),
+            country: part("country"),
+            identifiers: entries("identifiers").filter_map(identifier).collect(),
+        }
+    }
+}
+
+/// Returns a text with composed accents, and single spaces between its words.
+pub(super) fn plain(text: &str) -> String {
+    composed(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 impl Row {
@@ -32,11 +78,12 @@ impl Row {
 }
 
 /// Returns an existing `aeo` record with another legal name and all its other fields, or `None` if the record
-/// already has that name.
-pub(super) fn renamed(existing: &Value, name: &str) -> Option<Value> {
+/// already has that name. If the name `may_be_cut`, it also matches the start of a name that is too long for a message.
+pub(super) fn renamed(existing: &Value, name: &str, may_be_cut: bool) -> Option<Value> {
     let mut record = existing.clone();
     let legal = record.pointer_mut("/names/0/name")?;
-    if legal.as_str().is_some_and(|it| it.split_whitespace().eq(name.split_whitespace())) {
+    let known = plain(legal.as_str().unwrap_or_default());
+    if known == name || (may_be_cut && wco::cut(&known, wco::MAX_NAME) == name) {
         return None;
     }
     *legal = name.into();

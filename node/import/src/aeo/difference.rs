@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{Date, Standing, StandingAuthorization, Terms},
+    aeo::{Date, Scheme, Standing, StandingAuthorization, Terms},
     hash::Hash,
 };
 use serde::Serialize;
@@ -122,7 +122,16 @@ impl Verdict {
                 let hint = "write the number as the ledger has it, as text; grant a second authorization with `aeo certify`";
                 return Verdict::conflict(reason, hint);
             }
-            if row.identifier.is_some() {
+            if let Some((scheme, identifier)) = &row.identifier {
+                // An export may have an irregular RFC, which only a grant must not have unasked.
+                if *scheme == Scheme::MxRfc
+                    && !row.accepts_irregular_rfc
+                    && scheme.normalize(identifier).is_err()
+                {
+                    let hint =
+                        "check the RFC; if it was issued like this, use --accept-irregular-rfc";
+                    return Verdict::conflict("the RFC has a wrong check digit", hint);
+                }
                 return Verdict::New;
             }
             let hint =
@@ -137,7 +146,8 @@ impl Verdict {
     }
 
     fn of_known(row: &Row, recorded: &Recorded) -> Verdict {
-        let changes = changes(&row.terms, &recorded.terms);
+        let changes = changes(&row.terms_over(&recorded.terms), &recorded.terms);
+        let is_scheduled = recorded.later.as_ref().is_some_and(|it| *row.terms_over(it) == *it);
         let earlier: Vec<_> = recorded.versions.iter().flat_map(texts).collect();
         let mut undone = changes.clone();
         undone.retain(|it| earlier.contains(&(it.field, it.to.clone())));
@@ -158,9 +168,7 @@ impl Verdict {
                             authorization and grant it under a new number";
                 Verdict::conflict(reason, hint)
             }
-            _ if changes.is_empty() || recorded.later.as_ref() == Some(&*row.terms) => {
-                Verdict::Unchanged
-            }
+            _ if changes.is_empty() || is_scheduled => Verdict::Unchanged,
             Standing::Expired => {
                 let hint =
                     "an expired authorization cannot be amended: grant one with a new number";

@@ -15,8 +15,9 @@ use super::{
     remarks::{check_remark, refusal},
     row::Row,
     unread::{UnknownColumn, is_adverse},
+    wco::Message,
 };
-use crate::{Error, Mapping, Notice, RowError, survey::Table};
+use crate::{Error, Mapping, Notice, RowError, problem::Examples, survey::Table};
 
 /// Number of errors after which a file is refused as a whole; bounds the memory that errors take.
 const MAX_ERRORS: usize = 500_000;
@@ -48,13 +49,20 @@ impl List {
     /// # Errors
     /// If the file is not a list, or has no rows. Invalid rows are in the result.
     pub fn read(
-        input: impl Read + Seek,
+        mut input: impl Read + Seek,
         mapping: &Mapping,
         accept_irregular_rfc: bool,
     ) -> Result<List, Error> {
         let (mut rows, mut errors) = (Vec::new(), Vec::<RowError>::new());
-        let mut table = Table { input, mapping, field: &field };
-        let (head, columns, notices) = table.survey(|head| Columns::bind(head, mapping))?;
+        let message = Message::read(&mut input, mapping)?;
+        let mapping = message.as_ref().map_or(mapping, |it| &it.mapping);
+        let parsed = message.as_ref().map(|it| (&it.head, &it.rows[..]));
+        let mut table = Table { input, mapping, field: &field, parsed };
+        let (head, columns, mut notices) = table.survey(|head| Columns::bind(head, mapping))?;
+        if let Some(message) = &message {
+            errors.extend_from_slice(&message.errors);
+            notices.extend_from_slice(&message.notices);
+        }
         let mut checker = Checker::new(columns, accept_irregular_rfc);
         let adverse = head.comments.iter().filter(|it| it.0 > head.line && is_adverse(&it.1));
         let mut comments: BTreeMap<u64, &str> = adverse.map(|it| (it.0, &*it.1)).collect();
@@ -80,7 +88,7 @@ impl List {
                     rows.push(checked);
                 }
                 Err(found) => {
-                    if !checker.columns.is_json {
+                    if !checker.columns.is_json && !checker.columns.is_message {
                         check_remark(&row)?;
                     }
                     errors.extend(found);
@@ -114,6 +122,10 @@ impl List {
         }
         let unknown =
             watched.into_iter().map(|it| it.column).filter(|it| !it.samples.is_empty()).collect();
+        let mut lines = Examples::default();
+        unaddressed.iter().for_each(|line| lines.add(format_args!("line {line}")));
+        let ignored = "ignored addresses, because an address needs a city and a two-letter country code, such as UY";
+        notices.extend(lines.notice("ignored-address", ignored));
         Ok(List { head, columns, rows, errors, unread, unknown, notices, unaddressed })
     }
 
@@ -163,7 +175,7 @@ fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<()
             false => format!("differs only by leading zeros from {number} on line {place}"),
         };
         let hint = "remove one of the two rows; authorization numbers must be unique";
-        let error = RowError::of_row(row.place, reason, hint);
+        let error = RowError::of_row(row.place, reason, hint).coded("repeated-number");
         errors.push(RowError { field: "number".into(), value: row.number.clone(), ..error });
         check_count(errors)?;
     }

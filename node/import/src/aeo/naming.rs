@@ -54,16 +54,19 @@ impl Naming {
     /// If filing the name is impossible, or could overwrite another change.
     pub fn of(row: &Row, record: NamedRecord<'_>) -> Result<Naming, NameRefusal> {
         let Some(name) = &row.name else { return Ok(Naming::Unchanged) };
+        let may_be_cut = row.omissions.end_of_name;
         let refuse = |reason: &str, hint| Err(NameRefusal { reason: reason.into(), hint });
         match (record, row.details()) {
-            (NamedRecord::Proposed(it), _) if renamed(it, name).is_none() => Ok(Naming::Proposed),
+            (NamedRecord::Proposed(it), _) if renamed(it, name, may_be_cut).is_none() => {
+                Ok(Naming::Proposed)
+            }
             (NamedRecord::Proposed(_) | NamedRecord::Withdrawing, _) => refuse(
                 "another change of the operator's record awaits approval",
                 "approve or decline that change, then import the file again",
             ),
             (NamedRecord::Filed(filed), _) => {
                 let from = filed["names"][0]["name"].as_str().unwrap_or_default().to_owned();
-                let changed = renamed(filed, name);
+                let changed = renamed(filed, name, may_be_cut);
                 Ok(changed.map_or(Naming::Unchanged, |document| Naming::Renamed { from, document }))
             }
             // The missing record may be this operator's. It must not be overwritten, and needs no identifier.

@@ -1,6 +1,6 @@
 //! A checked row of a list.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use precinto_protocol::{
     aeo::{AeoType, Date, Scheme, SupplyChainRole},
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::{
     details::Address,
     difference::{Recorded, texts},
-    status::Status,
+    status::{Since, Status},
     wire::Wire,
 };
 use crate::Place;
@@ -30,6 +30,17 @@ pub struct ListedTerms {
     pub consent: bool,
     /// Whether the identifier is on the ledger in plaintext.
     pub publish: bool,
+}
+
+/// What the format of a file cannot say. A known authorization keeps these values.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Omissions {
+    /// Whether the file has no consent, which is then "no" in the row's terms.
+    pub consent: bool,
+    /// Whether the file does not say if the identifier is published, which is then "no" in the row's terms.
+    pub publish: bool,
+    /// Whether the file has only the start of a long name.
+    pub end_of_name: bool,
 }
 
 /// A valid row. Rows share equal terms, statuses and addresses, because a list may have a million rows.
@@ -52,6 +63,10 @@ pub struct Row {
     pub terms: Arc<ListedTerms>,
     /// The status that the row states, if the list has a status column.
     pub status: Option<Arc<Status>>,
+    /// The time since which that status applies.
+    pub since: Since,
+    /// What the file cannot say.
+    pub omissions: Omissions,
     /// The operator's legal name.
     pub name: Option<String>,
     /// The operator's registered address.
@@ -59,12 +74,25 @@ pub struct Row {
 }
 
 impl Row {
+    /// Returns the row's terms, with the values of `known` where the file has none.
+    pub(super) fn terms_over(&self, known: &ListedTerms) -> Cow<'_, ListedTerms> {
+        let Omissions { consent, publish, .. } = self.omissions;
+        let mut terms = Cow::Borrowed(&*self.terms);
+        if consent {
+            terms.to_mut().consent = known.consent;
+        }
+        if publish {
+            terms.to_mut().publish = known.publish;
+        }
+        terms
+    }
+
     /// Returns the row of the batch route that amends `amends`, or grants the authorization if there is none.
     pub fn request(&self, amends: Option<&Recorded>) -> Value {
         // Rows without an identifier are only compared, never written.
         let (scheme, identifier) =
             self.identifier.as_ref().map_or(("", ""), |(scheme, it)| (scheme.name(), it.as_str()));
-        let terms = &self.terms;
+        let terms = amends.map_or(Cow::Borrowed(&*self.terms), |it| self.terms_over(&it.terms));
         let mut request = json!({
             "action": if amends.is_some() { "amend" } else { "certify" },
             "scheme": scheme,
@@ -97,7 +125,7 @@ impl Row {
         request
     }
 
-    /// Returns the values of the row as the import understood them, by field. Empty values are left out.
+    /// Returns the values of the row as the import understood them, by field. Empty and omitted values are left out.
     pub fn understood(&self) -> BTreeMap<&'static str, String> {
         let identifier = self.identifier.as_ref().map(|(scheme, it)| format!("{scheme} {it}"));
         let address = self.address.as_deref();
@@ -111,6 +139,11 @@ impl Row {
             ("status", self.status.as_ref().map(|it| it.listed.name().to_owned())),
         ];
         let others = others.into_iter().map(|(field, text)| (field, text.unwrap_or_default()));
-        others.chain(texts(&self.terms)).filter(|(_, text)| !text.is_empty()).collect()
+        let is_omitted = |field: &str| {
+            (field == "consent" && self.omissions.consent)
+                || (field == "publish" && self.omissions.publish)
+        };
+        let all = others.chain(texts(&self.terms));
+        all.filter(|(field, text)| !text.is_empty() && !is_omitted(field)).collect()
     }
 }

@@ -1,4 +1,5 @@
-//! Statuses in an import file. An import never changes a status, so a row whose status disagrees with the ledger stops it.
+//! Statuses in an import file. A row whose status disagrees with the ledger is invalid, unless the user has the import
+//! apply statuses.
 
 use precinto_protocol::aeo::{Date, Standing};
 use serde::{Deserialize, Serialize};
@@ -7,7 +8,7 @@ use super::{
     row::Row,
     vocabulary::{self, words},
 };
-use crate::RowError;
+use crate::{RowError, problem::shortened};
 
 /// The status that a row states.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -31,6 +32,17 @@ pub struct Status {
     pub text: String,
     /// Its meaning.
     pub listed: Listed,
+}
+
+/// The time since which a row's status applies. Only a change of status needs it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Since {
+    /// The list does not say.
+    Unstated,
+    /// The last millisecond of the stated day or second, as Unix time in milliseconds.
+    NoLaterThan(u64),
+    /// The cell is neither a date nor a time with a zone.
+    Unreadable,
 }
 
 /// Words in the heading of a status column, in English, Spanish, Portuguese and French.
@@ -79,7 +91,7 @@ impl Listed {
 /// Returns the error of a row whose status disagrees with its authorization on the ledger, or with a new grant.
 pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Option<RowError> {
     use Standing::{Annulled, Expired, NotYetValid, Revoked, Suspended, Valid, Withdrawn};
-    let Status { column, text, listed } = row.status.as_deref()?;
+    let listed = row.status.as_ref()?.listed;
     let is_over = row.terms.valid_until.is_some_and(|last| last < today);
     let hint = match (listed, standing) {
         (Listed::Valid, None | Some(Valid | NotYetValid | Expired))
@@ -91,23 +103,33 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
             "correct the status, or grant an authorization with a new number"
         }
         (Listed::Expired, _) => "write the last day of validity in valid_until",
-        (Listed::Valid, _) => "run `precinto aeo reinstate`, or correct the status",
+        (Listed::Valid, _) => "correct the status, or reinstate it with --statuses REASON",
         (Listed::Suspended, None) => {
-            "remove the row, or run `precinto aeo certify` and `aeo suspend`"
+            "remove the row, or grant and suspend it with --statuses REASON"
         }
-        (Listed::Suspended, _) => "run `precinto aeo suspend`",
-        (Listed::Ended, None) => "remove the row",
-        (Listed::Ended, _) => "run `precinto aeo revoke`, `aeo withdraw` or `aeo annul`",
+        (Listed::Suspended, _) => "suspend it, or have the import do so with --statuses REASON",
+        (Listed::Ended, None) => {
+            "remove the row, or have the import skip it with --statuses REASON"
+        }
+        (Listed::Ended, _) => "end it, or propose its revocation with --statuses REASON",
     };
     let reason = match standing {
         Some(standing) => format!("disagrees with the ledger, where {} is {standing}", row.number),
         None => format!("cannot be imported: {} would become valid", row.number),
     };
-    Some(RowError {
-        field: column.clone(),
-        value: text.clone(),
-        ..RowError::of_row(row.place, reason, hint)
-    })
+    Some(status_error(row, "status-differs", reason, hint))
+}
+
+/// Returns an error of a row's status.
+pub(super) fn status_error(
+    row: &Row,
+    code: &'static str,
+    reason: impl Into<String>,
+    hint: &str,
+) -> RowError {
+    let cell = row.status.as_ref().map(|it| (it.column.clone(), shortened(&it.text)));
+    let (field, value) = cell.unwrap_or_default();
+    RowError { field, value, ..RowError::of_row(row.place, reason, hint).coded(code) }
 }
 
 #[cfg(test)]

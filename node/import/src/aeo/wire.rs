@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     details::Address,
-    row::{ListedTerms, Row},
-    status::Status,
+    row::{ListedTerms, Omissions, Row},
+    status::{Since, Status},
 };
 use crate::Place;
 
@@ -26,6 +26,8 @@ pub(super) struct Wire {
     consent: bool,
     publish: bool,
     status: Option<Status>,
+    since: Since,
+    omissions: Omissions,
     name: Option<String>,
     address: Option<Address>,
 }
@@ -45,6 +47,8 @@ impl From<Row> for Wire {
             consent: row.terms.consent,
             publish: row.terms.publish,
             status: row.status.map(Arc::unwrap_or_clone),
+            since: row.since,
+            omissions: row.omissions,
             name: row.name,
             address: row.address.map(Arc::unwrap_or_clone),
         }
@@ -72,6 +76,8 @@ impl TryFrom<Wire> for Row {
                 publish: wire.publish,
             }),
             status: wire.status.map(Arc::new),
+            since: wire.since,
+            omissions: wire.omissions,
             name: wire.name,
             address: wire.address.map(Arc::new),
         })

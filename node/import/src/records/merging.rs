@@ -81,7 +81,7 @@ impl Group {
                 let reason =
                     format!("the row repeats an amount of the record on line {}", self.place);
                 let hint = "count every row with --equal-rows read, or only the first with --equal-rows skip";
-                self.errors.push(RowError::of_row(place, reason, hint));
+                self.errors.push(RowError::of_row(place, reason, hint).coded("equal-row"));
             } else if is_equal || merge.has_dropped {
                 repeated.once.add(place);
             }
@@ -97,7 +97,7 @@ impl Group {
                 place,
                 &columns[field],
                 &value,
-                misread(reason, hint),
+                misread(reason, hint).coded("contradiction"),
             ));
         }
         if !self.errors.is_empty() {
@@ -171,7 +171,9 @@ impl Group {
                                 "the row repeats an amount of the declaration line on line {place}"
                             );
                             let hint = "number the lines in a column, or count the line again with --equal-rows read, or once with --equal-rows skip";
-                            self.errors.push(RowError::of_row(origin.place, reason, hint));
+                            self.errors.push(
+                                RowError::of_row(origin.place, reason, hint).coded("equal-row"),
+                            );
                         }
                         None => further.add(origin.place),
                     }

@@ -147,7 +147,7 @@ pub fn read<E: From<Error>>(
 ) -> Result<Summary, E> {
     let shape = Shape::of(record_type);
     let field = |it: &str| shape.find(it).map(|it| shape::name(&it.0));
-    let table = Table { input, mapping, field: &field };
+    let table = Table { input, mapping, field: &field, parsed: None };
     read_rows(table, |head| Layout::new(record_type, &shape, mapping, head), see)
 }
 
@@ -257,7 +257,8 @@ impl Reader {
             let hint =
                 "sort the table by this column: only adjacent rows are merged into one record";
             let column = &self.columns[self.layout.key];
-            group.errors.push(RowError::of_cell(place, column, reference, misread(reason, hint)));
+            let error = misread(reason, hint).coded("repeated-reference");
+            group.errors.push(RowError::of_cell(place, column, reference, error));
         }
         group
     }

@@ -65,7 +65,9 @@ impl Kind {
             Kind::Boolean => return spelling.boolean(cell).map(Value::from),
             Kind::Decimal(_) => match spelling.decimal(cell)? {
                 number if number.starts_with('-') => {
-                    return Err(misread("is negative", "write a number of 0 or more"));
+                    return Err(
+                        misread("is negative", "write a number of 0 or more").coded("out-of-range")
+                    );
                 }
                 number => without_noise(number),
             },
@@ -85,7 +87,8 @@ impl Kind {
             }
             Kind::Text(_) | Kind::Figure if matches!(cell, Cell::Time(_)) => {
                 let hint = "format the column as text, and enter the value again";
-                return Err(misread("is stored as a date, but the field is text", hint));
+                return Err(misread("is stored as a date, but the field is text", hint)
+                    .coded("changed-by-spreadsheet"));
             }
             Kind::Text(_) => text.into(),
             Kind::Figure => figure(cell, spelling)?,
@@ -134,11 +137,12 @@ fn commodity_code(cell: &Cell) -> Result<String, Misread> {
     let (groups, mut digits) = (text.split(['.', ' ', '\u{a0}', '-']), String::new());
     for group in groups {
         if !group.bytes().all(|it| it.is_ascii_digit()) {
-            return Err(misread("is not a commodity code", "write digits, such as 0803.90"));
+            return Err(misread("is not a commodity code", "write digits, such as 0803.90")
+                .coded("wrong-form"));
         }
         let is_cut = digits.len() < 6 && digits.len() % 2 == 1;
         if is_cut || (!digits.is_empty() && matches!(cell, Cell::Number(_))) {
-            return Err(misread("has lost zeros", RESTORE_DECIMALS));
+            return Err(misread("has lost zeros", RESTORE_DECIMALS).coded("changed-by-spreadsheet"));
         }
         digits.push_str(group);
     }
@@ -149,11 +153,12 @@ fn subheading(digits: String) -> Result<String, Misread> {
     match digits.len() {
         2 | 4 | 6 => Ok(digits),
         count @ ..6 => {
-            Err(misread(format!("has {count} digits and may have lost a zero"), LOST_ZEROS))
+            Err(misread(format!("has {count} digits and may have lost a zero"), LOST_ZEROS)
+                .coded("changed-by-spreadsheet"))
         }
         _ => {
             let hint = "map the column to `national_code`, and to `hs` with `take = 6`";
-            Err(misread("has more than the six digits of an HS code", hint))
+            Err(misread("has more than the six digits of an HS code", hint).coded("too-long"))
         }
     }
 }

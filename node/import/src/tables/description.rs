@@ -27,7 +27,7 @@ pub fn describe(publish: &Publish, bytes: u64, content: Option<&[u8]>) -> Value 
         Some(Format::Ods) => "application/vnd.oasis.opendocument.spreadsheet",
         Some(Format::Json) => "application/json",
         Some(Format::JsonLines) => "application/jsonl",
-        None => "application/octet-stream",
+        Some(Format::Xml) | None => "application/octet-stream",
     };
     let mut headings = table.map(|it| it.head.headings).unwrap_or_default();
     headings.resize(headings.len().clamp(1, 100), String::new());

@@ -34,7 +34,7 @@ pub fn edition(label: &str) -> Result<String, Error> {
 ///
 /// Lost zeros are never restored: `85258` may have been `8525.80` or `0852.58`.
 pub(super) fn digits(text: &str) -> Result<String, Misread> {
-    let misread = |reason: &str, hint: &str| Misread { reason: reason.into(), hint: hint.into() };
+    let misread = |reason: &str, hint: &str| Misread::new(reason, hint);
     let malformed =
         || misread("is not an HS code", "write one code, such as 0803, 080390 or 0803.90.00");
     let is_separator = |it: char| it == '.' || it == '-' || it.is_whitespace();

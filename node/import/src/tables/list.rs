@@ -131,9 +131,10 @@ impl List {
         if fits {
             return Ok(code);
         }
-        Err(Misread {
-            reason: format!("does not have the form of {}", self.subject()),
-            hint: format!("write {form}, or remove the row"),
-        })
+        Err(Misread::new(
+            format!("does not have the form of {}", self.subject()),
+            format!("write {form}, or remove the row"),
+        )
+        .coded("wrong-form"))
     }
 }

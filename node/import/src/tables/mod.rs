@@ -153,16 +153,16 @@ impl Table {
             ("doubtful-cells", "cells are struck through or have no usable value", &self.doubtful),
         ];
         let found = kinds.into_iter().filter(|(_, _, rows)| !rows.is_empty());
-        let found = found.map(|(code, fact, rows)| Notice {
-            code,
-            detail: format!("{fact}: {}", name_lines(rows.iter().copied())),
+        let found = found.map(|(code, fact, rows)| {
+            Notice::new(code, format!("{fact}: {}", name_lines(rows.iter().copied())))
         });
-        let guessed = self.head.encoding.filter(|_| is_guessed).map(|encoding| Notice {
-            code: "guessed-encoding",
-            detail: format!(
-                "guessed {encoding}; if {:?} looks wrong, pass --encoding",
-                self.sample
-            ),
+        let guessed = self.head.encoding.filter(|_| is_guessed).map(|encoding| {
+            let detail =
+                format!("guessed {encoding}; if {:?} looks wrong, pass --encoding", self.sample);
+            Notice {
+                value: Some(format!("{:?}", self.sample)),
+                ..Notice::new("guessed-encoding", detail)
+            }
         });
         found.chain(guessed).collect()
     }
@@ -217,7 +217,7 @@ impl Table {
         let place = self.place(row);
         let (mut codes, mut errors) = (Vec::new(), Vec::new());
         if let Some(problem) = &row.problem {
-            errors.push(RowError::of_row(place, problem.clone(), ROW_HINT));
+            errors.push(RowError::of_row(place, problem.clone(), ROW_HINT).coded("malformed-row"));
         } else {
             for (at, column) in self.positions.iter().zip(&self.columns) {
                 let text = row.cells[*at].text();
@@ -225,7 +225,7 @@ impl Table {
                     Ok(_) if row.struck.contains(at) => {
                         let (reason, hint) =
                             ("is struck through", "remove the row or the strikethrough");
-                        let misread = Misread { reason: reason.into(), hint: hint.into() };
+                        let misread = Misread::new(reason, hint);
                         errors.push(RowError::of_cell(place, column, text, misread));
                     }
                     Ok(found) => codes.extend(found),

@@ -102,7 +102,7 @@ pub fn prepare(
             ),
             (_, None) => None,
         };
-        notices.extend(note.map(|it| Notice { code: "earlier-releases", detail: it.into() }));
+        notices.extend(note.map(|it| Notice::new("earlier-releases", it.into())));
     }
     let layout = (!is_default).then_some(layout);
     notices.extend(rates::notice(bytes, (kind, name), layout.as_ref()));

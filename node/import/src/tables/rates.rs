@@ -79,12 +79,11 @@ pub(super) fn notice(
                 shown.join(", "),
                 unquoted.unwrap_or_default()
             );
-            Notice { code: "exchange-rates", detail }
+            Notice::new("exchange-rates", detail)
         }
-        Err(cause) => Notice {
-            code: "no-exchange-rates",
-            detail: format!("risk models cannot use this table: {cause}"),
-        },
+        Err(cause) => {
+            Notice::new("no-exchange-rates", format!("risk models cannot use this table: {cause}"))
+        }
     })
 }
 

@@ -2,10 +2,13 @@
 #![allow(clippy::unwrap_used)]
 
 mod declarations;
+mod entries;
 mod exported;
 mod lists;
+mod messages;
 mod results;
 mod sheets;
+mod statuses;
 
 use std::io::Cursor;
 

@@ -330,7 +330,7 @@ impl Notarized {
     }
 
     /// Returns the id of a contract; `None` if the network does not have the contract.
-    fn contract_id(&self, name: &'static str) -> Result<Option<u32>, NodeError> {
+    pub(super) fn contract_id(&self, name: &'static str) -> Result<Option<u32>, NodeError> {
         let mut known = self.contracts.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(id) = known.get(name) {
             return Ok(*id);

@@ -40,6 +40,7 @@ pub(super) fn invalid() -> Misread {
         "is not a valid date",
         "write a day that exists as YYYY-MM-DD, or pass its pattern with --date-format",
     )
+    .coded("bad-date")
 }
 
 /// Reads a date without a time of day.
@@ -50,7 +51,8 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     let whole = text.split_once(['.', ',']).filter(|it| is_digits(it.1)).map_or(text, |it| it.0);
     if whole.len() == 5 && is_digits(whole) {
         let hint = "format the column as dates before saving, or pass --date-format excel";
-        return Err(Misread::new("looks like a spreadsheet's serial number, not a date", hint));
+        return Err(Misread::new("looks like a spreadsheet's serial number, not a date", hint)
+            .coded("serial-date"));
     }
     let words = words(text).ok_or_else(invalid)?;
     let [first, second, third] = &words[..] else { return Err(invalid()) };
@@ -60,13 +62,14 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     } else if third.len() == 2 && is_digits(third) {
         let hint =
             "write the year with four digits, or pass a pattern such as --date-format %d/%m/%y";
-        return Err(Misread::new("has a two-digit year", hint));
+        return Err(Misread::new("has a two-digit year", hint).coded("two-digit-year"));
     } else if !is_digits(first) || !is_digits(second) {
         by_name(third, second, first).or_else(|| by_name(third, first, second))
     } else {
         let contradicts = |name| {
             let reason = format!("is not a valid date with the {name} first");
-            Err(Misread::new(reason, "correct the date, or change --days or --date-format"))
+            Err(Misread::new(reason, "correct the date, or change --days or --date-format")
+                .coded("bad-date"))
         };
         match (order, build(third, second, first), build(third, first, second)) {
             (DayOrder::DayFirst, None, Some(_)) => return contradicts("day"),
@@ -77,7 +80,8 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
                     format!(
                         "pass --days day-first to read {one}, or --days month-first to read {other}"
                     ),
-                ));
+                )
+                .coded("ambiguous-date"));
             }
             (DayOrder::MonthFirst, _, month_first) => month_first,
             (_, day_first, month_first) => day_first.or(month_first),

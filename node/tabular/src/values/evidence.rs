@@ -1,5 +1,7 @@
 //! Decides the decimal sign and the order of day and month once for a file.
 
+use std::fmt;
+
 use super::{DayOrder, DecimalSign, Spelling, ascii, number};
 use crate::Cell;
 
@@ -15,14 +17,44 @@ pub struct Evidence {
     /// For the day first and for the month first.
     days: Witnesses,
     /// A number with a decimal comma in a column that need not hold numbers.
-    stray_comma: Option<String>,
+    stray_comma: Option<Witness>,
+}
+
+/// A decision about a file's conventions that the user should check.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Finding {
+    /// The convention by which `value` is read: `day-first`, `month-first`, `decimal-point` or `decimal-comma`. Or else
+    /// `mixed-dates` or `mixed-decimals`: the file shows two conventions, so values with two readings are refused.
+    pub cause: &'static str,
+    /// A value to which the finding applies.
+    pub value: String,
+    /// Line of that value.
+    pub line: u64,
+    /// The finding, for people.
+    pub detail: String,
+}
+
+/// A value with its line.
+#[derive(Debug)]
+struct Witness(String, u64);
+
+impl Witness {
+    fn finding(&self, cause: &'static str, detail: String) -> Finding {
+        Finding { cause, value: self.0.clone(), line: self.1, detail }
+    }
+}
+
+impl fmt::Display for Witness {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:?} on line {}", self.0, self.1)
+    }
 }
 
 /// The first values, with their lines, that fit only one of two conventions, or both with different results.
 #[derive(Debug, Default)]
 struct Witnesses {
-    only: [Option<String>; 2],
-    ambiguous: Option<String>,
+    only: [Option<Witness>; 2],
+    ambiguous: Option<Witness>,
 }
 
 impl Witnesses {
@@ -33,32 +65,35 @@ impl Witnesses {
             [true, true] => &mut self.ambiguous,
             [false, false] => return,
         };
-        first.get_or_insert_with(|| cited(text, line));
+        first.get_or_insert_with(|| Witness(text.into(), line));
     }
 
-    /// Returns the only convention that the values show, and explains a decision that matters.
-    fn decide<T: Copy>(&self, conventions: [(T, &str); 2], notes: &mut Vec<String>) -> Option<T> {
-        let ((convention, name), witness) = match &self.only {
+    /// Returns the only convention that the values show, and explains a decision that matters. Each convention
+    /// has its name for people and its [`Finding::cause`]; `mixed` is the cause if the values show both.
+    fn decide<T: Copy>(
+        &self,
+        conventions: [(T, &str, &'static str); 2],
+        mixed: &'static str,
+        notes: &mut Vec<Finding>,
+    ) -> Option<T> {
+        let ((convention, name, cause), witness) = match &self.only {
             [None, None] => return None,
             [Some(witness), None] => (conventions[0], witness),
             [None, Some(witness)] => (conventions[1], witness),
             [Some(one), Some(other)] => {
-                let [(_, first), (_, second)] = conventions;
-                notes.push(format!(
+                let [(_, first, _), (_, second, _)] = conventions;
+                let detail = format!(
                     "{one} is written with {first}, but {other} with {second}; values with two readings are refused"
-                ));
+                );
+                notes.push(other.finding(mixed, detail));
                 return None;
             }
         };
-        notes.extend(
-            self.ambiguous.iter().map(|it| format!("{it} is read with {name}, like {witness}")),
-        );
+        if let Some(it) = &self.ambiguous {
+            notes.push(it.finding(cause, format!("{it} is read with {name}, like {witness}")));
+        }
         Some(convention)
     }
-}
-
-fn cited(text: &str, line: u64) -> String {
-    format!("{text:?} on line {line}")
 }
 
 fn text_of(cell: &Cell) -> Option<&str> {
@@ -102,32 +137,43 @@ impl Evidence {
     pub fn other(&mut self, cell: &Cell, line: u64) {
         let Some(text) = text_of(cell).filter(|_| self.stray_comma.is_none()) else { return };
         if text.contains(',') && number::readings(&ascii(text)) == [false, true] {
-            self.stray_comma = Some(cited(text, line));
+            self.stray_comma = Some(Witness(text.into(), line));
         }
     }
 
-    /// Returns the conventions of the file, and sentences that explain them to the user.
-    pub fn decide(self) -> (Spelling, Vec<String>) {
+    /// Returns the conventions of the file, and the findings that explain them to the user.
+    pub fn decide(self) -> (Spelling, Vec<Finding>) {
         let (Evidence { mut spelling, decimal, days, stray_comma }, mut notes) = (self, Vec::new());
-        let orders =
-            [(DayOrder::DayFirst, "the day first"), (DayOrder::MonthFirst, "the month first")];
-        spelling.days = days.decide(orders, &mut notes).unwrap_or(spelling.days);
+        let orders = [
+            (DayOrder::DayFirst, "the day first", "day-first"),
+            (DayOrder::MonthFirst, "the month first", "month-first"),
+        ];
+        spelling.days = days.decide(orders, "mixed-dates", &mut notes).unwrap_or(spelling.days);
         if spelling.decimal.is_some() {
             return (spelling, notes);
         }
-        let signs =
-            [(DecimalSign::Point, "a decimal point"), (DecimalSign::Comma, "a decimal comma")];
-        spelling.inferred_decimal = decimal.decide(signs, &mut notes);
-        spelling.point_is_decimal &= decimal.only == [None, None];
+        let signs = [
+            (DecimalSign::Point, "a decimal point", "decimal-point"),
+            (DecimalSign::Comma, "a decimal comma", "decimal-comma"),
+        ];
+        spelling.inferred_decimal = decimal.decide(signs, "mixed-decimals", &mut notes);
+        spelling.point_is_decimal &= decimal.only.iter().all(Option::is_none);
         if let Some(value) =
-            decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.contains('.'))
+            decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.0.contains('.'))
         {
-            notes.push(match &stray_comma {
-                Some(other) => format!("{value} is ambiguous, because {other} may have a decimal comma"),
-                None => format!(
-                    "{value} is read with a decimal point; if the point separates thousands, pass --decimal comma"
+            let (cause, detail) = match &stray_comma {
+                Some(other) => (
+                    "mixed-decimals",
+                    format!("{value} is ambiguous, because {other} may have a decimal comma"),
                 ),
-            });
+                None => (
+                    "decimal-point",
+                    format!(
+                        "{value} is read with a decimal point; if the point separates thousands, pass --decimal comma"
+                    ),
+                ),
+            };
+            notes.push(value.finding(cause, detail));
         }
         spelling.point_is_decimal &= stray_comma.is_none();
         (spelling, notes)

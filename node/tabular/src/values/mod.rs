@@ -8,7 +8,7 @@ mod time;
 use std::borrow::Cow;
 
 pub(crate) use date::serial_date;
-pub use evidence::Evidence;
+pub use evidence::{Evidence, Finding};
 use icu_normalizer::DecomposingNormalizerBorrowed;
 use jiff::tz::TimeZone;
 pub(crate) use number::typed_number;
@@ -109,6 +109,8 @@ pub enum DecimalSign {
 /// A reason why a value was refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Misread {
+    /// Stable name of the cause, by which a client can translate it.
+    pub code: &'static str,
     /// A predicate that follows the value, such as "is not a valid date".
     pub reason: String,
     /// Advice for the user.
@@ -116,8 +118,15 @@ pub struct Misread {
 }
 
 impl Misread {
-    fn new(reason: impl Into<String>, hint: impl Into<String>) -> Misread {
-        Misread { reason: reason.into(), hint: hint.into() }
+    /// Creates a refusal with the general code `invalid`.
+    pub fn new(reason: impl Into<String>, hint: impl Into<String>) -> Misread {
+        Misread { code: "invalid", reason: reason.into(), hint: hint.into() }
+    }
+
+    /// Sets the code.
+    #[must_use]
+    pub fn coded(self, code: &'static str) -> Misread {
+        Misread { code, ..self }
     }
 }
 
@@ -185,10 +194,13 @@ impl Spelling {
         match fold(text).as_str() {
             word if is_word && YES.contains(&word) => Ok(true),
             word if is_word && NO.contains(&word) => Ok(false),
-            _ => match cell {
-                Cell::Shown(it) if it.value == "0" || it.value == "1" => Ok(it.value == "1"),
-                _ => Err(Misread::new("is neither yes nor no", "write yes or no")),
-            },
+            _ => {
+                match cell {
+                    Cell::Shown(it) if it.value == "0" || it.value == "1" => Ok(it.value == "1"),
+                    _ => Err(Misread::new("is neither yes nor no", "write yes or no")
+                        .coded("not-yes-or-no")),
+                }
+            }
         }
     }
 }

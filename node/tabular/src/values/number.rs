@@ -21,6 +21,7 @@ impl Spelling {
                 "is not a valid number",
                 "write a number such as 1250.50, without a unit or currency",
             )
+            .coded("bad-number")
         };
         let text = match cell {
             Cell::Number(text) => return Ok(text.clone()),
@@ -46,7 +47,7 @@ impl Spelling {
         }
         let contradicts = |name| {
             let reason = format!("is not a valid number with a decimal {name}");
-            Err(Misread::new(reason, "correct the value, or change --decimal"))
+            Err(Misread::new(reason, "correct the value, or change --decimal").coded("bad-number"))
         };
         match (self.decimal, read('.'), read(',')) {
             (_, None, None) => Err(invalid()),
@@ -74,7 +75,7 @@ impl Spelling {
                         format!(
                             "pass --decimal point to read {point}, or --decimal comma to read {comma}"
                         ),
-                    ))
+                    ).coded("ambiguous-number"))
                 }
             }
         }
@@ -88,15 +89,18 @@ impl Spelling {
         let value = self.decimal(cell)?;
         if matches!(cell, Cell::Text(text) if ascii(text).contains(['e', 'E'])) {
             let reason = "is in scientific notation, and may have lost digits";
-            return Err(Misread::new(reason, "write all digits of the number"));
+            return Err(Misread::new(reason, "write all digits of the number")
+                .coded("changed-by-spreadsheet"));
         }
         let whole = without_zero_fraction(&value);
         if whole.contains('.') {
-            return Err(Misread::new("is not a whole number", "write a number without decimals"));
+            return Err(Misread::new("is not a whole number", "write a number without decimals")
+                .coded("not-integer"));
         }
-        whole
-            .parse()
-            .map_err(|_| Misread::new("is too large", "write a number of at most 18 digits"))
+        whole.parse().map_err(|_| {
+            Misread::new("is too large", "write a number of at most 18 digits")
+                .coded("out-of-range")
+        })
     }
 }
 

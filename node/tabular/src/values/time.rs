@@ -42,7 +42,8 @@ impl Spelling {
             _ => Err(Misread::new(
                 "has a time of day, but the field is a date",
                 "write only the date",
-            )),
+            )
+            .coded("time-in-date")),
         }
     }
 
@@ -69,7 +70,7 @@ impl Spelling {
     fn in_zone(&self, mut at: DateTime) -> Result<(DateTime, String), Misread> {
         let Some(zone) = &self.zone else {
             let hint = "pass the zone with --zone, such as America/Montevideo or UTC, or add an offset such as -03:00";
-            return Err(Misread::new("has no time zone", hint));
+            return Err(Misread::new("has no time zone", hint).coded("no-zone"));
         };
         let mut offset = zone.to_ambiguous_timestamp(at).offset();
         // Databases write a date as its midnight, which a clock change can skip or repeat.
@@ -95,7 +96,8 @@ impl Spelling {
         Err(Misread::new(
             reason,
             "write the time with its offset, such as 2026-03-14T09:30:00-03:00",
-        ))
+        )
+        .coded("ambiguous-time"))
     }
 
     fn written(&self, cell: &Cell, order: DayOrder) -> Result<Written, Misread> {
@@ -124,6 +126,7 @@ impl Spelling {
                 "has an invalid time of day or offset",
                 "write a time such as 2026-03-14T09:30:00-03:00",
             )
+            .coded("bad-time")
         })?;
         Ok(Written { at: day.to_datetime(time), fraction, offset })
     }

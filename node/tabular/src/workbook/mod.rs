@@ -39,35 +39,15 @@ const MAX_EXPANSION: u64 = 4;
 const LONG_TEXT_BYTES: u64 = 4096;
 
 pub(crate) fn read<S, E: From<Error>>(
-    mut input: impl Read + Seek,
+    input: impl Read + Seek,
     format: Format,
     options: &Options,
     is_known: &dyn Fn(&str) -> bool,
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let (inflated, longest) = match format {
-        Format::Xls => (0, 0),
-        _ => archive::check(&mut input, format)?,
-    };
-    let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated).min(MAX_FILE_BYTES);
-    input.rewind().map_err(Error::io)?;
     let input = RefCell::new(input);
-    let values = match format {
-        Format::Xls => Values::Xls(Box::new(Xls::open(Shared(&input))?)),
-        Format::Ods => Values::Ods(Box::new(Ods::new(Shared(&input)).map_err(damaged)?)),
-        _ => Values::Xlsx(Box::new(Xlsx::new(Shared(&input)).map_err(damaged)?)),
-    };
-    let mut book = Book { values, look: None, max_text };
-    let sheet = book.choose(options, is_known)?;
-    if !options.as_stored {
-        let look = match &book.values {
-            Values::Xlsx(_) => xlsx::look(Shared(&input), &sheet)?,
-            Values::Ods(_) => ods::look(Shared(&input), &sheet)?,
-            Values::Xls(book) => book.sheet(&sheet, max_text)?.look,
-        };
-        book.look = Some(look.sorted());
-    }
+    let (mut book, sheet, longest) = open(&input, format, options, is_known)?;
     let headings = book.sample(&sheet, options)?.headings(is_known)?;
     if longest > LONG_TEXT_BYTES {
         book.lines(&sheet, |_| Ok::<bool, Error>(true))?;
@@ -86,6 +66,51 @@ pub(crate) fn read<S, E: From<Error>>(
     book.lines(&sheet, |line| body.add(line, |it| row(&mut state, it)).map(|()| true))?;
     body.notes().try_for_each(|it| row(&mut state, it))?;
     Ok(state)
+}
+
+/// Passes every line of the sheet that shows a value to `visit`.
+pub(crate) fn read_lines(
+    input: impl Read + Seek,
+    format: Format,
+    options: &Options,
+    is_known: &dyn Fn(&str) -> bool,
+    mut visit: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
+) -> Result<Head, Error> {
+    let input = RefCell::new(input);
+    let (mut book, sheet, _) = open(&input, format, options, is_known)?;
+    book.lines(&sheet, |line| visit(line.number, line.cells).map(|()| true))?;
+    Ok(Head { format, sheet: Some(sheet), ..Head::default() })
+}
+
+/// Opens a workbook. Also returns the sheet that holds the table, and the length of the longest shared text.
+fn open<'a, R: Read + Seek>(
+    input: &'a RefCell<R>,
+    format: Format,
+    options: &Options,
+    is_known: &dyn Fn(&str) -> bool,
+) -> Result<(Book<Shared<'a, R>>, String, u64), Error> {
+    let (inflated, longest) = match format {
+        Format::Xls => (0, 0),
+        _ => archive::check(&mut Shared(input), format)?,
+    };
+    let max_text = (MAX_SHARED_STRINGS_BYTES + MAX_EXPANSION * inflated).min(MAX_FILE_BYTES);
+    Shared(input).rewind().map_err(Error::io)?;
+    let values = match format {
+        Format::Xls => Values::Xls(Box::new(Xls::open(Shared(input))?)),
+        Format::Ods => Values::Ods(Box::new(Ods::new(Shared(input)).map_err(damaged)?)),
+        _ => Values::Xlsx(Box::new(Xlsx::new(Shared(input)).map_err(damaged)?)),
+    };
+    let mut book = Book { values, look: None, max_text };
+    let sheet = book.choose(options, is_known)?;
+    if !options.as_stored {
+        let look = match &book.values {
+            Values::Xlsx(_) => xlsx::look(Shared(input), &sheet)?,
+            Values::Ods(_) => ods::look(Shared(input), &sheet)?,
+            Values::Xls(book) => book.sheet(&sheet, max_text)?.look,
+        };
+        book.look = Some(look.sorted());
+    }
+    Ok((book, sheet, longest))
 }
 
 /// A file that two readers of its archive use in turn. Each seeks when it opens a part.

@@ -3,6 +3,7 @@
 use std::{fs, net::TcpListener};
 
 use precinto_cluster_tests::Network;
+use serde_json::{Value, json};
 
 use crate::{
     commands::{assert_fails, json, run},
@@ -50,7 +51,10 @@ async fn a_status_is_neither_ignored_by_an_import_nor_hidden_by_an_export() {
     assert_eq!(json(&network, &["aeo", "import", &list, "--ignore-column", "Estado"])["done"], 1);
 
     json(&network, &["aeo", "suspend", "duns", "250000031", "ST-1", "--reason", "security"]);
-    assert!(export("csv").starts_with(&format!("{HEADINGS},operator,status,status_since\n")));
+    assert!(
+        export("csv")
+            .starts_with(&format!("{HEADINGS},operator,status,status_since,name,city,country\n"))
+    );
     assert!(
         export("csv").contains(",valid,2025-03-01T00:00:00Z")
             && export("csv").contains(",suspended,20")
@@ -61,6 +65,69 @@ async fn a_status_is_neither_ignored_by_an_import_nor_hidden_by_an_export() {
     }
     write("status", ["valid", "valid"]);
     assert_fails(&network, &["aeo", "import", &list], 1, &["ST-1 is suspended"]);
+
+    the_national_list_is_the_master_of_statuses(&network, &list);
+    an_export_has_the_details_of_consenting_holders(&network, &list);
+}
+
+/// Continues with ST-0, which is valid, and ST-1, which is suspended.
+fn the_national_list_is_the_master_of_statuses(network: &Network, list: &str) {
+    let write = |since: &str| {
+        let rows = format!(
+            "duns,250000030,ST-0,AEOS,importer,2025-03-01,,yes,yes,revoked,,\n\
+             duns,250000031,ST-1,AEOS,importer+port-operator,2025-03-01,,yes,yes,valid,{since},\n\
+             duns,250000032,ST-2,AEOS,importer,2025-03-01,,yes,no,suspended,,Lanas & Hilos\n\
+             duns,250000033,ST-3,AEOS,importer,2025-03-01,,no,no,valid,,Reservada SA\n\
+             duns,250000034,ST-4,AEOS,importer,2025-03-01,,yes,no,revoked,,Cerrada SA\n"
+        );
+        fs::write(list, format!("{HEADINGS},status,status_since,name\n{rows}")).unwrap();
+    };
+    let import = ["aeo", "import", list, "--statuses", "criteria"];
+    let dry_run = [&import[..], &["--dry-run"]].concat();
+    write("2025-03-01");
+    assert_fails(network, &dry_run, 1, &["ST-1: conflict", "would undo"]);
+    write("");
+    let shown = String::from_utf8(run(network, &dry_run).stdout).unwrap();
+    assert!(shown.lines().nth(1).unwrap().contains("ST-1: CHECK: to reinstate"), "{shown}");
+
+    let changes = |report: &Value| -> Value {
+        report["statuses"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|it| json!([it["code"], it["done"]]))
+            .collect()
+    };
+    let first = json(network, &import);
+    let expected = json!([
+        ["revoke", true],
+        ["reinstate", true],
+        ["grant-suspended", true],
+        ["not-granted", false]
+    ]);
+    assert_eq!(
+        (changes(&first), &first["done"], &first["names"]["done"]),
+        (expected, &json!(3), &json!(2))
+    );
+    let second = json(network, &import);
+    let expected = json!([["proposal-pending", false], ["not-granted", false]]);
+    assert_eq!((changes(&second), &second["unchanged"]), (expected, &json!(3)));
+}
+
+fn an_export_has_the_details_of_consenting_holders(network: &Network, list: &str) {
+    for (options, rows) in
+        [(&["--format", "csv"][..], 4), (&["--format", "wco", "--to", "br"][..], 3)]
+    {
+        json(network, &[&["aeo", "export", "--output", list], options].concat());
+        let text = fs::read_to_string(list).unwrap();
+        assert!(text.contains("250000032") && text.contains("Lanas &"), "{text}");
+        assert!(!text.contains("250000033") && !text.contains("Reservada"), "{text}");
+        let report = json(network, &["aeo", "import", list]);
+        assert_eq!(
+            (&report["unchanged"], &report["names"]["unchanged"]),
+            (&json!(rows), &json!(1))
+        );
+    }
 }
 
 #[tokio::test]

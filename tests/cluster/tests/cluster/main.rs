@@ -37,6 +37,7 @@ mod measuring;
 mod models;
 mod networks;
 mod news;
+mod officer;
 mod operation;
 mod proofs;
 mod proxy;

@@ -291,6 +291,16 @@ async fn find_controls(network: &Network) {
             assert_eq!(found, if node == 3 { "" } else { expected }, "{identifier} at {node}");
         }
     }
+    // A total omits what the list omits: at the third node, the matches in a withheld field.
+    let filter = "identifier=eori+NL555000111,tin+UY214033020011&oldest_first=true";
+    assert_eq!(references(network, 2, filter).await, "OP-1 OP-2 OP-3");
+    for (node, count) in [(2, 3), (3, 0)] {
+        let path = format!("records/control-result?outline=true&limit=1&total=true&{filter}");
+        assert_eq!(
+            get(network, node, &path).await["total"],
+            json!({ "count": count, "exact": true })
+        );
+    }
     let found = get(network, 2, "search?q=NL555000111").await;
     assert_eq!(column(&found["records"], "reference"), json!(["OP-2", "OP-1"]));
     assert_eq!(references(network, 1, "text=lot2x99").await, "OP-2");
@@ -317,4 +327,20 @@ async fn list_transactions(network: &Network) {
     assert_eq!(get(network, 1, &format!("search?q={id}")).await["transactions"], json!([id]));
     let shown = get(network, 1, &format!("transactions/{id}?events=true")).await;
     assert_eq!(column(&shown["events"], "topic"), json!(["aeo.suspended"]));
+
+    // Rows name their subject, and the operator for those who may read its name.
+    let suspended =
+        json!({ "kind": "authorization", "id": "UY-2", "member": "uy-dna", "number": "UY-2" });
+    assert_eq!(all[3]["subject"], suspended);
+    assert_eq!(all[4]["subject"], json!({ "kind": "arrangement", "id": "br-uy" }));
+    settle(network).await;
+    let path = "transactions?contract=aeo&limit=1&names=true";
+    for (account, name) in [("officer", json!("Molino Peñarol S.A.")), ("admin", Value::Null)] {
+        let page = call(network, (2, account), path, Value::Null).await;
+        assert_eq!(page["transactions"][0]["subject"]["name"], name, "{page}");
+    }
+    // These two were filed together, and may share a block.
+    let details = get(network, 1, "transactions?contract=aeo-details").await;
+    let numbers = column(&column(&details["transactions"], "subject"), "number");
+    assert!(numbers == json!(["UY-2", "UY-1"]) || numbers == json!(["UY-1", "UY-2"]), "{details}");
 }

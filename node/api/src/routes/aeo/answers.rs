@@ -26,13 +26,13 @@ pub(crate) struct AsKnown {
 
 impl AsKnown {
     /// A state of the ledger, asked as of two times. It has recorded nothing later than its own time.
-    pub(super) fn new(as_of: AsOf, asked: aeo::AsOf) -> AsKnown {
+    pub(in crate::routes) fn new(as_of: AsOf, asked: aeo::AsOf) -> AsKnown {
         let known_ms = asked.recorded_ms.min(as_of.time_ms);
         AsKnown { as_of, effective_ms: asked.effective_ms, known_ms }
     }
 
     /// Returns the effective and the recorded time.
-    pub(super) fn times(self) -> aeo::AsOf {
+    pub(in crate::routes) fn times(self) -> aeo::AsOf {
         aeo::AsOf { effective_ms: self.effective_ms, recorded_ms: self.known_ms }
     }
 }

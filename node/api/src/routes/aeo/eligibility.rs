@@ -65,7 +65,7 @@ pub(crate) struct EligibilityAnswer {
 
 /// Eligibility under one mutual recognition arrangement (MRA).
 #[derive(Serialize, ToSchema)]
-struct ArrangementEligibility {
+pub(crate) struct ArrangementEligibility {
     /// Id of the arrangement.
     mra: String,
     /// Whether at least one pair of the authorization's types and roles is eligible.

@@ -9,6 +9,7 @@ use precinto_protocol::{
 };
 
 use crate::{
+    error::Cause,
     port::NodePort,
     routes::common::fields::{Wrong, bounded, named, set},
 };
@@ -32,13 +33,13 @@ impl Operator {
         let scheme: Scheme = named("scheme", &bounded("scheme", scheme)?.to_ascii_lowercase())?;
         let identifier = scheme
             .normalize_lenient(bounded("identifier", identifier)?)
-            .map_err(|error| Wrong::new("identifier", error.to_string()))?;
+            .map_err(Wrong::identifier)?;
         if scheme == Scheme::Tin && identifier.len() > node.tin_max_length() {
             let longest = node.tin_max_length();
             let rule = format!(
                 "{identifier:?} is too long: a TIN has at most {longest} characters in this channel"
             );
-            return Err(Wrong::new("identifier", rule));
+            return Err(Wrong::new("identifier", rule).because(Cause::TooLong));
         }
         let tag = node.lookup_tag(scheme, &identifier);
         Ok(Operator { scheme, identifier, tag })
@@ -47,11 +48,9 @@ impl Operator {
     /// Refuses an RFC whose check digit does not fit: most such RFCs are typing errors.
     pub(super) fn check_regular(&self) -> Result<(), Wrong> {
         self.scheme.normalize(&self.identifier).map(drop).map_err(|error| {
-            let option = "--accept-irregular-rfc (in the API: accept_irregular_rfc)";
-            Wrong::new(
-                "identifier",
-                format!("{error}; if the RFC was issued like this, specify {option}"),
-            )
+            let option = "`accept_irregular_rfc` (in the CLI: --accept-irregular-rfc)";
+            let rule = format!("{error}; if the RFC was issued like this, specify {option}");
+            Wrong::new("identifier", rule).because(Cause::IrregularRfc)
         })
     }
 
@@ -82,6 +81,6 @@ pub(in crate::routes) fn number(text: &str) -> Result<String, Wrong> {
         let rule = format!(
             "{text:?} must have 1 to {MAX_NUMBER_BYTES} letters, digits, hyphens, spaces and slashes"
         );
-        Wrong::new("number", rule)
+        Wrong::new("number", rule).because(Cause::BadAuthorizationNumber)
     })
 }

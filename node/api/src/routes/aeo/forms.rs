@@ -18,7 +18,7 @@ use super::{
     queries::by_number,
 };
 use crate::{
-    error::ApiError,
+    error::{ApiError, Cause},
     model::ConsistencyParam,
     port::{NodePort, OfficerCall},
     routes::common::{
@@ -90,7 +90,9 @@ impl CertifyForm {
         let tag = operator.tag;
         let terms = written.read(operator.published(self.publish))?;
         if terms.valid_until.is_some_and(|until| until < valid_from) {
-            return Err(Wrong::new("valid_until", "must not be before valid_from").into());
+            return Err(Wrong::new("valid_until", "must not be before valid_from")
+                .because(Cause::EndsBeforeStart)
+                .into());
         }
         Ok(call("certify", &Certify { operator: tag, number, valid_from, terms }))
     }
@@ -182,8 +184,14 @@ fn specified_operator(
     match (scheme, identifier) {
         (Some(scheme), Some(identifier)) => Operator::read(node, &scheme, &identifier).map(Some),
         (None, None) => Ok(None),
-        (Some(_), None) => Err(Wrong::new("identifier", "is required together with `scheme`")),
-        (None, Some(_)) => Err(Wrong::new("scheme", "is required together with `identifier`")),
+        (Some(_), None) => {
+            Err(Wrong::new("identifier", "is required together with `scheme`")
+                .because(Cause::Required))
+        }
+        (None, Some(_)) => {
+            Err(Wrong::new("scheme", "is required together with `identifier`")
+                .because(Cause::Required))
+        }
     }
 }
 

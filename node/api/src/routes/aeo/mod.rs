@@ -1,7 +1,7 @@
 //! Authorized Economic Operators: what officers do and ask.
 
 pub(super) mod aliases;
-mod answers;
+pub(super) mod answers;
 pub(super) mod batch;
 pub(super) mod benefit;
 pub(super) mod cancelling;

@@ -1,16 +1,21 @@
 //! Operators' names from private `aeo` records, added to public authorizations.
 
+use std::collections::BTreeMap;
+
 use precinto_protocol::{
-    aeo::Authorization, agreements::reading::Content, identity::MemberId, proof::Removals,
+    aeo::Authorization,
+    agreements::{RecordRef, reading::Content},
+    identity::MemberId,
+    proof::Removals,
 };
 use precinto_records::RecordType;
+use precinto_register::OperatorDetails;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::answers::{AsKnown, IdentifierAnswer, StandingAnswer};
 use crate::{
-    auth::Caller, reader::Reader, routes::records::check_reader, search::OperatorDetails,
-    state::AppState,
+    auth::Caller, error::ApiError, reader::Reader, routes::records::check_reader, state::AppState,
 };
 
 /// The operator's name and identifiers, from the private `aeo` record of an authorization.
@@ -26,7 +31,13 @@ pub(crate) struct OperatorDetailsAnswer {
 
 /// The details that one response contains.
 #[derive(Default)]
-pub(in crate::routes) struct Names(Vec<OperatorDetails>);
+pub(in crate::routes) struct Names(BTreeMap<(MemberId, String), OperatorDetails>);
+
+impl FromIterator<OperatorDetails> for Names {
+    fn from_iter<I: IntoIterator<Item = OperatorDetails>>(details: I) -> Names {
+        Names(details.into_iter().map(|it| ((it.member.clone(), it.number.clone()), it)).collect())
+    }
+}
 
 /// Returns the member and number of an authorization.
 pub(in crate::routes) fn key(authorization: &Authorization) -> (MemberId, String) {
@@ -50,7 +61,7 @@ impl Names {
             return Names::default();
         }
         // The node logs the error. Public data stays available when the vault is not.
-        Names(state.search.details(of).await.unwrap_or_default())
+        state.search.details(of).await.unwrap_or_default().into_iter().collect()
     }
 
     /// Adds the number of names to the description of a request in the audit trail.
@@ -63,17 +74,30 @@ impl Names {
 
     /// Counts the reads for the owners' access reports. If that fails, no name may be returned.
     pub(in crate::routes) async fn reported(self, state: &AppState, caller: &Caller) -> Names {
+        self.report(state, caller).await.unwrap_or_default()
+    }
+
+    /// The same for a result that depends on the names, and so fails with their report.
+    pub(in crate::routes) async fn report(
+        self,
+        state: &AppState,
+        caller: &Caller,
+    ) -> Result<Names, ApiError> {
         if self.0.is_empty() {
-            return self;
+            return Ok(self);
         }
-        let records = self.0.iter().map(OperatorDetails::record).collect();
-        let counted =
-            state.records.note_reads(Reader::of(caller), Content::Document, records).await;
-        counted.map(|()| self).unwrap_or_default()
+        let record = |it: &OperatorDetails| RecordRef {
+            owner: it.member.clone(),
+            record_type: RecordType::Aeo,
+            id: it.id,
+        };
+        let records = self.0.values().map(record).collect();
+        state.records.note_reads(Reader::of(caller), Content::Document, records).await?;
+        Ok(self)
     }
 
     pub(in crate::routes) fn get(&self, member: &str, number: &str) -> Option<&OperatorDetails> {
-        self.0.iter().find(|it| it.member == member && it.number == number)
+        self.0.get(&(member.to_owned(), number.to_owned()))
     }
 
     pub(super) fn answer(&self, member: &str, number: &str) -> Option<OperatorDetailsAnswer> {

@@ -174,7 +174,7 @@ pub(crate) async fn score(
 }
 
 /// Returns the declarations of a [`ScoreForm`]; `None` if the body is a single declaration.
-fn read_list(body: &str) -> Result<Option<Vec<Box<RawValue>>>, ApiError> {
+pub(in crate::routes) fn read_list(body: &str) -> Result<Option<Vec<Box<RawValue>>>, ApiError> {
     #[derive(Deserialize)]
     struct Probe {
         declarations: Option<serde::de::IgnoredAny>,

@@ -3,11 +3,15 @@
 
 use std::{collections::BTreeSet, str::FromStr};
 
-use precinto_protocol::{aeo::Date, hash::Hash, names::UnknownName};
+use precinto_protocol::{
+    aeo::{Date, identifier::IdentifierError},
+    hash::Hash,
+    names::UnknownName,
+};
 use precinto_records::nearest;
 
 use crate::{
-    error::ApiError,
+    error::{ApiError, Cause},
     limits::{DEFAULT_PAGE, MAX_PAGE},
 };
 
@@ -20,11 +24,26 @@ const MAX_TEXT_BYTES: usize = 128;
 pub(in crate::routes) struct Wrong {
     name: &'static str,
     rule: String,
+    cause: Option<Cause>,
 }
 
 impl Wrong {
     pub(in crate::routes) fn new(name: &'static str, rule: impl Into<String>) -> Wrong {
-        Wrong { name, rule: rule.into() }
+        Wrong { name, rule: rule.into(), cause: None }
+    }
+
+    /// Sets the cause.
+    pub(in crate::routes) fn because(self, cause: Cause) -> Wrong {
+        Wrong { cause: Some(cause), ..self }
+    }
+
+    /// Describes an invalid value of the field `identifier`.
+    pub(in crate::routes) fn identifier(error: IdentifierError) -> Wrong {
+        let cause = match error {
+            IdentifierError::Shape { .. } => Cause::BadIdentifier,
+            IdentifierError::CheckDigit { .. } => Cause::WrongCheckDigit,
+        };
+        Wrong::new("identifier", error.to_string()).because(cause)
     }
 
     /// What it must be, for people.
@@ -34,14 +53,14 @@ impl Wrong {
 
     /// The same, as a parameter of path or query.
     pub(in crate::routes) fn parameter(self) -> ApiError {
-        ApiError::parameter(self.name, self.rule)
+        ApiError::parameter(self.name, self.rule).because(self.cause)
     }
 }
 
 /// As a field of the body.
 impl From<Wrong> for ApiError {
     fn from(wrong: Wrong) -> ApiError {
-        ApiError::field(wrong.name, wrong.rule)
+        ApiError::field(wrong.name, wrong.rule).because(wrong.cause)
     }
 }
 
@@ -56,7 +75,7 @@ pub(in crate::routes) fn named<T: FromStr<Err = UnknownName>>(
             [] => String::new(),
             _ => format!("; did you mean {}?", near.join(" or ")),
         };
-        Wrong::new(name, format!("{unknown}{guess}"))
+        Wrong::new(name, format!("{unknown}{guess}")).because(Cause::UnknownValue)
     })
 }
 
@@ -74,7 +93,7 @@ pub(in crate::routes) fn set<T: FromStr<Err = UnknownName> + Ord>(
     names: &[String],
 ) -> Result<Vec<T>, Wrong> {
     if names.is_empty() {
-        return Err(Wrong::new(name, "at least one value is required"));
+        return Err(Wrong::new(name, "at least one value is required").because(Cause::Required));
     }
     let set = names.iter().map(|text| named(name, text)).collect::<Result<BTreeSet<T>, _>>()?;
     Ok(set.into_iter().collect())
@@ -88,6 +107,7 @@ pub(in crate::routes) fn date(name: &'static str, text: &str) -> Result<Date, Wr
             name,
             format!("{text:?} is not a valid date: expected YYYY-MM-DD, in 1970 or later"),
         )
+        .because(Cause::BadDate)
     })
 }
 
@@ -104,7 +124,8 @@ pub(in crate::routes) fn bounded<'a>(name: &'static str, text: &'a str) -> Resul
         Err(Wrong::new(
             name,
             format!("is too long: {} bytes, but the limit is {MAX_TEXT_BYTES}", text.len()),
-        ))
+        )
+        .because(Cause::TooLong))
     }
 }
 
@@ -112,6 +133,7 @@ pub(in crate::routes) fn bounded<'a>(name: &'static str, text: &'a str) -> Resul
 pub(in crate::routes) fn read_limit(limit: Option<u32>) -> Result<u32, ApiError> {
     match limit.unwrap_or(DEFAULT_PAGE) {
         limit @ 1..=MAX_PAGE => Ok(limit),
-        _ => Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_PAGE}"))),
+        _ => Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_PAGE}"))
+            .because(Cause::OutOfRange)),
     }
 }

@@ -12,7 +12,7 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 
 use super::fields::{Wrong, bounded};
-use crate::error::ApiError;
+use crate::error::{ApiError, Cause};
 
 const EXPECTED: &str =
     "expected a date (2026-11-22), a time (2026-11-22T10:00:00Z) or Unix time in milliseconds";
@@ -48,11 +48,25 @@ pub(in crate::routes) fn as_of(
     effective: Option<&str>,
     known: Option<&str>,
 ) -> Result<Option<aeo::AsOf>, ApiError> {
-    let asked = |name, text: Option<&str>| {
-        let read = text.map(|text| read(name, text)).transpose();
-        read.map(|time| time.map(Time::last_ms)).map_err(Wrong::parameter)
+    both(("effective", effective), known).map_err(Wrong::parameter)
+}
+
+/// The same for the fields `date` and `known` of a request body.
+pub(in crate::routes) fn in_body(
+    date: Option<&str>,
+    known: Option<&str>,
+) -> Result<Option<aeo::AsOf>, Wrong> {
+    both(("date", date), known)
+}
+
+fn both(
+    effective: (&'static str, Option<&str>),
+    known: Option<&str>,
+) -> Result<Option<aeo::AsOf>, Wrong> {
+    let asked = |(name, text): (&'static str, Option<&str>)| {
+        text.map(|text| read(name, text).map(Time::last_ms)).transpose()
     };
-    let (effective_ms, known_ms) = (asked("effective", effective)?, asked("known", known)?);
+    let (effective_ms, known_ms) = (asked(effective)?, asked(("known", known))?);
     Ok(effective_ms.or(known_ms).map(|effective_ms| aeo::AsOf {
         effective_ms,
         // Nothing is recorded later than the state that is read.
@@ -96,7 +110,7 @@ fn read(name: &'static str, text: &str) -> Result<Time, Wrong> {
     let time_ms = if is_number { text.parse().ok() } else { rfc_3339(text) };
     match time_ms {
         Some(time_ms) => in_range(name, time_ms).map(Time::Moment),
-        None => Err(Wrong::new(name, format!("{text:?}: {EXPECTED}"))),
+        None => Err(Wrong::new(name, format!("{text:?}: {EXPECTED}")).because(Cause::BadTime)),
     }
 }
 
@@ -105,7 +119,8 @@ fn in_range(name: &'static str, time_ms: u64) -> Result<u64, Wrong> {
     if time_ms < Date::LAST.end_ms() {
         Ok(time_ms)
     } else {
-        Err(Wrong::new(name, format!("{time_ms} is after the year 9999; {EXPECTED}")))
+        Err(Wrong::new(name, format!("{time_ms} is after the year 9999; {EXPECTED}"))
+            .because(Cause::BadTime))
     }
 }
 

@@ -249,6 +249,7 @@ fn question(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
         limit,
         purpose: None,
         changed_since: None,
+        oldest_first: false,
     }
 }
 

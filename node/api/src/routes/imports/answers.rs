@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_import::{Error, Notice, Place, RowError};
+use precinto_import::{Error, Notice, Place, RowError, aeo::StatusChange, without_flags};
 use precinto_tabular::Head;
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use serde_json::value::{RawValue, to_raw_value};
@@ -85,11 +85,23 @@ pub(crate) struct ImportNoticeAnswer {
     code: String,
     /// The fact, for people.
     detail: String,
+    /// For `spelling`: how `value` is read (`day-first`, `month-first`, `decimal-point`, `decimal-comma`), or that the
+    /// file has two conventions (`mixed-dates`, `mixed-decimals`).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<String>,
+    /// The value that the notice concerns, or the list with which `detail` ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<String>,
+    /// For `spelling`: the line of `value`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    line: Option<u64>,
 }
 
 impl From<Notice> for ImportNoticeAnswer {
     fn from(notice: Notice) -> ImportNoticeAnswer {
-        ImportNoticeAnswer { code: notice.code.into(), detail: notice.detail }
+        let Notice { code, detail, cause, value, line } = notice;
+        let (detail, cause) = (without_flags(&detail), cause.map(str::to_owned));
+        ImportNoticeAnswer { code: code.into(), detail, cause, value, line }
     }
 }
 
@@ -130,7 +142,8 @@ pub(crate) struct ImportRowAnswer {
     pub(super) reference: Option<String>,
     /// The errors. A row with errors has neither `request` nor `document`.
     pub(super) errors: Vec<ImportErrorAnswer>,
-    /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`.
+    /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`. With `statuses`, also
+    /// `status`: the row has a `status_change` and no `request`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) verdict: Option<&'static str>,
     /// For authorizations: the differences from the ledger, for people.
@@ -140,6 +153,12 @@ pub(crate) struct ImportRowAnswer {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
     pub(super) request: Option<Box<RawValue>>,
+    /// For authorizations, with `statuses`: what the import does about a status that differs from the ledger.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) status_change: Option<ImportStatusAnswer>,
+    /// For entries: the row's value; empty if the row has values only in other columns.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) entry: Option<String>,
     /// For authorizations and reference tables: the values as they were understood, by name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) understood: Option<BTreeMap<String, String>>,
@@ -152,6 +171,31 @@ pub(crate) struct ImportRowAnswer {
     pub(super) comparison: Option<ComparisonAnswer>,
 }
 
+/// A change of status that a row causes, or the reason why it causes none.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportStatusAnswer {
+    /// With `request`: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without it: `proposal-pending`,
+    /// `already-recorded`, `expired` or `not-granted`.
+    code: &'static str,
+    /// The same for people.
+    detail: String,
+    /// The day (UTC) on which the suspension or reinstatement began that the change ends. Show it prominently: an outdated
+    /// list would undo a colleague's decision.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    undoes: Option<String>,
+    /// The row of `POST /v1/aeo/authorizations/batch` that makes the change. If the row has a `request` too, send this one
+    /// only after that one is committed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    request: Option<Box<RawValue>>,
+}
+
+impl From<StatusChange> for ImportStatusAnswer {
+    fn from(StatusChange { code, detail, undoes, request }: StatusChange) -> ImportStatusAnswer {
+        ImportStatusAnswer { code, detail, undoes, request: request.as_ref().map(raw) }
+    }
+}
+
 /// An error in a row.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportErrorAnswer {
@@ -162,15 +206,16 @@ pub(crate) struct ImportErrorAnswer {
     position: Option<u32>,
     /// Heading of the column; empty if the error concerns the whole row.
     field: String,
-    /// The start of the cell's text; empty if `reason` describes the value.
+    /// The start of the value; empty if there is none. `reason` may repeat it.
     value: String,
     /// The cause.
     reason: String,
     /// Suggested action; empty if `reason` includes it.
     hint: String,
-    /// Code of the validation error, if the schema or a rule of records refuses the value.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    code: Option<&'static str>,
+    /// Stable code of the cause, such as `check-digit` or `ambiguous-date`: see docs/using/IMPORT.md. Earlier
+    /// releases have one only for validation errors.
+    #[schema(required = false)]
+    code: String,
 }
 
 impl ImportPreviewAnswer {
@@ -213,7 +258,8 @@ impl ImportPreviewAnswer {
 
 impl From<Error> for ImportProblemAnswer {
     fn from(error: Error) -> ImportProblemAnswer {
-        ImportProblemAnswer { code: error.code.into(), detail: error.message, hint: error.hint }
+        let hint = without_flags(&error.hint);
+        ImportProblemAnswer { code: error.code.into(), detail: error.message, hint }
     }
 }
 
@@ -229,9 +275,10 @@ impl ImportRowAnswer {
     }
 
     /// Adds an error, after which the row cannot be imported.
-    pub(super) fn refuse(&mut self, error: impl Into<ImportErrorAnswer>) {
+    pub(super) fn refuse(&mut self, error: RowError) {
         self.errors.push(error.into());
         (self.request, self.document, self.comparison) = (None, None, None);
+        self.status_change = None;
     }
 
     fn bytes(&self) -> usize {
@@ -245,26 +292,17 @@ impl ImportRowAnswer {
             .chain(comparison)
             .chain(understood)
             .chain(errors)
-            .chain(self.change.as_ref().map(String::len))
+            .chain(self.change.iter().chain(&self.entry).map(String::len))
+            .chain(self.status_change.iter().flat_map(serde_json::to_vec).map(|it| it.len()))
             .sum()
-    }
-}
-
-impl ImportErrorAnswer {
-    /// Returns the error for a validation error of a document, at a line and a column.
-    pub(super) fn of_fault(
-        (Place { line, position }, field): (Place, String),
-        fault: precinto_records::Problem,
-    ) -> ImportErrorAnswer {
-        let (value, hint, code) = (String::new(), String::new(), Some(fault.code.code()));
-        ImportErrorAnswer { line, position, field, value, reason: fault.hint, hint, code }
     }
 }
 
 impl From<RowError> for ImportErrorAnswer {
     fn from(error: RowError) -> ImportErrorAnswer {
-        let RowError { line, position, field, value, reason, hint } = error;
-        ImportErrorAnswer { line, position, field, value, reason, hint, code: None }
+        let RowError { line, position, field, value, reason, hint, code } = error;
+        let (hint, code) = (without_flags(&hint), code.into_owned());
+        ImportErrorAnswer { line, position, field, value, reason, hint, code }
     }
 }
 

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_decoder::{Child, Failure, Job, Limits, Output};
-use precinto_import::{Mapping, Place, RowError, aeo, declarations::Defaults};
+use precinto_import::{Mapping, Place, RowError, aeo, declarations::Defaults, entries::Entry};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{
     Kind,
     answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, USE_CLI, check_size},
-    authorizations, declarations,
+    authorizations, declarations, entries,
     records::{self, Checker, Unchecked},
     table::{self, ImportTableForm},
 };
@@ -22,6 +22,7 @@ pub struct ImportJob {
     pub(super) kind: String,
     pub(super) mapping: Mapping,
     pub(super) accept_irregular_rfc: bool,
+    pub(super) column: Option<String>,
     pub(super) table: Option<ImportTableForm>,
     pub(super) defaults: Defaults,
 }
@@ -35,6 +36,7 @@ pub(super) enum Message {
     Codes(Place, BTreeMap<String, String>),
     Authorization(aeo::Row),
     Record(Unchecked),
+    Entry(Entry),
     /// A valid declaration, with the place of its first row and its lines.
     Declaration(Place, Vec<u64>, Box<RawValue>),
     /// An invalid declaration: its reference, and the rest as in `Refused`.
@@ -50,13 +52,14 @@ impl Job for ImportJob {
     const LIMITS: Limits = Limits { memory_mib: 512, seconds: 120, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let ImportJob { kind, mapping, accept_irregular_rfc, table, defaults } = self;
+        let ImportJob { kind, mapping, accept_irregular_rfc, column, table, defaults } = self;
         let answer = Kind::read(&kind).and_then(|kind| match kind {
             Kind::Authorizations => {
                 authorizations::read(file, &mapping, accept_irregular_rfc, output)
             }
             Kind::Records(record_type) => records::read(file, &mapping, record_type, output),
             Kind::Declarations => declarations::read(file, &mapping, &defaults, output),
+            Kind::Entries => entries::read(file, &mapping, column.as_deref(), output),
             Kind::Table => table::read(file, &mapping, table, output),
         });
         output.message(&Message::End(Box::new(answer)));
@@ -103,6 +106,10 @@ pub(super) fn receive(
                     document,
                     ..ImportRowAnswer::default()
                 })?;
+            }
+            Message::Entry(Entry { line, text }) => {
+                let (lines, entry) = (vec![line], Some(text));
+                rows.push(ImportRowAnswer { lines, entry, ..ImportRowAnswer::default() })?;
             }
             Message::Authorization(row) => {
                 check_size(child.received())?;

@@ -4,10 +4,12 @@ mod answers;
 mod authorizations;
 mod declarations;
 mod decoding;
+mod entries;
 mod names;
 mod records;
 mod survey;
 mod table;
+pub(crate) mod templates;
 
 use std::sync::Arc;
 
@@ -17,8 +19,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use base64ct::{Base64, Encoding};
-use precinto_import::{Error, Mapping, declarations::Defaults};
-use precinto_protocol::identity::Role;
+use precinto_import::{Error, Mapping, declarations::Defaults, without_flags};
+use precinto_protocol::{aeo::ReasonClass, identity::Role};
 use precinto_records::{FILED, RecordType};
 use serde::{Deserialize, Deserializer, de};
 use serde_json::{json, value::RawValue};
@@ -27,7 +29,10 @@ use utoipa::ToSchema;
 
 pub use self::decoding::ImportJob;
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
-use super::records::{authors, check_reader};
+use super::{
+    common::fields::named,
+    records::{authors, check_reader},
+};
 use crate::{
     auth::Caller,
     codes,
@@ -43,7 +48,8 @@ use crate::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ImportForm {
-    /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, XLS, ODS, JSON or JSON Lines.
+    /// The file in base64, at most 32 MiB when decoded: CSV, TSV, XLSX, XLS, ODS, JSON or JSON Lines. For
+    /// `authorizations`, also XML that follows the structure of the WCO's AEO Master Data. For `entries`, text or a workbook.
     #[schema(example = "Y29kZQpVWU1WRAo=")]
     file: String,
     /// Reading options and the source of each field, with the keys of a mapping file (docs/using/IMPORT.md).
@@ -54,6 +60,11 @@ pub(crate) struct ImportForm {
     /// For `authorizations`: accept Mexican RFCs whose check digit does not fit.
     #[serde(default)]
     accept_irregular_rfc: bool,
+    /// For `authorizations`: apply the statuses of the list, with this reason class. A row whose status differs from the
+    /// ledger then has a `status_change` in place of an error.
+    statuses: Option<String>,
+    /// For `entries`: the heading of the column to read, or its position from 1. Default: the only or best column.
+    column: Option<String>,
     /// Required for `table`: the version as which the file would be published.
     table: Option<ImportTableForm>,
     /// For `declarations`: the value of each field that no column supplies, such as `direction`, `transport_mode`,
@@ -82,6 +93,7 @@ enum Kind {
     Records(RecordType),
     Declarations,
     Table,
+    Entries,
 }
 
 impl Kind {
@@ -89,12 +101,14 @@ impl Kind {
         match (text, FILED.into_iter().find(|it| it.name() == text)) {
             ("authorizations", _) => Ok(Kind::Authorizations),
             ("declarations", _) => Ok(Kind::Declarations),
+            ("entries", _) => Ok(Kind::Entries),
             ("table", _) => Ok(Kind::Table),
             (_, Some(record_type)) => Ok(Kind::Records(record_type)),
             _ => {
                 let known = FILED.map(RecordType::name).join(", ");
-                let rule =
-                    format!("{text:?} is not one of authorizations, declarations, table, {known}");
+                let rule = format!(
+                    "{text:?} is not one of authorizations, declarations, entries, table, {known}"
+                );
                 Err(ApiError::parameter("kind", rule))
             }
         }
@@ -106,12 +120,19 @@ impl Kind {
             Kind::Authorizations => &[Role::Officer],
             Kind::Records(record_type) => authors(record_type),
             Kind::Declarations => return check_reader(caller, RecordType::ControlResult),
+            // Reading a file reveals nothing of the node.
+            Kind::Entries => return Ok(()),
             // Supervisors publish the tables that are common to all members.
             Kind::Table => &[Role::Officer, Role::Supervisor],
         };
         let role = roles.iter().find(|role| caller.roles().contains(role));
         caller.require(*role.unwrap_or(&roles[0]))
     }
+}
+
+/// Refuses an unknown kind of import, and a caller who may not make this import.
+pub(super) fn check_importer(kind: &str, caller: &Caller) -> Result<(), ApiError> {
+    Kind::read(kind)?.check_role(caller)
 }
 
 /// The right to run one preview.
@@ -145,7 +166,7 @@ impl Slot {
 
 impl From<Error> for ApiError {
     fn from(error: Error) -> ApiError {
-        ApiError::new(codes::BAD_FILE, error.to_string()).with_hint(error.hint)
+        ApiError::new(codes::BAD_FILE, error.to_string()).with_hint(without_flags(&error.hint))
     }
 }
 
@@ -157,9 +178,10 @@ impl From<Error> for ApiError {
 /// rows or 128 MiB of results, or that needs too much memory or time, with `too-many-items`.
 ///
 /// The kind `declarations` converts a table for `POST /v1/analytics/score`, and needs the same role as that route.
+/// The kind `entries` reads one identifier, authorization number or name from each of up to 10,000 rows, for any account.
 #[utoipa::path(
     post, path = "/v1/imports/{kind}", operation_id = "preview_import", tag = "imports",
-    params(("kind" = String, Path, description = "`authorizations`, `declarations`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
+    params(("kind" = String, Path, description = "`authorizations`, `declarations`, `entries`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
     request_body = ImportForm,
     responses((status = 200, description = "The columns and rows as the node understood them", body = ImportPreviewAnswer)),
 )]
@@ -178,21 +200,29 @@ pub(crate) async fn preview(
         timeout(PREVIEW_UPLOAD_TIMEOUT, ApiJson::<ImportForm>::from_request(request, &state));
     let ApiJson(form) =
         upload.await.map_err(|_| preview_timed_out("the upload", PREVIEW_UPLOAD_TIMEOUT))??;
-    let ImportForm { file, mapping, accept_irregular_rfc, table, defaults } = form;
+    let ImportForm { file, mapping, accept_irregular_rfc, statuses, column, table, defaults } =
+        form;
     let (mapping, defaults) = (mapping.unwrap_or_default(), defaults.unwrap_or_default());
     if !defaults.is_empty() && !matches!(kind, Kind::Declarations) {
         return Err(ApiError::field("defaults", "applies only to declarations"));
     }
+    if statuses.is_some() && !matches!(kind, Kind::Authorizations) {
+        return Err(ApiError::field("statuses", "applies only to authorizations"));
+    }
+    if column.is_some() && !matches!(kind, Kind::Entries) {
+        return Err(ApiError::field("column", "applies only to entries"));
+    }
+    let reason = statuses.map(|it| named::<ReasonClass>("statuses", &it)).transpose()?;
     let file = slot.run(move || decode(&file)).await?;
     let asked = json!({ "kind": name, "bytes": file.len() });
     let checker = match kind {
         Kind::Records(record_type) => Some(Checker::new(&state, record_type)),
         _ => None,
     };
-    let job = ImportJob { kind: name, mapping, accept_irregular_rfc, table, defaults };
+    let job = ImportJob { kind: name, mapping, accept_irregular_rfc, column, table, defaults };
     let (mut answer, mut rows, listed) =
         state.decoder.run(job, file, |child| decoding::receive(child, checker)).await?;
-    authorizations::compare_all(&state, listed, &mut rows).await?;
+    authorizations::compare_all(&state, listed, reason, &mut rows).await?;
     if answer.problem.is_none() {
         answer.rows = rows.into_sorted();
     }

@@ -65,7 +65,11 @@ impl<'a> Names<'a> {
             (None, None) => NamedRecord::Absent { is_behind: self.is_behind },
         };
         let (document, change) = match Naming::of(row, known) {
-            Ok(Naming::Unchanged | Naming::Proposed) => return Ok(()),
+            Ok(Naming::Unchanged) => return Ok(()),
+            Ok(Naming::Proposed) => {
+                add_change(answer, Some("the name awaits a second person's approval".into()));
+                return Ok(());
+            }
             Ok(Naming::New(document)) => (document, None),
             Ok(Naming::Renamed { from, document }) => {
                 (document, Some(format!("name: {from:?} to {name:?}")))
@@ -100,6 +104,7 @@ impl<'a> Names<'a> {
             limit: MAX_PAGE as usize,
             purpose: None,
             changed_since: None,
+            oldest_first: false,
         };
         loop {
             let page = self.keeper.find(AEO, question.clone()).await?;

@@ -15,11 +15,11 @@ use precinto_import::{
 use precinto_records::RecordType;
 use precinto_tabular::fold;
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::{Value, value::RawValue};
 use tokio::runtime::Handle;
 
 use super::{
-    answers::{ImportErrorAnswer, ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
+    answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, raw},
     decoding::Message,
     survey::Survey,
 };
@@ -121,7 +121,7 @@ impl Checker {
                 let reason = "the record's reference appears again further down";
                 let hint =
                     "sort the table by reference: only adjacent rows are merged into one record";
-                row.refuse(RowError::of_row(place, reason, hint));
+                row.refuse(RowError::of_row(place, reason, hint).coded("repeated-reference"));
             }
         }
         Ok(())
@@ -145,11 +145,12 @@ impl Checker {
                 Err(Unfiled::Invalid(faults)) => {
                     let origins: Origins =
                         serde_json::from_str(record.origins.get()).map_err(|_| Failure::Crashed)?;
+                    let text = row.document.as_ref().map_or("", |it| it.get());
+                    let document: Value =
+                        serde_json::from_str(text).map_err(|_| Failure::Crashed)?;
                     for fault in faults {
-                        row.refuse(ImportErrorAnswer::of_fault(
-                            origins.locate(&fault.pointer),
-                            fault,
-                        ));
+                        let cell = origins.locate(&fault.pointer);
+                        row.refuse(RowError::of_fault(cell, fault, &document));
                     }
                 }
                 Err(other) => return Err(other.into()),

@@ -9,10 +9,10 @@ use super::answers::{ImportPreviewAnswer, too_much};
 use crate::{error::ApiError, limits::MAX_PREVIEW_ROWS};
 
 /// Number of sample values of a column.
-const SAMPLES: usize = 3;
+pub(super) const SAMPLES: usize = 3;
 
 /// Characters of a sample value.
-const SAMPLE_LENGTH: usize = 60;
+pub(super) const SAMPLE_LENGTH: usize = 60;
 
 /// The outline of a file, which is available even if the columns do not fit.
 pub(super) struct Survey {
@@ -33,12 +33,16 @@ impl Survey {
             Cursor::new(file),
             &mapping.options()?,
             |heading| mapping.is_known(heading, &field),
-            |head| Ok(Survey { samples: vec![Vec::new(); head.headings.len()], head, rows: 0 }),
+            |head| Ok(Survey::new(head)),
             |survey, row| survey.add(&row),
         )
     }
 
-    fn add(&mut self, row: &Row) -> Result<(), ApiError> {
+    pub(super) fn new(head: Head) -> Survey {
+        Survey { samples: vec![Vec::new(); head.headings.len()], head, rows: 0 }
+    }
+
+    pub(super) fn add(&mut self, row: &Row) -> Result<(), ApiError> {
         self.rows += 1;
         if self.rows > MAX_PREVIEW_ROWS {
             return Err(too_much(&format!("{MAX_PREVIEW_ROWS} rows")));

@@ -127,6 +127,7 @@ pub(crate) async fn training(
         after: params.cursor,
         purpose: Some(Purpose::RiskModels),
         changed_since: None,
+        oldest_first: false,
     };
     let mut found = state.records.find(ReferenceData, question).await?;
     found.records.retain(|it| it.version.withdrawn.is_none() && it.document.is_some());

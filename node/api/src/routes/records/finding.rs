@@ -7,6 +7,7 @@ use axum::{
     extract::State,
     response::{IntoResponse, Response},
 };
+use futures::TryFutureExt;
 use precinto_protocol::{
     aeo::{Date, Scheme},
     agreements::RecordRef,
@@ -20,15 +21,15 @@ use utoipa::{IntoParams, ToSchema};
 use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
 use crate::{
     auth::Caller,
-    error::ApiError,
+    error::{ApiError, Cause},
     extract::{ApiPath, ApiQuery},
-    port::NodePort,
+    port::{NodeError, NodePort},
     proof::{self, ProofParam},
     reader::Reader,
     reading::Reading,
     records::{ChangedSince, RecordQuestion, RecordsPort},
     routes::{
-        common::fields::read_limit,
+        common::fields::{Wrong, read_limit},
         filters::{check_known, check_member, check_range, check_words},
         read_time,
     },
@@ -79,6 +80,12 @@ pub(crate) struct FindParams {
     /// read is reported to the owners.
     #[serde(default)]
     outline: bool,
+    /// `true`: list the oldest record first. Repeat this parameter with `cursor`.
+    #[serde(default)]
+    oldest_first: bool,
+    /// `true`: add `total`. The node reads up to 10,000 matching records for this, so request it once for a list.
+    #[serde(default)]
+    total: bool,
     /// Maximum page size: up to 100, default 50. With `outline`, up to 1000.
     limit: Option<u32>,
 }
@@ -86,13 +93,16 @@ pub(crate) struct FindParams {
 /// Records of a page without documents.
 const MAX_OUTLINES: u32 = 1000;
 
+/// Pages of [`MAX_OUTLINES`] records that a count reads.
+const MAX_COUNTED_PAGES: usize = 10;
+
 /// Operators of one search: more than the identifiers of an `aeo` record.
 const MAX_OPERATORS: usize = 64;
 
 /// A page of records.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FoundAnswer {
-    /// The records, newest first.
+    /// The records, newest first unless `oldest_first` is set.
     records: Vec<RecordAnswer>,
     /// Value of `cursor` for the next page; absent on the last page. A page may be short or empty
     /// although more results follow.
@@ -106,6 +116,33 @@ pub(crate) struct FoundAnswer {
     /// change. A record may then be returned again.
     #[serde(skip_serializing_if = "Option::is_none")]
     resume: Option<String>,
+    /// With `total=true`: the number of matching records on all pages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    total: Option<RecordTotal>,
+}
+
+/// The number of records that a search lists. Counting reports no read to the owners.
+#[derive(Debug, PartialEq, Serialize, ToSchema)]
+struct RecordTotal {
+    /// Number of records.
+    count: usize,
+    /// Whether the count reached the end of the list. If false, the list has at least `count` records.
+    exact: bool,
+}
+
+/// Counts the items of a list. `page` returns the size of the page at a cursor, and the next cursor.
+async fn count<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
+    page: impl Fn(Option<String>) -> F,
+) -> Result<RecordTotal, NodeError> {
+    let (mut count, mut cursor) = (0, None);
+    for _ in 0..MAX_COUNTED_PAGES {
+        let (size, next) = page(cursor).await?;
+        (count, cursor) = (count + size, next);
+        if cursor.is_none() {
+            break;
+        }
+    }
+    Ok(RecordTotal { count, exact: cursor.is_none() })
 }
 
 /// Searches the records that this node holds.
@@ -147,10 +184,27 @@ pub(crate) async fn find(
         purpose: params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?,
         changed_since: params.changed_since.as_deref().map(read_changed_since).transpose()?,
         after: params.cursor,
+        oldest_first: params.oldest_first,
     };
+    if question.changed_since.is_some() && (params.oldest_first || params.total) {
+        let rule = "cannot be combined with `oldest_first` or `total`";
+        return Err(ApiError::parameter("changed_since", rule));
+    }
     check_range(("from", question.from_ms), ("until", question.until_ms))?;
     let reader = Reader { purpose: question.purpose, ..Reader::of(&caller) };
-    let found = keeper.find(record_type, question).await?;
+    let found = keeper.find(record_type, question.clone()).await?;
+    let mut total = None;
+    if params.total {
+        // The index alone cannot count: it also has replaced versions, and matches in withheld fields.
+        let page = |after: Option<String>| {
+            let question =
+                RecordQuestion { after, limit: MAX_OUTLINES as usize, ..question.clone() };
+            keeper.find(record_type, question).map_ok(|it| (it.records.len(), it.next))
+        };
+        let counted = count(page).await?;
+        asked["total"] = counted.count.into();
+        total = Some(counted);
+    }
     if params.text.is_some() || params.reference.is_some() || params.identifier.is_some() {
         asked["records"] = found.records.iter().map(|it| it.version.id.to_string()).collect();
     }
@@ -162,7 +216,7 @@ pub(crate) async fn find(
     let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
     let excluded = params.purpose.map(|_| found.excluded);
     let resume = found.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
-    Ok(Json(FoundAnswer { records, next: found.next, excluded, resume }))
+    Ok(Json(FoundAnswer { records, next: found.next, excluded, resume, total }))
 }
 
 /// Reads a `resume` value, a date or a time.
@@ -182,7 +236,7 @@ pub(in crate::routes) fn first_ms(text: &str) -> Result<u64, ApiError> {
 }
 
 pub(in crate::routes) fn last_ms(name: &str, text: &str) -> Result<u64, ApiError> {
-    read_time(text).map_err(|rule| ApiError::parameter(name, rule))
+    read_time(text).map_err(|rule| ApiError::parameter(name, rule).because(Cause::BadTime))
 }
 
 impl FindParams {
@@ -222,7 +276,7 @@ impl FindParams {
     /// Reads `identifier`. Adds a consignment to the terms, and returns the operators.
     fn identifiers(&self, terms: &mut Terms) -> Result<Vec<(Scheme, String)>, ApiError> {
         let all: Vec<&str> = self.identifier.iter().flat_map(|it| it.split(',')).collect();
-        let wrong = |error| ApiError::parameter("identifier", error);
+        let wrong = |error| Wrong::identifier(error).parameter();
         let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
         let mut operators = Vec::new();
         for text in &all {
@@ -239,7 +293,9 @@ impl FindParams {
                     let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
                     let known = known.collect::<Vec<_>>().join(", ");
                     let cause = format!("{scheme:?} is not a scheme; start with one of {known}");
-                    return Err(ApiError::parameter("identifier", cause));
+                    return Err(
+                        ApiError::parameter("identifier", cause).because(Cause::UnknownValue)
+                    );
                 }
                 _ => {
                     let rule =
@@ -273,11 +329,12 @@ impl FindParams {
         }
         if let Some(code) = &self.hs {
             if ![2, 4, 6].contains(&code.len()) || !code.bytes().all(|it| it.is_ascii_digit()) {
-                return Err(ApiError::parameter("hs", "must be 2, 4 or 6 digits, without dots"));
+                let rule = "must be 2, 4 or 6 digits, without dots";
+                return Err(ApiError::parameter("hs", rule).because(Cause::BadHsCode));
             }
             if !CodeList::named("hs-chapters").codes.iter().any(|it| code.starts_with(&it.code)) {
                 let cause = format!("the Harmonized System has no chapter {}", &code[..2]);
-                return Err(ApiError::parameter("hs", cause));
+                return Err(ApiError::parameter("hs", cause).because(Cause::UnknownValue));
             }
             terms.hs(code);
         }
@@ -384,6 +441,22 @@ pub(crate) async fn show(
             let fields = fields.split(',').map(str::to_owned).collect();
             let disclosure = keeper.disclose(record_type, id, version, fields).await?;
             proof::bundle_with(&*node, format, &name, what, disclosure).await
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_count_says_when_it_stopped_before_the_end() {
+        for (pages, counted, exact) in [(1, 7, true), (10, 70, true), (11, 70, false)] {
+            let page = |cursor: Option<String>| {
+                let read = cursor.map_or(1, |it| it.len() + 1);
+                std::future::ready(Ok((7, (read < pages).then(|| "x".repeat(read)))))
+            };
+            assert_eq!(count(page).await, Ok(RecordTotal { count: counted, exact }));
         }
     }
 }

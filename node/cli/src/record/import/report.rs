@@ -240,6 +240,7 @@ fn errors(record: &Record, filing: Filing) -> Vec<RowError> {
         let (place, field) = record.locate(&fault.pointer);
         RowError {
             field,
+            code: fault.code.clone().into(),
             ..RowError::of_row(place, format!("{} [{}]", fault.hint, fault.code), "")
         }
     });

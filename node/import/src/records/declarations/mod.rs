@@ -56,7 +56,7 @@ pub fn read(
 ) -> Result<(Vec<Result<Declaration, Refused>>, Summary), Error> {
     let (mut all, mut plan) = (Vec::new(), None);
     let mut summary = read_rows::<Error>(
-        Table { input, mapping, field: &field },
+        Table { input, mapping, field: &field, parsed: None },
         |head| plan.insert(Plan::new(head, mapping, defaults)?).layout(head),
         |record| {
             all.push(record.and_then(checked));
@@ -69,7 +69,8 @@ pub fn read(
             Ok(it) if summary.spoiled.contains(&it.place) => {
                 let reason = "the declaration's reference appears again further down";
                 let hint = "sort the table by reference: only adjacent rows are one declaration";
-                let errors = vec![RowError::of_row(it.place, reason, hint)];
+                let errors =
+                    vec![RowError::of_row(it.place, reason, hint).coded("repeated-reference")];
                 let (reference, lines) = (it.reference.take(), it.lines.clone());
                 *outcome = Err(Refused { reference, place: it.place, lines, errors });
             }
@@ -89,15 +90,15 @@ pub fn read(
 /// Validates a declaration, and places its validation errors in the table.
 fn checked(mut record: Record) -> Result<Declaration, Refused> {
     list_operators(&mut record.tree);
-    let (place, text) = (record.place, record.tree.value().to_string());
+    let document = record.tree.value();
+    let (place, text) = (record.place, document.to_string());
     let reference = record.document["reference"].as_str().map(String::from);
     let Err(faults) = read_declaration(text.as_bytes()) else {
         return Ok(Declaration { reference, place, lines: record.lines, text });
     };
     let origins = record.origins();
     let error = |fault: precinto_records::Problem| {
-        let (place, field) = origins.locate(&fault.pointer);
-        RowError { field, ..RowError::of_row(place, fault.hint, "") }
+        RowError::of_fault(origins.locate(&fault.pointer), fault, &document)
     };
     let mut errors: Vec<_> = faults.into_iter().map(error).collect();
     errors.sort_by_key(RowError::place);

@@ -88,7 +88,8 @@ impl Plan {
         }
         for key in defaults.keys().filter(|key| plan.defaulted.values().all(|it| it != *key)) {
             let detail = format!("the default for {key} is not used: the table does not lack it");
-            plan.notices.push(Notice { code: "unused-default", detail });
+            plan.notices
+                .push(Notice { value: Some(key.clone()), ..Notice::new("unused-default", detail) });
         }
         let is_used = |name: &&String| qualified(name).is_none_or(|it| names.contains(&it));
         plan.missing = missing(&names.iter().filter(is_used).collect::<Vec<_>>());
@@ -142,7 +143,7 @@ impl Plan {
                 "the currency of {:?} also applies to {columns:?}; state another in the heading, as in \"Taxes (UYU)\"",
                 shared.column
             );
-            self.notices.push(Notice { code: "shared-currency", detail });
+            self.notices.push(Notice::new("shared-currency", detail));
         }
         // A column that the mapping names for one field is no longer matched by its heading.
         if shared.is_guessed() {

@@ -107,8 +107,15 @@ fn indexed(
     let mut terms = Terms::default();
     terms.reference(reference);
     let (kind, terms) = (record_type.name().into(), terms.into_sorted());
-    let mut search =
-        Search { kind, terms, from_ms: 0, until_ms: u64::MAX, after: None, limit: MAX_FOUND };
+    let mut search = Search {
+        kind,
+        terms,
+        from_ms: 0,
+        until_ms: u64::MAX,
+        after: None,
+        limit: MAX_FOUND,
+        oldest_first: false,
+    };
     let mut ids = Vec::new();
     loop {
         let found = vault.find(&search).map_err(vault_error)?;

@@ -45,8 +45,16 @@ impl Parts {
         record_type: RecordType,
         question: RecordQuestion,
     ) -> Result<RecordsFound, NodeError> {
-        let RecordQuestion { terms, from_ms, until_ms, after, limit, purpose, changed_since } =
-            question;
+        let RecordQuestion {
+            terms,
+            from_ms,
+            until_ms,
+            after,
+            limit,
+            purpose,
+            changed_since,
+            oldest_first,
+        } = question;
         if terms.needs_current_index() && !self.exchange.vault.is_indexed().map_err(vault_error)? {
             let message = "this node is still indexing the records that an earlier release stored, \
                 so a search by operator, commodity code or text would be incomplete";
@@ -58,8 +66,8 @@ impl Parts {
         let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
         let wanted = terms.clone();
         let (kind, terms) = (record_type.name().into(), terms.into_sorted());
-        let search =
-            Search { kind, terms, from_ms, until_ms, after: None, limit: limit.min(MAX_FOUND) };
+        let limit = limit.min(MAX_FOUND);
+        let search = Search { kind, terms, from_ms, until_ms, after: None, limit, oldest_first };
         let (records, excluded) = (Vec::new(), 0);
         let mut page =
             Page { parts: self, agreed, search, wanted, record_type, purpose, records, excluded };
@@ -93,7 +101,7 @@ impl Parts {
 }
 
 impl Page<'_> {
-    /// Fills the page from the vault's index, the newest first. Returns the next cursor.
+    /// Fills the page from the vault's index, in the order of the search. Returns the next cursor.
     fn search(&mut self, cursor: Option<&str>) -> Result<Option<String>, NodeError> {
         let mut search =
             Search { after: cursor.map(read_place).transpose()?, ..self.search.clone() };

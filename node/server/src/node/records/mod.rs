@@ -335,6 +335,7 @@ impl RecordsPort for Keeper {
                 limit: MAX_FOUND,
                 purpose: None,
                 changed_since: None,
+                oldest_first: false,
             };
             let record_type = RecordType::ReferenceTable;
             for KeptRecord { version, .. } in self.find(record_type, question).await?.records {

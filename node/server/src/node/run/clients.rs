@@ -91,6 +91,7 @@ impl Shared {
                 records.clone(),
                 self.host.outbound.clone(),
             )?,
+            saved: config.saved.clone(),
             node,
             tlog,
             records,

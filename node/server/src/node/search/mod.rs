@@ -1,28 +1,27 @@
 //! Lookups across records, from in-memory indexes and the vault's own index.
 
 mod names;
+mod register;
 mod summary;
 mod transactions;
 
 use std::{sync::Arc, time::Duration};
 
 use precinto_api::{
-    BoxFuture, ControlSummary, NameMatches, NodeError, OperatorDetails, PortFuture, SearchPort,
-    TransactionFilter, TransactionPage,
+    BoxFuture, ControlSummary, Held, NameMatches, NodeError, PortFuture, SearchPort,
+    TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
 };
 use precinto_exchange::Search;
-use precinto_protocol::{
-    aeo::{PublicIdentifier, Scheme},
-    identity::MemberId,
-};
+use precinto_protocol::identity::MemberId;
 use precinto_records::{Facts, RecordType, Terms};
+use precinto_register::{Grade, NameIndex, NameQuery, OperatorDetails, Register};
 use serde_json::Value;
-use tokio::time::sleep;
-
-use self::{
-    names::{NameIndex, Query},
-    summary::Counters,
+use tokio::{
+    sync::OwnedRwLockReadGuard,
+    time::{sleep, timeout},
 };
+
+use self::{register::LiveRegister, summary::Counters};
 use super::{
     cursor::RecordKey,
     exchange::{Agreed, Exchange, vault_error},
@@ -46,13 +45,15 @@ pub(super) struct Indexes {
     names: Live<NameIndex>,
     /// Built at the first request.
     counters: Live<Counters>,
+    register: LiveRegister,
 }
 
 impl Indexes {
     /// Starts building the name index in the background.
     pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Indexes> {
         let (names, counters) = (Live::new(exchange.clone()), Live::new(exchange.clone()));
-        let indexes = Arc::new(Indexes { exchange, names, counters });
+        let indexes =
+            Arc::new(Indexes { exchange, names, counters, register: LiveRegister::default() });
         owner::spawn_task("indexes", indexes.clone().follow());
         indexes
     }
@@ -70,6 +71,12 @@ impl Indexes {
                 && let Err(error) = self.counters.current().await
             {
                 tracing::error!(%error, "failed to update the counts of control results");
+                sleep(RETRY_AFTER).await;
+            }
+            if self.register.is_in_use().await
+                && let Err(error) = self.register.current(&self.exchange.ledger).await
+            {
+                tracing::error!(%error, "failed to update the register of authorizations");
                 sleep(RETRY_AFTER).await;
             }
         }
@@ -93,23 +100,47 @@ impl SearchPort for Indexes {
         Box::pin(self.exchange.is_ready())
     }
 
+    fn register(&self) -> PortFuture<'_, Held<Register>> {
+        Box::pin(async move {
+            let register = timeout(INDEX_WAIT, self.register.current(&self.exchange.ledger)).await;
+            Ok(Box::new(register.map_err(|_| incomplete("the register of authorizations"))??)
+                as Held<Register>)
+        })
+    }
+
+    fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let names = timeout(within, self.names.current()).await;
+            let names = names.map_err(|_| incomplete("the names of operators"))??;
+            Ok(Box::new(OwnedRwLockReadGuard::map(names, |it| &**it)) as Held<NameIndex>)
+        })
+    }
+
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let (index, is_current) = self.names.latest().await?;
             let find = move |exchange: &Exchange, agreed: &Agreed| {
-                let query = Query::new(&text);
+                let query = NameQuery::new(&text);
                 let mut found = NameMatches { indexing: !is_current, ..NameMatches::default() };
-                for (examined, key) in index.find(&query).enumerate() {
-                    if found.authorizations.len() == limit || examined == MAX_CANDIDATES {
+                for (examined, (details, grade)) in index.find(&query).enumerate() {
+                    if found.authorizations.len() == limit || examined >= MAX_CANDIDATES {
                         found.more = true;
                         break;
                     }
+                    if grade == Grade::Similar && found.similar.len() >= limit {
+                        continue;
+                    }
                     // The index may be behind a withdrawal or a change of an agreement.
-                    if let Some((number, document)) = usable(exchange, agreed, key)?
-                        && query.matches(&names::of_document(&document))
-                    {
-                        found.authorizations.push((key.owner.clone(), number));
+                    let key = RecordKey { owner: details.member.clone(), id: details.id };
+                    let Some((number, document)) = usable(exchange, agreed, &key)? else {
+                        continue;
+                    };
+                    match query.grade_document(&document) {
+                        Some(Grade::Similar) => found.similar.push((key.owner, number)),
+                        Some(_) => found.authorizations.push((key.owner, number)),
+                        None => {}
                     }
                 }
                 Ok(found)
@@ -177,6 +208,7 @@ fn details(
         until_ms: u64::MAX,
         after: None,
         limit: MAX_CANDIDATES,
+        oldest_first: false,
     };
     let mut previous = None;
     for commitment in exchange.vault.find(&search).map_err(vault_error)?.commitments {
@@ -187,23 +219,15 @@ fn details(
         let key = RecordKey { owner: member.into(), id: entry.id };
         if let Some((number, document)) =
             usable(exchange, agreed, &key)?.filter(|it| it.0 == number)
-            && let Some(name) = document["names"][0]["name"].as_str()
+            && let Some(details) = OperatorDetails::read(member, &number, key.id, &document)
         {
-            let identifiers = document["identifiers"].as_array().into_iter().flatten();
-            return Ok(Some(OperatorDetails {
-                member: key.owner,
-                number,
-                id: key.id,
-                name: name.into(),
-                identifiers: identifiers.filter_map(identifier).collect(),
-            }));
+            return Ok(Some(details));
         }
     }
     Ok(None)
 }
 
-fn identifier(written: &Value) -> Option<PublicIdentifier> {
-    let scheme: Scheme = written["scheme"].as_str()?.parse().ok()?;
-    let value = scheme.normalize_stored(written["value"].as_str()?).ok()?;
-    Some(PublicIdentifier { scheme: scheme.name().into(), value })
+fn incomplete(index: &str) -> NodeError {
+    NodeError::new(codes::INDEX_INCOMPLETE, format!("the node is still loading {index}"))
+        .retryable()
 }

@@ -2,13 +2,14 @@
 
 use anyhow::Context;
 use precinto_api::{Cursor, TransactionFilter, TransactionOutline, TransactionPage};
+use precinto_core::EventRecord;
 use precinto_protocol::{
     block::Block,
     cbor,
-    outcome::{Outcome, OutcomeRecord},
+    outcome::{Event, Outcome, OutcomeRecord},
     transaction::{Transaction, TransactionId},
 };
-use precinto_storage::LedgerView;
+use precinto_storage::{BlockSummary, LedgerView, Position};
 
 /// Maximum number of blocks and transactions that one page examines.
 const MAX_EXAMINED: usize = 4_000;
@@ -61,11 +62,37 @@ pub(super) fn page(
                     contract: call.contract.clone(),
                     method: call.method.clone(),
                     outcome: record.outcome,
+                    events: events_of(view, &summary, record.index)?,
                 });
             }
         }
     }
     Ok(page)
+}
+
+/// Returns the events of one item of a block. A block stores its events in the order of its items.
+fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Result<Vec<Event>> {
+    let read = |index: u32| -> anyhow::Result<EventRecord> {
+        let stored = view.events(Position { height: block.height, index }, 1)?.pop();
+        Ok(cbor::decode(&stored.context("an event of a block is missing")?.bytes)?)
+    };
+    let (mut low, mut high) = (0, block.events);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        match read(middle)?.index < item {
+            true => low = middle + 1,
+            false => high = middle,
+        }
+    }
+    let mut events = Vec::new();
+    for index in low..block.events {
+        let record = read(index)?;
+        if record.index != item {
+            break;
+        }
+        events.push(record.event);
+    }
+    Ok(events)
 }
 
 /// Returns the height of the last block up to a ledger time, or a height below `first` if there is none.

@@ -1,0 +1,256 @@
+//! Import mappings that the accounts of a node share. They never leave the node, except in its backups.
+//!
+//! Each kind of import has one file. A mapping's constants can be personal data, so names and mappings appear only in
+//! request and response bodies.
+
+use std::{
+    fs::DirBuilder,
+    os::unix::fs::DirBuilderExt,
+    path::PathBuf,
+    sync::{Mutex, PoisonError},
+};
+
+use axum::{Json, extract::State};
+use precinto_import::Mapping;
+use precinto_tabular::Format;
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use tokio::task::spawn_blocking;
+use utoipa::{IntoParams, ToSchema};
+
+use super::imports::check_importer;
+use crate::{
+    auth::Caller,
+    clock::now_ms,
+    codes,
+    error::{ApiError, Cause},
+    extract::{ApiJson, ApiPath},
+    json_file,
+    state::AppState,
+};
+
+/// Mappings of one kind: with [`MAX_BYTES`], a list has about 3 MiB at most.
+const MAX_MAPPINGS: usize = 50;
+
+/// A mapping as JSON, in bytes: enough for some thousand translated codes.
+const MAX_BYTES: usize = 64 * 1024;
+
+/// A name, in characters.
+const MAX_NAME_CHARS: usize = 80;
+
+/// The kind of import.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Path)]
+pub(crate) struct KindParam {
+    /// A kind of `POST /v1/imports/{kind}`, such as `authorizations`, `declarations` or `control-result`.
+    #[param(example = "authorizations")]
+    kind: String,
+}
+
+/// A saved mapping.
+#[derive(Serialize, Deserialize, ToSchema)]
+struct SavedMapping {
+    /// Name of the mapping.
+    name: String,
+    /// Version of the mapping. No two saves of a kind get the same version.
+    version: u64,
+    /// The mapping as it was sent.
+    #[schema(value_type = Object)]
+    mapping: Box<RawValue>,
+    /// The account that saved this version.
+    saved_by: String,
+    /// Time of the save by the node's clock, Unix time in milliseconds.
+    saved_ms: u64,
+}
+
+/// The saved mappings of one kind of import.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct MappingsAnswer {
+    /// The mappings, sorted by the code points of their names.
+    mappings: Vec<SavedMapping>,
+}
+
+/// A mapping to save.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SaveMappingForm {
+    /// Name of the mapping: one line of 1 to 80 characters. Spaces at its ends are removed.
+    name: String,
+    /// The mapping, as in a preview. Its JSON has at most 64 KiB.
+    #[schema(value_type = Object)]
+    mapping: Box<RawValue>,
+    /// The version that this one replaces. Omit for a new name.
+    follows: Option<u64>,
+}
+
+/// A mapping to delete.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct DeleteMappingForm {
+    /// Name of the mapping.
+    name: String,
+    /// The mapping's present version.
+    follows: u64,
+}
+
+/// Lists the saved mappings of a kind of import.
+///
+/// All accounts that may make this import share the mappings.
+#[utoipa::path(
+    get, path = "/v1/mappings/{kind}", operation_id = "list_mappings", tag = "imports", params(KindParam),
+    responses((status = 200, description = "The saved mappings", body = MappingsAnswer)),
+)]
+pub(crate) async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(KindParam { kind }): ApiPath<KindParam>,
+) -> Result<Json<MappingsAnswer>, ApiError> {
+    check_importer(&kind, &caller)?;
+    respond(move || state.mappings.read(&kind)).await
+}
+
+/// Saves a mapping under a name.
+///
+/// The request fails with `not-newest` unless `follows` is the name's present version, or is absent for a new name.
+/// A kind has up to 50 mappings. Only a preview checks the mapping's fields and columns.
+#[utoipa::path(
+    post, path = "/v1/mappings/{kind}", operation_id = "save_mapping", tag = "imports", params(KindParam),
+    request_body = SaveMappingForm,
+    responses((status = 200, description = "The saved mappings after the change", body = MappingsAnswer)),
+)]
+pub(crate) async fn save(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(KindParam { kind }): ApiPath<KindParam>,
+    ApiJson(form): ApiJson<SaveMappingForm>,
+) -> Result<Json<MappingsAnswer>, ApiError> {
+    check_importer(&kind, &caller)?;
+    let name = read_name(&form.name)?;
+    check_mapping(form.mapping.get())?;
+    let new = (form.mapping, caller.name().to_owned());
+    let follows = form.follows;
+    respond(move || state.mappings.replace(&kind, name, follows, Some(new))).await
+}
+
+/// Deletes a saved mapping.
+///
+/// The request fails with `not-newest` unless `follows` is the mapping's present version.
+#[utoipa::path(
+    post, path = "/v1/mappings/{kind}/delete", operation_id = "delete_mapping", tag = "imports", params(KindParam),
+    request_body = DeleteMappingForm,
+    responses((status = 200, description = "The remaining mappings", body = MappingsAnswer)),
+)]
+pub(crate) async fn delete(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiPath(KindParam { kind }): ApiPath<KindParam>,
+    ApiJson(form): ApiJson<DeleteMappingForm>,
+) -> Result<Json<MappingsAnswer>, ApiError> {
+    check_importer(&kind, &caller)?;
+    let (name, follows) = (read_name(&form.name)?, form.follows);
+    respond(move || state.mappings.replace(&kind, name, Some(follows), None)).await
+}
+
+async fn respond(
+    work: impl FnOnce() -> Result<Stored, ApiError> + Send + 'static,
+) -> Result<Json<MappingsAnswer>, ApiError> {
+    let done = spawn_blocking(work).await;
+    let stored = done.map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))??;
+    Ok(Json(MappingsAnswer { mappings: stored.mappings }))
+}
+
+fn read_name(text: &str) -> Result<String, ApiError> {
+    let name = text.trim();
+    let cause = match name.chars().count() {
+        0 => Some(Cause::Required),
+        length if length > MAX_NAME_CHARS => Some(Cause::TooLong),
+        _ if name.contains(char::is_control) => None,
+        _ => return Ok(name.to_owned()),
+    };
+    let rule = format!("must be one line of 1 to {MAX_NAME_CHARS} characters");
+    Err(ApiError::field("name", rule).because(cause))
+}
+
+/// Applies those checks of the importer that need no file.
+fn check_mapping(json: &str) -> Result<(), ApiError> {
+    if json.len() > MAX_BYTES {
+        let rule = format!("exceeds {} KiB; keep it in a mapping file", MAX_BYTES >> 10);
+        return Err(ApiError::field("mapping", rule).because(Cause::TooLong));
+    }
+    // serde would also read a struct from an array.
+    if !json.starts_with('{') {
+        return Err(ApiError::field("mapping", "expected an object"));
+    }
+    let mapping: Mapping =
+        serde_json::from_str(json).map_err(|error| ApiError::field("mapping", error))?;
+    let checked = mapping.options().and_then(|_| mapping.spelling(Format::default()));
+    checked.map(drop).map_err(|error| ApiError::field("mapping", error.message))
+}
+
+/// The file of one kind.
+#[derive(Default, Serialize, Deserialize)]
+struct Stored {
+    /// The last version that was assigned. A deleted mapping's version thus never returns with its name.
+    version: u64,
+    mappings: Vec<SavedMapping>,
+}
+
+/// The saved mappings of one channel. A `kind` becomes a file name, so [`check_importer`] must have accepted it.
+pub(crate) struct Mappings {
+    directory: PathBuf,
+    /// Held from reading a file to replacing it.
+    changing: Mutex<()>,
+}
+
+impl Mappings {
+    pub(crate) fn new(directory: PathBuf) -> Mappings {
+        Mappings { directory, changing: Mutex::default() }
+    }
+
+    fn path(&self, kind: &str) -> PathBuf {
+        self.directory.join(format!("{kind}.json"))
+    }
+
+    fn read(&self, kind: &str) -> Result<Stored, ApiError> {
+        let path = self.path(kind);
+        Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
+    }
+
+    /// Replaces the version `follows` of a name with a mapping and its author, or with nothing.
+    fn replace(
+        &self,
+        kind: &str,
+        name: String,
+        follows: Option<u64>,
+        new: Option<(Box<RawValue>, String)>,
+    ) -> Result<Stored, ApiError> {
+        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stored = self.read(kind)?;
+        let present = stored.mappings.iter().find(|it| it.name == name);
+        if present.map(|it| it.version) != follows {
+            let detail = match present {
+                Some(it) => format!("{} saved version {} of this mapping", it.saved_by, it.version),
+                None => "no mapping has this name any more".to_owned(),
+            };
+            let hint = "List the mappings again, and name the present version in `follows`, or choose another name.";
+            return Err(ApiError::new("not-newest", detail).with_hint(hint));
+        }
+        stored.mappings.retain(|it| it.name != name);
+        if let Some((mapping, saved_by)) = new {
+            if stored.mappings.len() >= MAX_MAPPINGS {
+                let detail = format!("this kind of import already has {MAX_MAPPINGS} mappings");
+                let hint = "Delete a mapping that is no longer used.";
+                return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
+            }
+            stored.version += 1;
+            let (version, saved_ms) = (stored.version, now_ms());
+            stored.mappings.push(SavedMapping { name, version, mapping, saved_by, saved_ms });
+            stored.mappings.sort_by(|one, other| one.name.cmp(&other.name));
+        }
+        let path = self.path(kind);
+        let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
+        let written = created.and_then(|()| json_file::write(&path, &stored));
+        written.map_err(|it| json_file::failure(&path, &it))?;
+        Ok(stored)
+    }
+}

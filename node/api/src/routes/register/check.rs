@@ -1,0 +1,218 @@
+//! The check of a list of operators, and its proof.
+
+use std::collections::BTreeSet;
+
+use axum::{
+    Json,
+    extract::State,
+    response::{IntoResponse, Response},
+};
+use precinto_protocol::{
+    aeo::{Scheme, verdict::Inquiry},
+    hash::Hash,
+    proof::list::{ListProof, ListRow, ListSubject, MAX_LIST_BYTES, MAX_LIST_ROWS},
+};
+use precinto_register::{Checked, Match, Register};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    Reader, Unnamed,
+    rows::{CheckedAnswer, Rows, audited, public, shown},
+};
+use crate::{
+    auth::Caller,
+    codes,
+    error::ApiError,
+    extract::{ApiJson, ApiQuery},
+    port::NodePort,
+    proof::{self, ProofParam},
+    reading::Reading,
+    routes::{
+        aeo::answers::AsKnown,
+        common::{fields, times},
+    },
+    state::AppState,
+};
+
+/// Rows that one bundle of a proof covers, unless their histories are too long for that.
+const ROWS_PER_PART: usize = 500;
+
+/// A list of operators.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct CheckForm {
+    /// 1 to 10,000 identifiers, authorization numbers or names, in any mixture. An identifier may have its register or
+    /// country in front, as in `RUT 217770250014`.
+    entries: Vec<String>,
+    /// Read every entry as an identifier of this scheme only.
+    scheme: Option<String>,
+    /// The supply chain role that the operators have in the consignments; default: any role.
+    role: Option<String>,
+    /// The AEO type that the benefit requires: `AEOC` or `AEOS`; default: any type.
+    #[serde(rename = "type")]
+    aeo_type: Option<String>,
+    /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: the
+    /// value of `known`, or now if `known` is also absent.
+    date: Option<String>,
+    /// Recorded time, in the same formats: only data that the ledger had recorded by this time is used. Default: all
+    /// recorded data.
+    known: Option<String>,
+}
+
+/// The format of the response.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct CheckParams {
+    /// `bundle`: return one proof file for the whole list, which anyone can verify offline. To prove an earlier response,
+    /// pass its `effective_ms` as `date`, and its `known_ms` as `known`.
+    /// `short`: the same without the seals, for verifiers that have a current trust file.
+    #[param(inline)]
+    proof: Option<ProofParam>,
+}
+
+/// The results of a list.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct CheckAnswer {
+    /// One row for each entry, in the order of the request.
+    rows: Vec<CheckRow>,
+    /// Number of eligible rows.
+    eligible: usize,
+    /// Whether the caller may read names. If not, no entry matches by name or by another identifier.
+    names: bool,
+    /// Number of the ledger's authorizations whose name this node does not have for the caller. A name cannot find them.
+    unnamed: usize,
+    #[serde(flatten)]
+    as_of: AsKnown,
+}
+
+/// The result for one entry.
+#[derive(Serialize, ToSchema)]
+struct CheckRow {
+    /// The entry, as it was sent.
+    entry: String,
+    #[serde(flatten)]
+    result: CheckedAnswer,
+}
+
+/// Checks the status and the eligibility of up to 10,000 operators.
+///
+/// Every entry gets a row, also an unknown or invalid one. The node stores no entry. The names in the response are
+/// reported to their owners as reads.
+#[utoipa::path(
+    post, path = "/v1/aeo/check", operation_id = "check_list", tag = "aeo", params(CheckParams), request_body = CheckForm,
+    responses(
+        (status = 200, description = "The results, or their proof", content(
+            (CheckAnswer = "application/json"), (Vec<u8> = "application/vnd.precinto.proof"),
+        )),
+    ),
+)]
+pub(crate) async fn check(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<CheckParams>,
+    ApiJson(form): ApiJson<CheckForm>,
+) -> Result<Response, ApiError> {
+    if form.entries.is_empty() {
+        return Err(ApiError::field("entries", "at least one entry is required"));
+    }
+    if form.entries.len() > MAX_LIST_ROWS {
+        let detail = format!(
+            "the list has {} entries, but the limit is {MAX_LIST_ROWS}",
+            form.entries.len()
+        );
+        return Err(
+            ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint("Check the list in parts.")
+        );
+    }
+    let scheme: Option<Scheme> = fields::optional("scheme", form.scheme.as_deref())?;
+    let (aeo_type, role) = (
+        fields::optional("type", form.aeo_type.as_deref())?,
+        fields::optional("role", form.role.as_deref())?,
+    );
+    let requested = times::in_body(form.date.as_deref(), form.known.as_deref())?;
+    let _slot = state.checks.acquire().await;
+    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let as_of = reader.as_of(requested);
+    let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
+    (inquiry.aeo_type, inquiry.role) = (aeo_type, role);
+    let results: Vec<Checked> = reader.checking(&state, |it| {
+        form.entries.iter().map(|entry| it.check(entry, scheme, &inquiry)).collect()
+    });
+    let (asked, height) = (audited(results.iter().flat_map(shown)), reader.register.state().0);
+    if let Some(format) = params.proof {
+        // The proof has no name, but a match by a private record discloses whose record that is.
+        let private =
+            results.iter().filter(|it| matches!(it.matched, Match::Name | Match::OtherIdentifier));
+        let read: Vec<_> = private.flat_map(shown).cloned().collect();
+        let rows = form
+            .entries
+            .into_iter()
+            .zip(results)
+            .map(|it| to_prove(it, &reader.register))
+            .collect();
+        let (names, _) = reader.finish(read.iter());
+        reading.record(names.audited(asked), height, None)?;
+        names.report(&state, &caller).await?;
+        return prove(&*state.node, format, inquiry, rows).await;
+    }
+    let (has_names, unnamed) =
+        (reader.names.is_some(), reader.register.unnamed(reader.name_index()));
+    let (names, removals) = reader.finish(results.iter().flat_map(shown));
+    reading.record(names.audited(asked), height, results.len())?;
+    let rows = Rows { names: names.report(&state, &caller).await?, removals, as_of: as_of.times() };
+    let eligible =
+        results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
+    let row = |(entry, checked)| CheckRow { entry, result: rows.checked(checked) };
+    let rows = form.entries.into_iter().zip(results).map(row).collect();
+    Ok(Json(CheckAnswer { rows, eligible, names: has_names, unnamed, as_of }).into_response())
+}
+
+/// Returns the row of a proof, and the operators that its subjects' aliases mean.
+fn to_prove((entry, checked): (String, Checked), register: &Register) -> (ListRow, Vec<Hash>) {
+    let meanings = checked.subjects.iter().flat_map(|it| register.meanings(&it.0)).collect();
+    let only = checked
+        .verdict
+        .filter(|_| checked.matched == Match::Number)
+        .map(|it| it.authorization.authorization);
+    let mut row = ListRow::default();
+    (row.entry, row.matched) = (entry, checked.matched.name().into());
+    row.subjects =
+        checked.subjects.into_iter().map(|it| ListSubject::new(it.0, it.1.map(public))).collect();
+    row.only = only.map(|it| (it.member, it.number));
+    (row, meanings)
+}
+
+/// Responds with the proof of a list.
+async fn prove(
+    node: &dyn NodePort,
+    format: ProofParam,
+    inquiry: Inquiry,
+    mut rows: Vec<(ListRow, Vec<Hash>)>,
+) -> Result<Response, ApiError> {
+    let (mut list, mut size) = (ListProof::new(inquiry), ROWS_PER_PART);
+    while !rows.is_empty() {
+        let part = &rows[..size.min(rows.len())];
+        let tags: BTreeSet<Hash> =
+            part.iter().flat_map(|it| &it.0.subjects).map(|it| it.tag).collect();
+        let meanings = part.iter().flat_map(|it| it.1.iter().copied());
+        let (what, count) = (proof::of_list(&tags, meanings), part.len());
+        match proof::decoded(node, format, what).await {
+            Ok(bundle) => list.push(rows.drain(..count).map(|it| it.0).collect(), bundle),
+            Err(error) if error.problem().code == codes::PROOF_TOO_LARGE && count > 1 => {
+                size = count / 2
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    let file = list.encode();
+    if file.len() > MAX_LIST_BYTES {
+        let detail = format!("the proof of this list exceeds {MAX_LIST_BYTES} bytes");
+        return Err(
+            ApiError::new(codes::PROOF_TOO_LARGE, detail).with_hint("Check the list in parts.")
+        );
+    }
+    Ok(proof::download("list", file))
+}

@@ -1,0 +1,166 @@
+//! The eligibility of the operators in declarations, for risk systems.
+
+use axum::{Json, extract::State};
+use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
+use precinto_records::{Problem as Fault, parse_time, read_declaration};
+use precinto_register::{Checked, Checker};
+use serde::Serialize;
+use serde_json::{Value, value::RawValue};
+use utoipa::ToSchema;
+
+use super::{
+    Reader, Unnamed,
+    rows::{CheckedAnswer, Rows, audited, shown},
+};
+use crate::{
+    auth::Caller,
+    codes,
+    error::ApiError,
+    extract::ApiJson,
+    model::AsOf,
+    reading::Reading,
+    routes::{
+        analytics::scoring::{ScoreForm, read_list},
+        records::answers::FaultAnswer,
+        transactions::check_count,
+    },
+    state::AppState,
+};
+
+/// The eligibility of the operators in declarations.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct DeclarationsEligibility {
+    /// One result for each declaration, in the order of the request.
+    declarations: Vec<DeclarationEligibility>,
+    /// Number of declarations that were refused.
+    refused: usize,
+    #[serde(flatten)]
+    as_of: AsOf,
+}
+
+/// The result for one declaration.
+#[derive(Default, Serialize, ToSchema)]
+struct DeclarationEligibility {
+    /// The declaration's reference; absent if the declaration was refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reference: Option<String>,
+    /// The time of acceptance, for which the results hold, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    effective_ms: Option<u64>,
+    /// One result for each operator of the declaration, in its order.
+    operators: Vec<OperatorEligibility>,
+    /// The validation errors of a refused declaration.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    faults: Vec<FaultAnswer>,
+}
+
+/// The result for one operator of a declaration.
+#[derive(Serialize, ToSchema)]
+struct OperatorEligibility {
+    /// The operator's role in the declaration.
+    role: String,
+    /// The supply chain role that was checked. Absent for a seller or a buyer, whom no authorization covers as such.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    checked_as: Option<&'static str>,
+    /// The result; absent if the operator was not checked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    result: Option<CheckedAnswer>,
+}
+
+/// A valid declaration: its reference, its time of acceptance, and each operator's role and result.
+struct Declared(String, u64, Vec<(String, Option<(SupplyChainRole, Checked)>)>);
+
+/// Checks the MRA eligibility of every operator in declarations, at the time of their acceptance.
+///
+/// The body is that of `/v1/analytics/score`, and no model is needed. The scheme `tin` also takes a national tax number
+/// with its country in front, and the scheme `aeo` an authorization number. A declarant is checked as a broker, and a
+/// courier as a parcel operator. An invalid declaration in a list gets `faults`; an invalid single declaration is
+/// refused with `invalid-field`. The node stores no declaration.
+#[utoipa::path(
+    post, path = "/v1/aeo/eligibility", operation_id = "check_declarations", tag = "aeo", request_body = ScoreForm,
+    responses((status = 200, description = "The results", body = DeclarationsEligibility)),
+)]
+pub(crate) async fn check(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiJson(body): ApiJson<Box<RawValue>>,
+) -> Result<Json<DeclarationsEligibility>, ApiError> {
+    let list = read_list(body.get())?;
+    let is_single = list.is_none();
+    let texts = list.unwrap_or_else(|| vec![body]);
+    check_count(texts.len())?;
+    let read: Vec<_> = texts.iter().map(|it| read_declaration(it.get().as_bytes())).collect();
+    if let (true, Some(Err(faults))) = (is_single, read.first()) {
+        let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
+        return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
+    }
+    let _slot = state.checks.acquire().await;
+    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let ((height, time_ms), party) = (reader.register.state(), state.node.member());
+    let declared: Vec<Result<Declared, Vec<Fault>>> = reader.checking(&state, |checker| {
+        read.into_iter().map(|it| Ok(check_one(checker, &it?, (&party, time_ms)))).collect()
+    });
+    let all_shown = || {
+        let results = declared.iter().flatten().flat_map(|it| &it.2).filter_map(|it| it.1.as_ref());
+        results.flat_map(|it| shown(&it.1))
+    };
+    let (names, removals) = reader.finish(all_shown());
+    let refused = declared.iter().filter(|it| it.is_err()).count();
+    reading.record(names.audited(audited(all_shown())), height, declared.len() - refused)?;
+    let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
+    let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };
+    let answer = |declared: Result<Declared, Vec<Fault>>| match declared {
+        Err(faults) => DeclarationEligibility {
+            faults: faults.into_iter().map(Into::into).collect(),
+            ..Default::default()
+        },
+        Ok(Declared(reference, effective_ms, operators)) => {
+            rows.as_of.effective_ms = effective_ms;
+            let operator = |(role, checked): (String, Option<(SupplyChainRole, Checked)>)| {
+                let (checked_as, result) =
+                    checked.map(|it| (it.0.name(), rows.checked(it.1))).unzip();
+                OperatorEligibility { role, checked_as, result }
+            };
+            let operators = operators.into_iter().map(operator).collect();
+            DeclarationEligibility {
+                reference: Some(reference),
+                effective_ms: Some(effective_ms),
+                operators,
+                faults: Vec::new(),
+            }
+        }
+    };
+    let declarations = declared.into_iter().map(answer).collect();
+    Ok(Json(DeclarationsEligibility { declarations, refused, as_of: AsOf::new(height, time_ms) }))
+}
+
+/// Checks the operators of a valid declaration for a party, with everything that was recorded by `recorded_ms`.
+fn check_one(
+    checker: &Checker<'_>,
+    declaration: &Value,
+    (party, recorded_ms): (&str, u64),
+) -> Declared {
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let effective_ms =
+        parse_time(&text(&declaration["accepted"])).expect("the schema checks the time");
+    let mut inquiry = Inquiry::new(party.into(), aeo::AsOf { effective_ms, recorded_ms });
+    let operator = |operator: &Value| {
+        let role = text(&operator["role"]);
+        inquiry.role = match &*role {
+            "declarant" => Some(SupplyChainRole::Broker),
+            "courier" => Some(SupplyChainRole::ParcelOperator),
+            other => other.parse().ok(),
+        };
+        let stated = inquiry.role.zip(text(&operator["scheme"]).parse().ok());
+        (
+            role,
+            stated.map(|(role, scheme)| {
+                (role, checker.check(&text(&operator["value"]), Some(scheme), &inquiry))
+            }),
+        )
+    };
+    let operators =
+        declaration["operators"].as_array().into_iter().flatten().map(operator).collect();
+    Declared(text(&declaration["reference"]), effective_ms, operators)
+}

@@ -1,0 +1,265 @@
+//! Sorted lists of authorizations, with their total and their eligibility.
+
+use std::collections::BTreeSet;
+
+use axum::{Json, extract::State};
+use minicbor::{Decode, Encode};
+use precinto_protocol::{
+    aeo::{self, Date, Standing, verdict::Inquiry},
+    cbor,
+    proof::ISSUER_LEFT,
+};
+use precinto_register::{Filter, Order, SortKey};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::{IntoParams, ToSchema};
+
+use super::{
+    Reader, Unnamed,
+    rows::{AuthorizationRow, DecisionAnswer, Rows},
+    watch,
+};
+use crate::{
+    auth::Caller,
+    codes,
+    error::ApiError,
+    extract::ApiQuery,
+    limits::{DEFAULT_PAGE, MAX_BATCH},
+    reading::Reading,
+    routes::{
+        aeo::answers::AsKnown,
+        common::{
+            fields::{self, Wrong},
+            times,
+        },
+        filters::check_member,
+    },
+    state::AppState,
+};
+
+/// The column by which a list is sorted.
+#[derive(Clone, Copy, Default, Deserialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+enum SortParam {
+    #[default]
+    Name,
+    Number,
+    Member,
+    Standing,
+    Since,
+    ValidUntil,
+}
+
+/// The filters, the order and the page of a list.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct RegisterParams {
+    /// Only authorizations that this member granted.
+    member: Option<String>,
+    /// Only authorizations with this status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`,
+    /// `revoked`, `withdrawn`, `annulled` or `issuer-left`.
+    standing: Option<String>,
+    /// Only authorizations of this type: `AEOC` or `AEOS`.
+    #[serde(rename = "type")]
+    aeo_type: Option<String>,
+    /// Only authorizations with this supply chain role.
+    role: Option<String>,
+    /// Only authorizations of a kind that this mutual recognition arrangement recognizes.
+    mra: Option<String>,
+    /// Only authorizations whose last day (UTC) of validity is the effective date, or at most this number of days later.
+    ends_within_days: Option<u32>,
+    /// Only the authorizations of the operator with this lookup tag, and of the operators to which aliases resolve it.
+    operator: Option<String>,
+    /// `true`: only operators on the caller's watch list.
+    #[serde(default)]
+    watched: bool,
+    /// Effective time: a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds. Default: the
+    /// value of `known`, or now if `known` is also absent.
+    effective: Option<String>,
+    /// Recorded time, in the same formats. Default: all recorded data.
+    known: Option<String>,
+    /// The column to sort by; default `name`. Ties, and the authorizations without a name, which come last, are sorted by
+    /// issuer and number.
+    #[serde(default)]
+    #[param(inline)]
+    sort: SortParam,
+    /// `true`: the greatest value comes first.
+    #[serde(default)]
+    descending: bool,
+    /// Pagination cursor: `next` from the previous page. Repeat the other parameters. All pages have the times of the first.
+    cursor: Option<String>,
+    /// Maximum page size: up to 1000, default 50.
+    limit: Option<u32>,
+}
+
+/// A page of the register.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct RegisterAnswer {
+    /// The authorizations.
+    authorizations: Vec<RegisterRow>,
+    /// Number of matching authorizations in all pages.
+    total: usize,
+    /// Value of `cursor` for the next page; absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+    /// Whether names are missing because the node is still indexing them.
+    indexing: bool,
+    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changes_ms: Option<u64>,
+    #[serde(flatten)]
+    as_of: AsKnown,
+}
+
+/// An authorization with its eligibility at this node's member.
+#[derive(Serialize, ToSchema)]
+struct RegisterRow {
+    #[serde(flatten)]
+    authorization: AuthorizationRow,
+    #[serde(flatten)]
+    decision: DecisionAnswer,
+    /// Whether the operator is on the caller's watch list.
+    watched: bool,
+}
+
+/// A cursor. It holds no name, because proxies log URLs.
+#[derive(Encode, Decode)]
+struct Place {
+    #[n(0)]
+    as_of: aeo::AsOf,
+    #[n(1)]
+    member: String,
+    #[n(2)]
+    number: String,
+    /// Whether the first page had names, on which the order may depend.
+    #[n(3)]
+    has_names: bool,
+}
+
+/// Lists authorizations in a chosen order, with their names, their eligibility and their total.
+///
+/// The names in the response are reported to their owners as reads.
+#[utoipa::path(
+    get, path = "/v1/aeo/register", operation_id = "list_register", tag = "aeo", params(RegisterParams),
+    responses((status = 200, description = "One page of results", body = RegisterAnswer)),
+)]
+pub(crate) async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<RegisterParams>,
+) -> Result<Json<RegisterAnswer>, ApiError> {
+    let limit = params.limit.unwrap_or(DEFAULT_PAGE) as usize;
+    if !(1..=MAX_BATCH).contains(&limit) {
+        return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_BATCH}")));
+    }
+    let bad_cursor =
+        || ApiError::parameter("cursor", "must be the `next` value of the previous page");
+    let place = |text: &String| cbor::decode::<Place>(&hex::decode(text).ok()?).ok();
+    let place = params.cursor.as_ref().map(|it| place(it).ok_or_else(bad_cursor)).transpose()?;
+    let requested = times::as_of(params.effective.as_deref(), params.known.as_deref())?;
+    let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
+    let operator = operator.transpose().map_err(Wrong::parameter)?;
+    let mut filter = params.filter().map_err(Wrong::parameter)?;
+    check_member(&*state.node, "member", filter.member).await?;
+    let (watched, party) =
+        (watch::operators(&state.watching.read(caller.name())?), state.node.member());
+
+    let unnamed = if place.as_ref().is_some_and(|it| it.has_names) {
+        Unnamed::Fail
+    } else {
+        Unnamed::Continue
+    };
+    let mut reader = Reader::new(&state, &caller, unnamed).await?;
+    if place.as_ref().is_some_and(|it| !it.has_names) {
+        reader.names = None;
+    }
+    let ((height, time_ms), register) = (reader.register.state(), &**reader.register);
+    if place.as_ref().is_some_and(|it| it.as_of.recorded_ms > time_ms) {
+        let detail = "the previous pages were read at a block that this node has not reached";
+        return Err(ApiError::new(codes::NODE_BEHIND, detail).retryable());
+    }
+    let as_of = reader.as_of(place.as_ref().map(|it| it.as_of).or(requested));
+    let inquiry = Inquiry::new(party, as_of.times());
+    if let Some(id) = &params.mra {
+        let unknown = || ApiError::parameter("mra", "is not the id of an arrangement");
+        filter.mra =
+            Some(&register.mras().iter().find(|it| it.id == *id).ok_or_else(unknown)?.terms);
+    }
+    let today = Date::of_ms(inquiry.as_of.effective_ms);
+    filter.ends = params.ends_within_days.map(|days| (today, Date(today.0.saturating_add(days))));
+    let reached = operator.map(|tag| register.reach(tag, &inquiry.party, inquiry.as_of));
+    let mut operators: Option<BTreeSet<_>> =
+        reached.map(|all| all.iter().map(|it| it.authorization.operator).collect());
+    if params.watched {
+        operators = Some(operators.map_or_else(|| watched.clone(), |it| &it & &watched));
+    }
+    filter.operators = operators.as_ref();
+    let after = place.as_ref().map(|it| (&*it.member, &*it.number));
+    let order = Order { key: params.sort.into(), descending: params.descending, after };
+    let page = register.page(
+        (&filter, order, limit),
+        (inquiry.as_of, &reader.removals),
+        reader.name_index(),
+    );
+    let page = page.ok_or_else(bad_cursor)?;
+    let verdict = |it| inquiry.verdict(std::slice::from_ref(it), register.mras(), &reader.removals);
+    let verdicts: Vec<_> = page.authorizations.iter().filter_map(verdict).collect();
+    let (has_names, changes_ms) = (reader.names.is_some(), register.next_turn_ms());
+    let next = page.authorizations.last().filter(|_| page.more).map(|it| {
+        let (member, number) = (it.authorization.member.clone(), it.authorization.number.clone());
+        hex::encode(cbor::encode(&Place { as_of: inquiry.as_of, member, number, has_names }))
+    });
+
+    let (names, removals) = reader.finish(page.authorizations.iter());
+    let asked = json!({ "member": params.member, "standing": params.standing, "mra": params.mra, "operator": params.operator });
+    reading.record(names.audited(asked), height, verdicts.len())?;
+    let rows =
+        Rows { names: names.reported(&state, &caller).await, removals, as_of: inquiry.as_of };
+    let row = |verdict: aeo::verdict::Verdict| {
+        let watched = watched.contains(&verdict.authorization.authorization.operator);
+        let (authorization, decision) = rows.verdict(verdict);
+        RegisterRow { authorization, decision, watched }
+    };
+    let authorizations = verdicts.into_iter().map(row).collect();
+    let indexing = !has_names && super::reads_names(&caller);
+    Ok(Json(RegisterAnswer {
+        authorizations,
+        total: page.total,
+        next,
+        indexing,
+        changes_ms,
+        as_of,
+    }))
+}
+
+impl RegisterParams {
+    /// Returns the conditions that do not depend on the register.
+    fn filter(&self) -> Result<Filter<'_>, Wrong> {
+        fields::optional::<Standing>(
+            "standing",
+            self.standing.as_deref().filter(|it| *it != ISSUER_LEFT),
+        )?;
+        Ok(Filter {
+            member: self.member.as_deref(),
+            standing: self.standing.as_deref(),
+            aeo_type: fields::optional("type", self.aeo_type.as_deref())?,
+            role: fields::optional("role", self.role.as_deref())?,
+            ..Filter::default()
+        })
+    }
+}
+
+impl From<SortParam> for SortKey {
+    fn from(param: SortParam) -> SortKey {
+        match param {
+            SortParam::Name => SortKey::Name,
+            SortParam::Number => SortKey::Number,
+            SortParam::Member => SortKey::Member,
+            SortParam::Standing => SortKey::Standing,
+            SortParam::Since => SortKey::Since,
+            SortParam::ValidUntil => SortKey::ValidUntil,
+        }
+    }
+}

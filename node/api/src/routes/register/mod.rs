@@ -1,0 +1,100 @@
+//! Questions about many operators, answered from the node's register in memory.
+
+pub(super) mod changes;
+pub(super) mod check;
+pub(super) mod declarations;
+pub(super) mod list;
+pub(super) mod rows;
+pub(super) mod watch;
+
+use precinto_protocol::{
+    aeo::{self, Scheme, StandingAuthorization},
+    proof::Removals,
+};
+use precinto_records::RecordType;
+use precinto_register::{Checker, NameIndex, Register};
+
+use super::{
+    aeo::{
+        answers::AsKnown,
+        names::{Names, may_read},
+    },
+    filters,
+    records::check_reader,
+};
+use crate::{
+    auth::Caller,
+    error::ApiError,
+    limits::{INDEX_WAIT, NAMES_WAIT},
+    model::AsOf,
+    search::Held,
+    state::AppState,
+};
+
+/// The register and the names at one state of the ledger. Both wait for this to be dropped before they follow the ledger.
+struct Reader {
+    register: Held<Register>,
+    /// Absent if the caller may not read names, or the node cannot serve them yet.
+    names: Option<Held<NameIndex>>,
+    removals: Removals,
+    countries: Vec<String>,
+}
+
+/// When a request does without names.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Unnamed {
+    /// The result depends on the names, so the request fails while the node is indexing them.
+    Fail,
+    /// The response has no names while the node is indexing them.
+    Continue,
+    /// The response never has names.
+    Always,
+}
+
+fn reads_names(caller: &Caller) -> bool {
+    check_reader(caller, RecordType::Aeo).is_ok()
+}
+
+impl Reader {
+    async fn new(state: &AppState, caller: &Caller, unnamed: Unnamed) -> Result<Reader, ApiError> {
+        let countries = state.node.members().await?.into_iter().map(|it| it.country).collect();
+        let names = match unnamed {
+            Unnamed::Fail if reads_names(caller) => Some(state.search.names(INDEX_WAIT).await?),
+            Unnamed::Continue if may_read(state, caller, RecordType::Aeo).await => {
+                state.search.names(NAMES_WAIT).await.ok()
+            }
+            _ => None,
+        };
+        let register = state.search.register().await?;
+        Ok(Reader { register, names, countries, removals: filters::removals(&*state.node).await? })
+    }
+
+    /// Returns the state with the requested times, by default the present.
+    fn as_of(&self, requested: Option<aeo::AsOf>) -> AsKnown {
+        let (height, time_ms) = self.register.state();
+        let present = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
+        AsKnown::new(AsOf::new(height, time_ms), requested.unwrap_or(present))
+    }
+
+    fn name_index(&self) -> Option<&NameIndex> {
+        self.names.as_ref().map(|it| &***it)
+    }
+
+    /// Runs `check` with a checker of this state.
+    fn checking<T>(&self, state: &AppState, check: impl FnOnce(&Checker<'_>) -> T) -> T {
+        let tag = |scheme: Scheme, identifier: &str| state.node.lookup_tag(scheme, identifier);
+        let Reader { register, removals, countries, .. } = self;
+        check(&Checker { register, names: self.name_index(), removals, countries, tag: &tag })
+    }
+
+    /// Releases the register, and returns the names of the authorizations that a response shows, with the removals.
+    fn finish<'a>(
+        self,
+        shown: impl Iterator<Item = &'a StandingAuthorization>,
+    ) -> (Names, Removals) {
+        let details = |it: &StandingAuthorization| {
+            self.name_index()?.details(&it.authorization.member, &it.authorization.number).cloned()
+        };
+        (shown.filter_map(details).collect(), self.removals.clone())
+    }
+}

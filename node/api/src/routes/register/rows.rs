@@ -1,0 +1,181 @@
+//! Authorizations and decisions as the rows of a list show them.
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::{
+    aeo::{AsOf, PublicIdentifier, Scheme, StandingAuthorization, verdict::Verdict},
+    proof::Removals,
+};
+use precinto_register::{Checked, Flaw};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::routes::aeo::{IdentifierAnswer, eligibility::ArrangementEligibility, names::Names};
+
+/// Authorizations that one line of the audit trail names.
+const MAX_AUDITED: usize = 100;
+
+/// An authorization with its status at the effective time.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct AuthorizationRow {
+    /// Id of the member that granted the authorization.
+    member: String,
+    /// Authorization number.
+    number: String,
+    /// Lookup tag of the operator.
+    operator: String,
+    /// Status: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn`, `annulled` or `issuer-left`.
+    standing: &'static str,
+    /// Time since which the authorization had this status, Unix time in milliseconds.
+    since_ms: u64,
+    /// AEO types.
+    types: Vec<&'static str>,
+    /// Supply chain roles.
+    roles: Vec<&'static str>,
+    /// First day of validity.
+    #[schema(format = Date)]
+    valid_from: String,
+    /// Last day of validity, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date)]
+    valid_until: Option<String>,
+    /// Legal name, if this node holds a record that the caller may read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    /// The published identifier, or else the first identifier in that record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    identifier: Option<IdentifierAnswer>,
+}
+
+/// Whether this node's member owes MRA benefits.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct DecisionAnswer {
+    /// Whether benefits are due under at least one arrangement.
+    eligible: bool,
+    /// A reason code of `/v1/aeo/benefit`, such as `due` or `suspended`; `own-authorization` if this node's member is
+    /// the issuer; `no-arrangement` if it has no arrangement with the issuer. An entry that names no single operator
+    /// has `similar`, `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
+    #[schema(example = "due")]
+    reason: &'static str,
+    /// The result under each arrangement with the issuer, closest to eligibility first.
+    arrangements: Vec<ArrangementEligibility>,
+}
+
+/// The reason why a text is not the identifier that it seems to be.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct FlawAnswer {
+    /// `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
+    code: &'static str,
+    /// The identifier schemes that the text seems to be of; may be empty.
+    schemes: Vec<&'static str>,
+    /// The cause, in English.
+    explanation: String,
+}
+
+/// The result for an identifier, an authorization number or a name.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct CheckedAnswer {
+    /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier` (only the issuer's
+    /// private record lists it) or `name` (the legal name with its legal form). Never eligible: `similar`, `ambiguous`,
+    /// `none` and `invalid`.
+    #[serde(rename = "match")]
+    #[schema(example = "identifier")]
+    matched: &'static str,
+    #[serde(flatten)]
+    decision: DecisionAnswer,
+    /// The identifier as which the entry was read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    read_as: Option<IdentifierAnswer>,
+    /// The authorization that decides: the one with the entry's number, or the operator's one that comes closest to
+    /// eligibility. Absent unless the entry names one operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    authorization: Option<AuthorizationRow>,
+    /// The operator's other authorizations, or the candidates for a similar or ambiguous entry: up to 10, valid ones first.
+    others: Vec<AuthorizationRow>,
+    /// The reason why the entry is invalid. With the match `none`, the reason why it may be mistyped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    flaw: Option<FlawAnswer>,
+}
+
+/// What the rows of one response share.
+pub(super) struct Rows {
+    pub(super) names: Names,
+    pub(super) removals: Removals,
+    pub(super) as_of: AsOf,
+}
+
+impl Rows {
+    pub(super) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
+        let (status, since_ms) = self.removals.authorization(&standing, self.as_of);
+        let it = standing.authorization;
+        let details = self.names.get(&it.member, &it.number);
+        AuthorizationRow {
+            operator: it.operator.to_hex(),
+            standing: status,
+            since_ms,
+            types: it.terms.types.iter().map(|it| it.name()).collect(),
+            roles: it.terms.roles.iter().map(|it| it.name()).collect(),
+            valid_from: it.valid_from.to_string(),
+            valid_until: it.terms.valid_until.map(|it| it.to_string()),
+            name: details.map(|it| it.name.clone()),
+            identifier: it
+                .terms
+                .identifier
+                .or_else(|| details?.identifiers.first().cloned())
+                .map(Into::into),
+            member: it.member,
+            number: it.number,
+        }
+    }
+
+    /// Returns the authorization of a verdict, and its decision.
+    pub(super) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
+        let (eligible, reason) = (verdict.is_due(), verdict.reason());
+        let arrangements = verdict.arrangements.into_iter().map(Into::into).collect();
+        (
+            self.authorization(verdict.authorization),
+            DecisionAnswer { eligible, reason, arrangements },
+        )
+    }
+
+    pub(super) fn checked(&self, checked: Checked) -> CheckedAnswer {
+        let undecided =
+            DecisionAnswer { eligible: false, reason: checked.reason(), arrangements: Vec::new() };
+        let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
+        let read_as = checked.subjects.into_iter().find_map(|it| it.1);
+        CheckedAnswer {
+            matched: checked.matched.name(),
+            decision: decision.unwrap_or(undecided),
+            read_as: read_as.map(|it| public(it).into()),
+            authorization,
+            others: checked.others.into_iter().map(|it| self.authorization(it)).collect(),
+            flaw: checked.flaw.map(Into::into),
+        }
+    }
+}
+
+impl From<Flaw> for FlawAnswer {
+    fn from(Flaw { code, schemes, explanation }: Flaw) -> FlawAnswer {
+        FlawAnswer { code, schemes: schemes.iter().map(|it| it.name()).collect(), explanation }
+    }
+}
+
+pub(super) fn public((scheme, value): (Scheme, String)) -> PublicIdentifier {
+    PublicIdentifier { scheme: scheme.name().into(), value }
+}
+
+/// Returns the authorizations that a result shows.
+pub(super) fn shown(checked: &Checked) -> impl Iterator<Item = &StandingAuthorization> {
+    checked.verdict.iter().map(|it| &it.authorization).chain(&checked.others)
+}
+
+/// Describes results for the audit trail: the operators that were found, and never the entries.
+pub(super) fn audited<'a>(
+    shown: impl Iterator<Item = &'a StandingAuthorization>,
+) -> serde_json::Value {
+    let keys: BTreeSet<_> = shown
+        .map(|it| format!("{}/{}", it.authorization.member, it.authorization.number))
+        .collect();
+    let listed: Vec<_> = keys.iter().take(MAX_AUDITED).collect();
+    serde_json::json!({ "authorizations": listed, "found": keys.len() })
+}

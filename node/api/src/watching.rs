@@ -1,0 +1,69 @@
+//! Each account's watch list and dismissed changes. They never leave the node, except in its backups.
+//!
+//! An account has one file in the directory. The files name operators only by lookup tag, because no erasure reaches them.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs::DirBuilder,
+    os::unix::fs::DirBuilderExt,
+    path::PathBuf,
+    sync::{Mutex, PoisonError},
+};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{error::ApiError, json_file};
+
+/// What an account watches and has seen.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Watch {
+    /// Lookup tags of the watched operators, in hexadecimal.
+    pub(crate) operators: BTreeSet<String>,
+    /// The ledger time up to which all changes are dismissed; absent until the account first looks.
+    pub(crate) seen_ms: Option<u64>,
+    /// The times of later changes that are dismissed, by `member/number`.
+    pub(crate) dismissed: BTreeMap<String, u64>,
+}
+
+/// The watch lists of one channel.
+pub(crate) struct Watching {
+    directory: PathBuf,
+    /// Held from reading a file to replacing it.
+    changing: Mutex<()>,
+}
+
+impl Watching {
+    pub(crate) fn new(directory: PathBuf) -> Watching {
+        Watching { directory, changing: Mutex::default() }
+    }
+
+    /// Returns an account's watch list.
+    pub(crate) fn read(&self, account: &str) -> Result<Watch, ApiError> {
+        let path = self.path(account);
+        Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
+    }
+
+    /// Applies `change` to an account's watch list, and returns the list once it is on disk.
+    pub(crate) fn change(
+        &self,
+        account: &str,
+        change: impl FnOnce(&mut Watch) -> Result<(), ApiError>,
+    ) -> Result<Watch, ApiError> {
+        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let before = self.read(account)?;
+        let (mut watch, path) = (before.clone(), self.path(account));
+        change(&mut watch)?;
+        if watch != before {
+            let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
+            created
+                .and_then(|()| json_file::write(&path, &watch))
+                .map_err(|it| json_file::failure(&path, &it))?;
+        }
+        Ok(watch)
+    }
+
+    fn path(&self, account: &str) -> PathBuf {
+        // In hexadecimal, so that neither dots nor the case of letters matter to the file system.
+        self.directory.join(format!("{}.json", hex::encode(account)))
+    }
+}

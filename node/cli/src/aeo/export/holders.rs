@@ -1,0 +1,117 @@
+//! The private details that an export may contain: those of the member's own holders who consent.
+
+use std::collections::HashMap;
+
+use precinto_client::{
+    Client, ClientError,
+    types::{RecordFilter, StandingAuthorization, WrittenIdentifier},
+};
+use precinto_import::aeo::Holder;
+use precinto_protocol::{
+    aeo::{Scheme, normalize_number},
+    hash::Hash,
+};
+use serde_json::Value;
+
+use crate::output;
+
+const AEO: &str = "aeo";
+
+/// Records of one page: the most that the API returns.
+const PAGE: u32 = 100;
+
+/// Identifiers of one request for lookup tags: the most that the API takes.
+const TAGS: usize = 1000;
+
+/// An authorization with the details that may be exported.
+pub(super) struct Exported {
+    pub(super) standing: StandingAuthorization,
+    /// The scheme and the identifier from which the operator's lookup tag derives.
+    pub(super) identifier: Option<(String, String)>,
+    pub(super) holder: Option<Holder>,
+}
+
+/// The member's `aeo` records by authorization number.
+#[derive(Default)]
+pub(super) struct Holders(HashMap<String, Holder>);
+
+impl Holders {
+    /// Reads the records of the node's own member.
+    pub(super) async fn read(client: &Client, member: &str) -> Result<Holders, ClientError> {
+        let sources = client.coverage(AEO, None).await?.sources;
+        if sources.iter().any(|it| it.member == member && it.missing > 0) {
+            output::notice(format_args!(
+                "warning: this node lacks some of your aeo records, so names and identifiers may be missing; export later, or at another node"
+            ));
+        }
+        let filter = RecordFilter { member: Some(member.to_owned()), ..RecordFilter::default() };
+        let (mut holders, mut cursor) = (HashMap::new(), None::<String>);
+        loop {
+            let page = client.find_records(AEO, &filter, cursor.as_deref(), Some(PAGE)).await?;
+            let current = page.records.iter().filter(|it| it.withdrawn.is_none());
+            holders.extend(current.filter_map(|kept| {
+                let record: Value = serde_json::from_str(kept.record.as_ref()?.get()).ok()?;
+                Some((normalize_number(record["number"].as_str()?)?, Holder::of(&record)))
+            }));
+            cursor = page.next;
+            if cursor.is_none() {
+                return Ok(Holders(holders));
+            }
+        }
+    }
+
+    /// Adds the details to authorizations. A record may have several identifiers, so their lookup tags decide.
+    pub(super) async fn add_to(
+        &mut self,
+        client: &Client,
+        authorizations: Vec<StandingAuthorization>,
+    ) -> Result<Vec<Exported>, ClientError> {
+        let mut all = Vec::with_capacity(authorizations.len());
+        let mut candidates: Vec<(usize, WrittenIdentifier)> = Vec::new();
+        for standing in authorizations {
+            let terms = &standing.authorization.terms;
+            let holder = self.0.remove(&standing.authorization.number).filter(|_| terms.consent);
+            let identifier =
+                terms.identifier.as_ref().map(|it| (it.scheme.clone(), it.value.clone()));
+            if let (Some(holder), None) = (&holder, &identifier) {
+                candidates.extend(holder.identifiers.iter().map(|it| (all.len(), written(it))));
+            }
+            all.push(Exported { standing, identifier, holder });
+        }
+        for chunk in candidates.chunks(TAGS) {
+            let identifiers: Vec<WrittenIdentifier> = chunk.iter().map(|it| it.1.clone()).collect();
+            for ((at, candidate), tag) in chunk.iter().zip(tags(client, &identifiers).await?) {
+                let exported = &mut all[*at];
+                if tag.is_some_and(|it| it.to_hex() == exported.standing.authorization.operator) {
+                    exported.identifier =
+                        Some((candidate.scheme.clone(), candidate.identifier.clone()));
+                }
+            }
+        }
+        Ok(all)
+    }
+}
+
+fn written((scheme, identifier): &(Scheme, String)) -> WrittenIdentifier {
+    WrittenIdentifier { scheme: scheme.to_string(), identifier: identifier.clone() }
+}
+
+/// Returns the lookup tags, and none for an identifier that the channel refuses, such as a TIN beyond its limit.
+async fn tags(
+    client: &Client,
+    identifiers: &[WrittenIdentifier],
+) -> Result<Vec<Option<Hash>>, ClientError> {
+    let is_refusal = |error: &ClientError| error.code() == Some(precinto_api::codes::INVALID_FIELD);
+    match client.aeo_tags(identifiers).await {
+        Err(error) if is_refusal(&error) => {}
+        answer => return Ok(answer?.into_iter().map(Some).collect()),
+    }
+    let mut tags = Vec::with_capacity(identifiers.len());
+    for one in identifiers.chunks(1) {
+        match client.aeo_tags(one).await {
+            Err(error) if is_refusal(&error) => tags.push(None),
+            answer => tags.push(answer?.pop()),
+        }
+    }
+    Ok(tags)
+}

@@ -1,0 +1,54 @@
+//! XML messages that follow the structure of the WCO Data Model's package *AEO Master Data*.
+//!
+//! No message of another system was available, so this module claims no conformance. docs/using/IMPORT.md describes the
+//! elements and the codes, which are those of UN/EDIFACT D.24A. A party has one role, and one `AdditionalDocument` is one
+//! authorization. The message has no place for consent and publication.
+
+mod read;
+mod write;
+
+use precinto_protocol::aeo::{Scheme, SupplyChainRole};
+pub use read::Message;
+pub use write::Writer;
+
+/// Codes of document types (list 1001).
+const TYPES: [(&str, &str); 3] = [("878", "AEOS"), ("879", "AEOC"), ("891", "AEOC+AEOS")];
+
+/// Codes of statuses (list 1373).
+const VALID: &str = "10";
+const SUSPENDED: &str = "40";
+const REVOKED: &str = "41";
+
+/// Codes of roles (list 3035).
+const ROLES: [(&str, SupplyChainRole); 10] = [
+    ("MF", SupplyChainRole::Manufacturer),
+    ("IM", SupplyChainRole::Importer),
+    ("EX", SupplyChainRole::Exporter),
+    ("CB", SupplyChainRole::Broker),
+    ("FW", SupplyChainRole::Forwarder),
+    ("CS", SupplyChainRole::Consolidator),
+    ("CA", SupplyChainRole::Carrier),
+    ("GT", SupplyChainRole::RailOperator),
+    ("WH", SupplyChainRole::WarehouseKeeper),
+    ("TR", SupplyChainRole::TerminalOperator),
+];
+
+/// The code of any AEO. It stands for the other roles, which an export names in the attribute `name`.
+const ANY_ROLE: &str = "DFW";
+
+/// Type of a registered address.
+const REGISTERED: &str = "4";
+
+/// Characters of a party's name.
+pub(super) const MAX_NAME: usize = 70;
+
+/// Returns the country whose tax register a scheme is.
+fn register_of(scheme: Scheme) -> Option<String> {
+    let (country, _) = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid)?;
+    Some(country.to_ascii_uppercase())
+}
+
+/// Returns the first characters of a text.
+pub(super) fn cut(text: &str, characters: usize) -> &str {
+    text.char_indices().nth(characters).map_or(text, |(at, _)| text[..at].trim_end())
+}

@@ -1,0 +1,444 @@
+//! Turns a message into the rows of a list.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    io::{Read, Seek},
+    mem::take,
+};
+
+use precinto_protocol::aeo::{Scheme, SupplyChainRole, normalize_number};
+use precinto_tabular::{Cell, Element, Error, Format, Head, Misread, Row, xml_elements};
+
+use super::{ANY_ROLE, REGISTERED, REVOKED, ROLES, SUSPENDED, TYPES, VALID, register_of};
+use crate::{
+    Mapping, Notice, Place, RowError,
+    aeo::{DETAIL_COLUMNS, field},
+    problem::{Examples, misread, shortened},
+};
+
+/// The columns of the rows. The status is last, because a message without statuses has no such column.
+const HEADINGS: [&str; 11] = [
+    "scheme",
+    "identifier",
+    "number",
+    "roles",
+    "types",
+    "valid_from",
+    "valid_until",
+    "name",
+    "city",
+    "country",
+    "status",
+];
+const ROLES_AT: usize = 3;
+const TYPES_AT: usize = 4;
+const STATUS_AT: usize = 10;
+
+/// The functions addition, change, replacement and original (list 1225), whose parties state what applies.
+const FUNCTIONS: [&str; 4] = ["2", "4", "5", "9"];
+
+/// The elements that are read, by their parent.
+const OF_HEADER: [&str; 4] =
+    ["FunctionalReferenceID", "TypeCode", "PackageTypeCode", "MasterDataRecipient"];
+const OF_PARTY: [&str; 6] =
+    ["Name", "ID", "RoleCode", "IdentificationIssuingCountryCode", "Address", "AdditionalDocument"];
+const OF_ADDRESS: [&str; 3] = ["TypeCode", "CityName", "CountryCode"];
+const OF_DOCUMENT: [&str; 5] =
+    ["EffectiveDateTime", "ExpirationDateTime", "ID", "StatusCode", "TypeCode"];
+
+/// Most names of ignored elements that are retained.
+const MAX_IGNORED: usize = 100;
+
+/// Most bytes of all rows, which stay in memory until the last party is merged.
+const MAX_BYTES: usize = 512 << 20;
+
+/// Bytes that a row or an error takes beside its texts, approximately.
+const FRAME_BYTES: usize = 512;
+
+/// A message as a table, with one row for each authorization.
+#[derive(Debug)]
+pub struct Message {
+    /// The format and the headings.
+    pub head: Head,
+    /// The rows whose codes are known, and whose parties agree.
+    pub rows: Vec<Row>,
+    /// The errors of the other rows.
+    pub(in crate::aeo) errors: Vec<RowError>,
+    pub(in crate::aeo) notices: Vec<Notice>,
+    /// The user's mapping, without the translations of codes that the rows already have.
+    pub(in crate::aeo) mapping: Mapping,
+}
+
+/// An authorization, with the parties that have been merged so far.
+struct Draft {
+    line: u64,
+    cells: Vec<Cell>,
+    /// Column, value and cause of each error.
+    errors: Vec<(usize, String, Misread)>,
+}
+
+struct Reader<'a> {
+    mapping: &'a Mapping,
+    has_function: bool,
+    sender: String,
+    drafts: Vec<Draft>,
+    /// Index of each draft by its scheme, identifier and number.
+    indexes: HashMap<[String; 3], usize>,
+    ignored: BTreeSet<String>,
+    bytes: usize,
+}
+
+impl Message {
+    /// Reads a message. Returns `None` if the file is not XML.
+    ///
+    /// # Errors
+    /// If the file is another XML document, is malformed or too large, or does not state authorizations.
+    pub fn read(input: impl Read + Seek, mapping: &Mapping) -> Result<Option<Message>, Error> {
+        let mut reader = Reader {
+            mapping,
+            has_function: false,
+            sender: String::new(),
+            drafts: Vec::new(),
+            indexes: HashMap::new(),
+            ignored: BTreeSet::new(),
+            bytes: 0,
+        };
+        let Some(encoding) = xml_elements(input, &mapping.options()?, "AIP", |it| reader.add(&it))?
+        else {
+            return Ok(None);
+        };
+        if !reader.has_function {
+            return Err(bad_message("the message has no FunctionCode", "write 9 for an original"));
+        }
+        Ok(Some(reader.finish(encoding)))
+    }
+}
+
+impl Reader<'_> {
+    /// Takes a child of the root.
+    fn add(&mut self, element: &Element) -> Result<(), Error> {
+        match element.name.as_str() {
+            "FunctionCode" if FUNCTIONS.contains(&element.text.as_str()) => {
+                self.has_function = true
+            }
+            "FunctionCode" => {
+                let message = format!(
+                    "the message has the function {:?}, so it may not state what applies",
+                    shortened(&element.text)
+                );
+                let hint =
+                    "import only the functions 2, 4, 5 and 9; a status ends an authorization";
+                return Err(bad_message(message, hint).at(element.line));
+            }
+            "MasterDataSender" => self.sender = text(element, "ID")?.to_ascii_uppercase(),
+            "MasterDataParty" => self.add_party(element)?,
+            name if OF_HEADER.contains(&name) => {}
+            name => self.ignore("AIP", name),
+        }
+        Ok(())
+    }
+
+    fn ignore(&mut self, parent: &str, name: &str) {
+        if self.ignored.len() < MAX_IGNORED {
+            self.ignored.insert(format!("{parent}/{}", shortened(name)));
+        }
+    }
+
+    fn ignore_others(&mut self, parent: &Element, read: &[&str]) {
+        for child in parent.children.iter().filter(|it| !read.contains(&it.name.as_str())) {
+            self.ignore(&parent.name, &child.name);
+        }
+    }
+
+    fn add_party(&mut self, party: &Element) -> Result<(), Error> {
+        self.ignore_others(party, &OF_PARTY);
+        let (scheme, identifier) = self.identifier(party)?;
+        let absent = Element { line: party.line, ..Element::default() };
+        let mut registered = None;
+        for address in party.children.iter().filter(|it| it.name == "Address") {
+            if registered.is_none() && ["", REGISTERED].contains(&text(address, "TypeCode")?) {
+                self.ignore_others(address, &OF_ADDRESS);
+                registered = Some(address);
+            } else {
+                self.ignore(&party.name, "Address other than the registered one");
+            }
+        }
+        let address = registered.unwrap_or(&absent);
+        let details =
+            [text(party, "Name")?, text(address, "CityName")?, text(address, "CountryCode")?];
+        let role = child(party, "RoleCode")?.unwrap_or(&absent);
+        let named = role.attribute("name").filter(|_| role.text == ANY_ROLE);
+        let named = named.and_then(|it| it.parse::<SupplyChainRole>().ok());
+        let listed = ROLES.iter().find(|it| it.0 == role.text).map(|it| it.1);
+        let mut documents: Vec<&Element> =
+            party.children.iter().filter(|it| it.name == "AdditionalDocument").collect();
+        if documents.is_empty() {
+            // The party becomes an invalid row, and is not dropped.
+            documents.push(&absent);
+        }
+        for document in documents {
+            self.check_document(document)?;
+            let mut errors = Vec::new();
+            let mut translated = |at: usize, code: &str, standard: Option<&str>| {
+                self.translate(HEADINGS[at], code, standard).unwrap_or_else(|misread| {
+                    errors.push((at, code.to_owned(), misread));
+                    Cell::Empty
+                })
+            };
+            let roles = match named {
+                Some(role) => cell(role.name()),
+                None => translated(ROLES_AT, &role.text, listed.map(SupplyChainRole::name)),
+            };
+            let code = text(document, "TypeCode")?;
+            let types =
+                translated(TYPES_AT, code, TYPES.iter().find(|it| it.0 == code).map(|it| it.1));
+            let code = text(document, "StatusCode")?;
+            let statuses = [(VALID, "valid"), (SUSPENDED, "suspended"), (REVOKED, "revoked")];
+            let status =
+                translated(STATUS_AT, code, statuses.iter().find(|it| it.0 == code).map(|it| it.1));
+            let number = text(document, "ID")?;
+            let mut cells = vec![
+                cell(scheme.map_or("", Scheme::name)),
+                cell(&identifier),
+                cell(number),
+                roles,
+                types,
+            ];
+            cells.extend([
+                date(document, "EffectiveDateTime")?,
+                date(document, "ExpirationDateTime")?,
+            ]);
+            cells.extend(details.map(cell));
+            cells.push(status);
+            let normal = scheme.and_then(|it| it.normalize_lenient(&identifier).ok());
+            let key = normalize_number(number).map(|number| {
+                [cells[0].text().to_owned(), normal.unwrap_or_else(|| identifier.clone()), number]
+            });
+            self.add_draft(key, Draft { line: document.line, cells, errors })?;
+        }
+        Ok(())
+    }
+
+    /// Refuses an unknown element that may be a misspelt end date or status, which the import would lose.
+    fn check_document(&mut self, document: &Element) -> Result<(), Error> {
+        self.ignore_others(document, &OF_DOCUMENT);
+        let is_unknown = |it: &&Element| {
+            !OF_DOCUMENT.contains(&it.name.as_str())
+                && it.name != "CategoryCode"
+                && !self.mapping.ignore.contains(&it.name)
+        };
+        let Some(unknown) = document.children.iter().find(is_unknown) else { return Ok(()) };
+        for needed in ["ExpirationDateTime", "StatusCode"] {
+            if child(document, needed)?.is_none() {
+                let name = shortened(&unknown.name);
+                let message =
+                    format!("the authorization has no {needed}, but the unknown element {name:?}");
+                let hint = format!("correct the element's name, or use --ignore-column {name:?}");
+                return Err(bad_message(message, hint).at(unknown.line));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns a party's scheme, if the message determines it, and its identifier as that scheme writes it.
+    fn identifier(&self, party: &Element) -> Result<(Option<Scheme>, String), Error> {
+        let Some(id) = child(party, "ID")?.filter(|it| !it.text.is_empty()) else {
+            return Ok((None, String::new()));
+        };
+        let written = id.text.as_str();
+        let without = |country: &str| {
+            let (prefix, rest) = written.split_at_checked(2)?;
+            prefix.eq_ignore_ascii_case(country).then(|| rest.trim_start_matches([' ', '-']))
+        };
+        let mut country = text(party, "IdentificationIssuingCountryCode")?.to_ascii_uppercase();
+        if country.is_empty() && without(&self.sender).is_some() {
+            country.clone_from(&self.sender);
+        }
+        let named =
+            id.attribute("schemeID").and_then(|it| it.to_ascii_lowercase().parse::<Scheme>().ok());
+        let national =
+            Scheme::ALL.iter().copied().find(|it| register_of(*it).as_ref() == Some(&country));
+        Ok(match named.or(national) {
+            Some(scheme) => {
+                // An RFC or a CNPJ can itself begin with the letters of its country.
+                let bare = register_of(scheme).and_then(|it| without(&it));
+                let bare = bare.filter(|_| scheme.normalize_lenient(written).is_err());
+                (Some(scheme), bare.unwrap_or(written).to_owned())
+            }
+            None if country.is_empty() => (None, written.to_owned()),
+            None if without(&country).is_some() => (Some(Scheme::Tin), written.to_owned()),
+            None => (Some(Scheme::Tin), format!("{country}{written}")),
+        })
+    }
+
+    /// Returns the value for a code: the mapping's translation, or else its `standard` meaning.
+    fn translate(&self, name: &str, code: &str, standard: Option<&str>) -> Result<Cell, Misread> {
+        let mut rules = self.mapping.fields.iter();
+        let rule = rules.find(|it| field(it.0).as_deref() == Some(name)).map(|it| &it.1.0);
+        let mapped = |key: &str| rule.and_then(|it| it.codes.get(key)).map(String::as_str);
+        let is_replaced = rule.is_some_and(|it| it.value.is_some());
+        match mapped(code).or(standard).or(mapped("*").filter(|_| !code.is_empty())) {
+            Some("*") => Ok(cell(standard.unwrap_or(code))),
+            Some(value) => Ok(cell(value)),
+            None if code.is_empty() || is_replaced => Ok(cell(code)),
+            None => {
+                let reason =
+                    if code == ANY_ROLE { "stands for any role" } else { "is not a known code" };
+                let hint =
+                    format!("translate the code with `codes` for the field {name} in a mapping");
+                Err(misread(reason, hint).coded("unknown-value"))
+            }
+        }
+    }
+
+    /// Adds an authorization, or the role of a further party to the authorization with this key. That party need not repeat
+    /// the name and the address.
+    fn add_draft(&mut self, key: Option<[String; 3]>, draft: Draft) -> Result<(), Error> {
+        let Draft { line, cells, mut errors } = draft;
+        self.bytes += errors.iter().map(|it| FRAME_BYTES + it.1.len()).sum::<usize>();
+        match key.as_ref().and_then(|it| self.indexes.get(it)) {
+            Some(&index) => {
+                let first = &mut self.drafts[index];
+                for (at, new) in cells.into_iter().enumerate().skip(ROLES_AT) {
+                    let (own, is_detail) =
+                        (&mut first.cells[at], DETAIL_COLUMNS.contains(&HEADINGS[at]));
+                    if *own == new || (new.is_empty() && (is_detail || at == ROLES_AT)) {
+                        continue;
+                    }
+                    if at == ROLES_AT {
+                        if own.text().split('+').all(|it| it != new.text()) {
+                            *own = cell([own.text(), new.text()].join("+").trim_start_matches('+'));
+                        }
+                    } else if is_detail && own.is_empty() {
+                        self.bytes += new.text().len();
+                        *own = new;
+                    } else if first.errors.is_empty() && errors.is_empty() {
+                        let reason = format!(
+                            "differs in the party on line {line}, which has the same authorization"
+                        );
+                        let hint = "give all parties of an authorization the same values, except for the role";
+                        errors.push((
+                            at,
+                            own.text().to_owned(),
+                            misread(reason, hint).coded("contradiction"),
+                        ));
+                    }
+                }
+                first.errors.append(&mut errors);
+            }
+            None => {
+                self.bytes += FRAME_BYTES + cells.iter().map(|it| it.text().len()).sum::<usize>();
+                self.indexes.extend(key.map(|it| (it, self.drafts.len())));
+                self.drafts.push(Draft { line, cells, errors });
+            }
+        }
+        if self.bytes > MAX_BYTES {
+            let message = format!("the authorizations take more than {} MiB", MAX_BYTES >> 20);
+            return Err(Error::new("too-large", message, "split the message").at(line));
+        }
+        Ok(())
+    }
+
+    fn finish(self, encoding: &'static str) -> Message {
+        let Reader { mapping, drafts, ignored, .. } = self;
+        let has_status = drafts.iter().any(|it| {
+            !it.cells[STATUS_AT].is_empty() || it.errors.iter().any(|it| it.0 == STATUS_AT)
+        });
+        let headings = &HEADINGS[..STATUS_AT + usize::from(has_status)];
+        let head = Head {
+            format: Format::Xml,
+            encoding: Some(encoding),
+            line: drafts.first().map_or(1, |it| it.line),
+            headings: headings.iter().map(|it| (*it).to_owned()).collect(),
+            shares_lines: drafts.windows(2).any(|it| it[0].line == it[1].line),
+            ..Head::default()
+        };
+        let (mut rows, mut errors) = (Vec::new(), Vec::new());
+        for (position, Draft { line, mut cells, errors: found }) in (1_u32..).zip(drafts) {
+            let place = Place { line, position: head.shares_lines.then_some(position) };
+            if found.is_empty() {
+                cells.truncate(headings.len());
+                rows.push(Row { line, position: position.into(), cells, ..Row::default() });
+            }
+            for (at, value, misread) in found {
+                errors.push(RowError::of_cell(place, HEADINGS[at], &value, misread));
+            }
+        }
+        let mut mapping = mapping.clone();
+        mapping.fields.retain(|key, source| {
+            let (rule, name) = (&mut source.0, field(key));
+            let is_coded = matches!(name.as_deref(), Some("roles" | "types" | "status"));
+            let had_codes = is_coded && !take(&mut rule.codes).is_empty();
+            !had_codes || rule.column.is_some() || rule.value.is_some()
+        });
+        let (mut elements, mut unstated) = (Examples::default(), Examples::default());
+        ignored.iter().for_each(|it| elements.add(it));
+        for name in ["consent", "publish"] {
+            if mapping.fields.keys().all(|key| field(key).as_deref() != Some(name)) {
+                unstated.add(name);
+            }
+        }
+        let kept = "a new authorization gets \"no\" and a known one keeps its value, unless a mapping sets a constant, for";
+        let notices = [
+            elements.notice("ignored-elements", "ignored elements"),
+            unstated.notice("unstated-fields", kept),
+        ];
+        Message { head, rows, errors, notices: notices.into_iter().flatten().collect(), mapping }
+    }
+}
+
+fn bad_message(message: impl Into<String>, hint: impl Into<String>) -> Error {
+    Error::new("bad-message", message, hint)
+}
+
+/// Returns the only child with this name.
+fn child<'a>(parent: &'a Element, name: &str) -> Result<Option<&'a Element>, Error> {
+    let mut found = parent.children.iter().filter(|it| it.name == name);
+    match (found.next(), found.next()) {
+        (_, Some(second)) => {
+            let message = format!("{} has more than one {name}", parent.name);
+            let hint = "write one; a further role needs a further MasterDataParty";
+            Err(bad_message(message, hint).at(second.line))
+        }
+        (first, None) => Ok(first),
+    }
+}
+
+/// Returns the text of an element that must have no children.
+fn leaf(element: &Element) -> Result<&str, Error> {
+    if element.children.is_empty() {
+        return Ok(&element.text);
+    }
+    let message = format!("{} has elements in place of one value", shortened(&element.name));
+    Err(bad_message(message, "write the value as the element's text").at(element.line))
+}
+
+/// Returns the text of a child, or an empty text.
+fn text<'a>(parent: &'a Element, name: &str) -> Result<&'a str, Error> {
+    child(parent, name)?.map_or(Ok(""), leaf)
+}
+
+fn cell(text: &str) -> Cell {
+    if text.is_empty() { Cell::Empty } else { Cell::Text(text.to_owned()) }
+}
+
+/// Returns a date. A value that cannot be read is never empty, which would mean "no end".
+fn date(document: &Element, name: &str) -> Result<Cell, Error> {
+    let Some(outer) = child(document, name)? else { return Ok(Cell::Empty) };
+    let value = match &outer.children[..] {
+        [inner] if outer.text.is_empty() => inner,
+        _ => outer,
+    };
+    let text = leaf(value)?;
+    let digits = text.bytes().take_while(u8::is_ascii_digit).count();
+    let day = || format!("{}-{}-{}", &text[..4], &text[4..6], &text[6..8]);
+    Ok(match value.attribute("formatCode") {
+        Some("102") if digits == 8 && text.len() == 8 => Cell::Time(day()),
+        // As in a table, the zone does not change the day.
+        Some("304") if digits >= 14 => {
+            Cell::Time(format!("{}T{}:{}:{}", day(), &text[8..10], &text[10..12], &text[12..14]))
+        }
+        Some(code) if !text.is_empty() => cell(&format!("{text} (format {code})")),
+        _ => cell(text),
+    })
+}

@@ -1,0 +1,190 @@
+//! Writes authorizations as a message.
+
+use precinto_protocol::aeo::{AeoType, Date, Scheme, Standing};
+
+use super::{
+    ANY_ROLE, MAX_NAME, REGISTERED, REVOKED, ROLES, SUSPENDED, TYPES, VALID, cut, register_of,
+};
+use crate::{
+    Error, Notice,
+    aeo::{Holder, Recorded},
+    problem::Examples,
+};
+
+/// Builds the parts of a message, and collects what the message cannot express.
+#[derive(Default)]
+pub struct Writer {
+    roles: Examples,
+    ended: Examples,
+    shortened: Examples,
+}
+
+impl Writer {
+    /// The end of a message.
+    pub const END: &'static str = "</AIP>\n";
+
+    /// Returns the start of a message between the customs administrations of two countries, written at `time_ms`.
+    ///
+    /// # Errors
+    /// `bad-character` if XML cannot hold a country's code.
+    pub fn start(from: &str, to: &str, time_ms: u64) -> Result<String, Error> {
+        let office = |name: &str, country: &str| {
+            let id = element("ID", country)?;
+            Ok::<String, Error>(format!("  <{name}><TypeCode>5</TypeCode>{id}</{name}>\n"))
+        };
+        Ok(format!(
+            "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
+             <AIP xmlns=\"urn:wco:datamodel:WCO:AEO_MasterData:4\" xmlns:ds=\"urn:wco:datamodel:WCO:AEO_MasterData_DS:4\">\n  \
+             <FunctionCode>9</FunctionCode>\n  {}\n  <TypeCode>10</TypeCode>\n{}{}",
+            element("FunctionalReferenceID", &format!("{from}-{to}-{time_ms}"))?,
+            office("MasterDataRecipient", to)?,
+            office("MasterDataSender", from)?,
+        ))
+    }
+
+    /// Returns one party for each role of an authorization.
+    ///
+    /// # Errors
+    /// `bad-character` if a value has a character that XML cannot hold.
+    pub fn parties(
+        &mut self,
+        number: &str,
+        recorded: &Recorded,
+        identifier: &(Scheme, String),
+        holder: Option<&Holder>,
+    ) -> Result<String, Error> {
+        let mut is_cut = false;
+        let mut limited = |name: &str, text: &str, characters: usize| {
+            is_cut |= cut(text, characters) != text;
+            element(name, cut(text, characters))
+        };
+        let name = limited("Name", holder.map_or("", |it| it.name.as_str()), MAX_NAME)?;
+        let (id, country) = identification(identifier)?;
+        let mut rest = vec![country];
+        if let Some(holder) = holder.filter(|it| !it.city.is_empty()) {
+            rest.push(format!(
+                "<Address><TypeCode>{REGISTERED}</TypeCode>{}{}{}{}</Address>",
+                limited("CityName", &holder.city, 35)?,
+                element("CountryCode", &holder.country)?,
+                limited("Line", &holder.street, 256)?,
+                limited("PostcodeID", &holder.postcode, 17)?,
+            ));
+        }
+        let others = holder.iter().flat_map(|it| &it.identifiers).filter(|it| *it != identifier);
+        for (count, other) in (1_u32..).zip(others) {
+            let (id, country) = identification(other)?;
+            rest.push(format!(
+                "<AdditionalIdentifier><SequenceNumeric>{count}</SequenceNumeric>{id}{country}</AdditionalIdentifier>"
+            ));
+        }
+        rest.push(document(number, recorded)?);
+        let mut parties = String::new();
+        for role in &recorded.terms.roles {
+            let role = match ROLES.iter().find(|it| it.1 == *role) {
+                Some((code, _)) => format!("<RoleCode>{code}</RoleCode>"),
+                None => {
+                    self.roles.add(format_args!("{number} ({role})"));
+                    format!("<RoleCode name=\"{role}\">{ANY_ROLE}</RoleCode>")
+                }
+            };
+            parties += "  <MasterDataParty>\n";
+            for line in [&name, &id, &role].into_iter().chain(&rest).filter(|it| !it.is_empty()) {
+                parties.extend(["    ", line.as_str(), "\n"]);
+            }
+            parties += "  </MasterDataParty>\n";
+        }
+        if is_cut {
+            self.shortened.add(number);
+        }
+        if matches!(recorded.standing, Standing::Withdrawn | Standing::Annulled) {
+            self.ended.add(format_args!("{number} ({})", recorded.standing));
+        }
+        Ok(parties)
+    }
+
+    /// Returns warnings about what a receiver cannot learn from the message.
+    pub fn notices(&self) -> Vec<Notice> {
+        let roles =
+            "these roles have no code, and are written as DFW with their name in an attribute";
+        let notices = [
+            self.roles.notice("roles-without-code", roles),
+            self.ended.notice(
+                "statuses-without-code",
+                "these statuses have no code, and are written as revoked",
+            ),
+            self.shortened.notice(
+                "shortened-values",
+                "the name or address is shortened to the message's limit for",
+            ),
+        ];
+        notices.into_iter().flatten().collect()
+    }
+}
+
+/// Returns the elements of an identifier and of the country that issued it.
+fn identification((scheme, value): &(Scheme, String)) -> Result<(String, String), Error> {
+    let prefix = value.get(..2).filter(|_| matches!(scheme, Scheme::Tin | Scheme::Eori));
+    let country = register_of(*scheme).unwrap_or_else(|| prefix.unwrap_or_default().to_owned());
+    Ok((
+        format!("<ID schemeID=\"{scheme}\">{}</ID>", escaped(value)?),
+        element("IdentificationIssuingCountryCode", &country)?,
+    ))
+}
+
+fn document(number: &str, recorded: &Recorded) -> Result<String, Error> {
+    let date = |name: &str, day: Date| {
+        let day = day.to_string().replace('-', "");
+        format!(
+            "\n      <{name}><ds:DateTimeString formatCode=\"102\">{day}</ds:DateTimeString></{name}>"
+        )
+    };
+    let status = match recorded.standing {
+        // The dates say whether the authorization is in force.
+        Standing::NotYetValid | Standing::Valid | Standing::Expired => VALID,
+        Standing::Suspended => SUSPENDED,
+        Standing::Revoked | Standing::Withdrawn | Standing::Annulled => REVOKED,
+    };
+    let [security, simplifications, both] = TYPES.map(|it| it.0);
+    let types = match recorded.terms.types[..] {
+        [AeoType::S] => security,
+        [AeoType::C] => simplifications,
+        _ => both,
+    };
+    Ok(format!(
+        "<AdditionalDocument>{}{}\n      {}\n      <StatusCode>{status}</StatusCode>\n      <TypeCode>{types}</TypeCode>\n    </AdditionalDocument>",
+        date("EffectiveDateTime", recorded.valid_from),
+        recorded.terms.valid_until.map(|it| date("ExpirationDateTime", it)).unwrap_or_default(),
+        element("ID", number)?,
+    ))
+}
+
+/// Returns an element with a text, or nothing if the text is empty.
+fn element(name: &str, text: &str) -> Result<String, Error> {
+    Ok(if text.is_empty() { String::new() } else { format!("<{name}>{}</{name}>", escaped(text)?) })
+}
+
+fn escaped(text: &str) -> Result<String, Error> {
+    let mut result = String::with_capacity(text.len());
+    for character in text.chars() {
+        match character {
+            '&' => result += "&amp;",
+            '<' => result += "&lt;",
+            '>' => result += "&gt;",
+            '"' => result += "&quot;",
+            '\'' => result += "&apos;",
+            // A parser would turn a literal one into a line feed.
+            '\r' => result += "&#13;",
+            '\t' | '\n' | ' '..='\u{fffd}' | '\u{10000}'.. => result.push(character),
+            _ => {
+                let message =
+                    format!("XML cannot hold the character U+{:04X}", u32::from(character));
+                return Err(Error::new(
+                    "bad-character",
+                    message,
+                    "correct the operator's aeo record",
+                ));
+            }
+        }
+    }
+    Ok(result)
+}

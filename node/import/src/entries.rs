@@ -1,0 +1,382 @@
+//! Lists of operators to check: one identifier, authorization number or name in each row of any table or text.
+//!
+//! Such a file often has no headings, and a name may contain commas. A line of text is therefore split only at tabs,
+//! unless the file is evidently delimited text.
+
+use std::io::Cursor;
+
+use precinto_tabular::{Cell, Error, Format, Head, Options, ascii, fold};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    Notice, aeo,
+    mapping::{is_same, label},
+    problem::{Examples, shortened},
+};
+
+/// Most entries of a file.
+pub const MAX_ENTRIES: usize = 10_000;
+
+/// Most lines above the headings.
+const MAX_TITLES: usize = 20;
+
+/// Most columns of a file.
+const MAX_COLUMNS: usize = 512;
+
+/// Columns that an error names.
+const MAX_NAMED: usize = 30;
+
+/// Folded words of headings in English, Spanish, Portuguese and French.
+const IDENTIFIERS: &str = "identifier identifiers identificador identificadores identifiant identifiants identification \
+    identificacion identificacao taxid tin eori duns rut ruc cnpj cuit nit rfc nif siren siret cedula";
+const AUTHORIZATIONS: &str = "authorization authorizations authorisation authorisations certificate autorizacion \
+    autorizacao autorisation certificado certificat";
+const PARTIES: &str = "operator company consignor consignee shipper exporter importer supplier trader holder seller buyer \
+    manufacturer carrier operador empresa exportador importador remitente consignador consignatario expedidor embarcador \
+    remetente destinatario proveedor fornecedor titular vendedor comprador fabricante transportista transportador \
+    operateur entreprise societe exportateur importateur expediteur destinataire chargeur fournisseur titulaire vendeur \
+    acheteur fabricant transporteur";
+const NAMES: &str =
+    "name names nombre nombres nome nomes nom noms razon razao raison denominacion denomination";
+const CODES: &str = "id number numero no n nro num code codigo";
+const TAXES: &str = "tax fiscal tributario tributaria";
+const PROGRAMMES: &str = "aeo oea";
+const FILLERS: &str = "of the s de del la el do da du d l legal social sociale business";
+
+/// One row of a file.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Entry {
+    /// Line of the file, from 1.
+    pub line: u64,
+    /// The row's value as its author sees it; empty if the row has values only in other columns.
+    pub text: String,
+}
+
+/// The entries of a file.
+#[derive(Debug)]
+pub struct Entries {
+    /// One entry for each row that has a value, in the order of the file.
+    pub entries: Vec<Entry>,
+    /// The headings; empty if the file has none.
+    pub headings: Vec<String>,
+    /// Position of the chosen column, from 0.
+    pub column: usize,
+    /// Facts about the reading that the user should check.
+    pub notices: Vec<Notice>,
+}
+
+/// Reads the entries of a text or a table. `column` is a heading or a position from 1.
+///
+/// # Errors
+/// See [`Sheet::read`] and [`Sheet::entries`].
+pub fn read(file: &[u8], column: Option<&str>) -> Result<Entries, Error> {
+    Sheet::read(file, column, &Options::default())?.entries()
+}
+
+/// What a heading says about its column, from the best source of entries to the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Content {
+    Identifier,
+    Number,
+    Name,
+    /// A heading such as `ID` or `No.`, which may be that of a consignment or a row.
+    Vague,
+}
+
+/// Returns the content of a column, if all words of its heading are known.
+fn content(heading: &str) -> Option<Content> {
+    let is_in = |list: &str, word: &str| list.split(' ').any(|it| it == word);
+    let whole = fold(heading);
+    if is_in(IDENTIFIERS, &whole) {
+        return Some(Content::Identifier);
+    }
+    let words = heading.split(|it: char| it.is_whitespace() || "_-/.:()#°'’".contains(it));
+    let words: Vec<String> = words.map(fold).filter(|it| !it.is_empty()).collect();
+    let is_party = |word: &str| {
+        let forms = [Some(word), word.strip_suffix('s'), word.strip_suffix("es")];
+        forms.into_iter().flatten().any(|it| is_in(PARTIES, it))
+    };
+    let lists = [IDENTIFIERS, AUTHORIZATIONS, NAMES, CODES, TAXES, PROGRAMMES, FILLERS];
+    if !words.iter().all(|word| is_party(word) || lists.iter().any(|it| is_in(it, word))) {
+        return None;
+    }
+    let has = |list: &str| words.iter().any(|word| is_in(list, word));
+    let has_party = words.iter().any(|it| is_party(it));
+    if has(IDENTIFIERS) {
+        Some(Content::Identifier)
+    } else if has(AUTHORIZATIONS) || (has(PROGRAMMES) && has(CODES)) || whole == "number" {
+        Some(Content::Number)
+    } else if has(CODES) && (has_party || has(TAXES)) {
+        Some(Content::Identifier)
+    } else if has(NAMES) || has_party {
+        Some(Content::Name)
+    } else {
+        (has(CODES) || has(PROGRAMMES)).then_some(Content::Vague)
+    }
+}
+
+/// Whether a text is a code with many digits, which neither a heading nor a part of a name is.
+fn is_code(text: &str) -> bool {
+    let text = ascii(text);
+    let digits = text.bytes().filter(u8::is_ascii_digit).count();
+    digits >= 5
+        && digits >= text.bytes().filter(u8::is_ascii_alphabetic).count()
+        && text.bytes().all(|it| it.is_ascii_alphanumeric() || b" .-/".contains(&it))
+}
+
+/// Returns the index that a position such as `2` or `#2` stands for.
+fn position(column: &str) -> Option<usize> {
+    column.trim().trim_start_matches('#').parse::<usize>().ok()?.checked_sub(1)
+}
+
+struct Line {
+    number: u64,
+    /// The values, up to the last one that is not empty.
+    cells: Vec<String>,
+    /// Number of cells, including empty ones at the end.
+    width: usize,
+}
+
+impl Line {
+    fn cell(&self, at: usize) -> &str {
+        self.cells.get(at).map_or("", String::as_str)
+    }
+
+    fn values(&self) -> impl Iterator<Item = &str> {
+        self.cells.iter().map(String::as_str).filter(|it| !it.is_empty())
+    }
+}
+
+/// The rows of a file, before a column is chosen.
+pub struct Sheet {
+    /// The format, and a heading for every column. A column without one is named by its position, such as `#2`. The
+    /// line is 0 if the file has no headings.
+    pub head: Head,
+    lines: Vec<Line>,
+    /// Index of the line with the headings.
+    heading: Option<usize>,
+    /// The column that the user named.
+    named: Option<String>,
+}
+
+impl Sheet {
+    /// Reads the rows of a file. `column` is a heading or a position from 1.
+    ///
+    /// # Errors
+    /// If the file is neither text nor a workbook, or is empty; `too-many-entries` beyond [`MAX_ENTRIES`].
+    pub fn read(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
+        let whole = Sheet::load(file, column, options);
+        let may_be_delimited = options.separator.is_none()
+            && match &whole {
+                Ok(it) => {
+                    let with_tabs = it.lines.iter().filter(|it| it.width > 1).count();
+                    it.head.format == Format::Delimited(b'\t') && with_tabs * 2 <= it.lines.len()
+                }
+                Err(error) => error.code == "unclosed-quote",
+            };
+        for separator in b";|,".iter().filter(|_| may_be_delimited) {
+            let options = Options { separator: Some(*separator), ..options.clone() };
+            if let Some(split) = Sheet::load(file, column, &options).ok().filter(Sheet::is_table) {
+                return split.checked();
+            }
+        }
+        whole?.checked()
+    }
+
+    fn load(file: &[u8], column: Option<&str>, options: &Options) -> Result<Sheet, Error> {
+        let mut lines = Vec::new();
+        let is_known =
+            |it: &str| content(it).is_some() || column.is_some_and(|named| is_same(named, it));
+        let add = |number: u64, cells: Vec<Cell>| {
+            let filled = cells.iter().rposition(|it| !it.is_empty()).map_or(0, |it| it + 1);
+            if lines.len() > MAX_ENTRIES + MAX_TITLES {
+                return Err(too_many());
+            }
+            if filled > MAX_COLUMNS {
+                let message = format!("the row has more than {MAX_COLUMNS} columns");
+                let hint =
+                    "write one entry on each line, and remove the columns that are not needed";
+                return Err(Error::new("too-large", message, hint).at(number));
+            }
+            let texts = cells[..filled].iter().map(|it| it.text().to_owned()).collect();
+            lines.push(Line { number, cells: texts, width: cells.len() });
+            Ok(())
+        };
+        let mut head = precinto_tabular::read_lines(Cursor::new(file), options, is_known, add)?;
+        let heading = heading_row(&lines, column);
+        let row = heading.map(|at| &lines[at]);
+        let columns = lines.iter().map(|it| it.cells.len()).max().unwrap_or(0);
+        head.headings =
+            (0..columns).map(|at| label(at, row.map_or("", |it| it.cell(at)))).collect();
+        head.line = row.map_or(0, |it| it.number);
+        Ok(Sheet { head, lines, heading, named: column.map(str::to_owned) })
+    }
+
+    fn rows(&self) -> &[Line] {
+        &self.lines[self.heading.map_or(0, |at| at + 1)..]
+    }
+
+    /// Whether the separator at which the lines were split divides columns, and not the parts of names.
+    fn is_table(&self) -> bool {
+        let (rows, Some(first)) = (self.rows(), self.lines.get(self.heading.unwrap_or(0))) else {
+            return false;
+        };
+        let alike = rows.iter().filter(|it| it.width == first.width).count();
+        if first.width < 2 {
+            return false;
+        }
+        if self.heading.is_some() {
+            let known = first.values().filter(|it| content(it).is_some()).count();
+            return known > 1 || alike * 2 > rows.len();
+        }
+        // The first row may hold unknown headings.
+        let below = &rows[usize::from(rows.len() > 1)..];
+        let has_codes =
+            |at: usize| below.iter().filter(|it| is_code(it.cell(at))).count() * 2 > below.len();
+        let names_later = self.named.as_deref().and_then(position).is_some_and(|at| at > 0);
+        alike * 2 > rows.len() && (names_later || (0..self.head.headings.len()).any(has_codes))
+    }
+
+    fn checked(self) -> Result<Sheet, Error> {
+        let (Some(first), rows) = (self.lines.get(self.heading.unwrap_or(0)), self.rows()) else {
+            return Err(no_rows());
+        };
+        // An unquoted separator in a name would move another column's value into the chosen one.
+        let shifts = matches!(self.head.format, Format::Delimited(it) if it != b'\t');
+        if let Some(wide) = rows.iter().find(|it| shifts && it.cells.len() > first.width) {
+            let (count, expected) = (wide.cells.len(), first.width);
+            let message =
+                format!("the row has {count} cells, but line {} has {expected}", first.number);
+            let hint = "put quotes around a cell that contains the separator";
+            return Err(Error::new("bad-rows", message, hint).at(wide.number));
+        }
+        match rows.len() {
+            0 => Err(no_rows()),
+            1..=MAX_ENTRIES => Ok(self),
+            _ => Err(too_many()),
+        }
+    }
+
+    /// Returns the values of a column below the headings, without empty ones.
+    pub fn values(&self, column: usize) -> impl Iterator<Item = &str> {
+        self.rows().iter().map(move |it| it.cell(column)).filter(|it| !it.is_empty())
+    }
+
+    /// Returns the entries of the column that the user named, or else of the only or best column.
+    ///
+    /// # Errors
+    /// `bad-columns`, with the choices, if the named column does not exist or no single column is best.
+    pub fn entries(&self) -> Result<Entries, Error> {
+        let column = self.choose()?;
+        let headings = self.heading.map(|at| self.lines[at].cells.clone()).unwrap_or_default();
+        // Without its check digit, an identifier can be another operator's.
+        let has_digit = headings.get(column).and_then(|it| content(it))
+            == Some(Content::Identifier)
+            && headings.get(column + 1).and_then(|it| aeo::field(it)).as_deref()
+                == Some("check_digit");
+        let entry = |row: &Line| {
+            let (text, digit) = (row.cell(column), row.cell(column + 1));
+            let is_split =
+                has_digit && !text.is_empty() && !digit.is_empty() && !text.contains('-');
+            let text = if is_split { format!("{text}-{digit}") } else { text.to_owned() };
+            Entry { line: row.number, text }
+        };
+        let entries: Vec<Entry> = self.rows().iter().map(entry).collect();
+        let mut titles = Examples::default();
+        for title in &self.lines[..self.heading.unwrap_or(0)] {
+            let text = shortened(&title.values().collect::<Vec<_>>().join(" "));
+            titles.add(format_args!("line {} {text:?}", title.number));
+        }
+        let mut decoded = Examples::default();
+        if let Some(sample) =
+            self.values(column).find(|it| self.head.encoding_guessed && !it.is_ascii())
+        {
+            decoded.add(format_args!("{:?}", shortened(sample)));
+        }
+        let encoding = self.head.encoding.unwrap_or_default();
+        let guess = format!(
+            "the encoding {encoding} is a guess; save the file as UTF-8 if this value looks wrong"
+        );
+        let notices = [
+            titles.notice("titles", "skipped the lines above the headings"),
+            decoded.notice("guessed-encoding", &guess),
+        ];
+        Ok(Entries { entries, headings, column, notices: notices.into_iter().flatten().collect() })
+    }
+
+    fn choose(&self) -> Result<usize, Error> {
+        let headings = &self.head.headings;
+        let used = used_columns(&self.lines[self.heading.unwrap_or(0)..]);
+        let (found, cause): (Vec<usize>, String) = match self.named.as_deref() {
+            Some(named) => {
+                let is_it = |at: &usize| match position(named) {
+                    Some(index) => index == *at,
+                    None => is_same(named, &headings[*at]),
+                };
+                let cause = format!("{:?} does not name exactly one column", shortened(named));
+                (used.iter().copied().filter(is_it).collect(), cause)
+            }
+            None if used.len() == 1 => return Ok(used[0]),
+            None => {
+                let rank = |at: usize| {
+                    // An empty column passes this test too.
+                    let counts_rows =
+                        self.values(at).zip(1_u64..).all(|it| it.0 == it.1.to_string());
+                    content(&headings[at]).filter(|it| *it != Content::Vague && !counts_rows)
+                };
+                let best = used.iter().filter_map(|at| rank(*at)).min();
+                let found = used.iter().copied().filter(|at| best.is_some() && rank(*at) == best);
+                (found.collect(), "several columns could hold the entries".to_owned())
+            }
+        };
+        if let [only] = found[..] {
+            return Ok(only);
+        }
+        let choice = |&at: &usize| {
+            let text =
+                if self.heading.is_some() { Some(&*headings[at]) } else { self.values(at).next() };
+            format!("{} {:?}", at + 1, shortened(text.unwrap_or_default()))
+        };
+        let choices: Vec<String> = used.iter().take(MAX_NAMED).map(choice).collect();
+        let message = format!("{cause}; the columns are {}", choices.join(", "));
+        Err(Error::new("bad-columns", message, "choose a column by its heading or its position"))
+    }
+}
+
+/// Returns the columns in which any line has a value.
+fn used_columns(lines: &[Line]) -> Vec<usize> {
+    let columns = lines.iter().map(|it| it.cells.len()).max().unwrap_or(0);
+    (0..columns).filter(|at| lines.iter().any(|it| !it.cell(*at).is_empty())).collect()
+}
+
+/// Returns the index of the line that has a known heading or the `named` one. Only lines with fewer values may precede it.
+fn heading_row(lines: &[Line], named: Option<&str>) -> Option<usize> {
+    let named = named.filter(|it| position(it).is_none());
+    let has_headings = |index: usize| {
+        let (line, next) = (&lines[index], lines.get(index + 1));
+        // In a column of roles, the next row has a known word too.
+        let is_known = |at: usize| {
+            content(line.cell(at)).is_some() && next.is_none_or(|it| content(it.cell(at)).is_none())
+        };
+        line.values().any(|it| named.is_some_and(|named| is_same(named, it)))
+            || (!line.values().any(is_code) && (0..line.cells.len()).any(is_known))
+    };
+    let filled = |line: &Line| line.values().count();
+    let is_below_titles = |index: &usize| {
+        let count = filled(&lines[*index]);
+        count > 1
+            && lines[..*index].iter().all(|it| filled(it) < count && !it.values().any(is_code))
+    };
+    let wide = (0..lines.len().min(MAX_TITLES + 1)).filter(is_below_titles);
+    wide.chain((!lines.is_empty()).then_some(0)).find(|index| has_headings(*index))
+}
+
+fn too_many() -> Error {
+    let message = format!("the list has more than {MAX_ENTRIES} entries");
+    Error::new("too-many-entries", message, "split the list")
+}
+
+fn no_rows() -> Error {
+    let hint = "write one identifier, authorization number or name on each line";
+    Error::new("no-rows", "the list has no entries", hint)
+}

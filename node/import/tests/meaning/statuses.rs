@@ -1,0 +1,135 @@
+//! The changes of status that a list causes.
+
+use precinto_import::aeo::{Recorded, Row, Statuses, Timeline};
+use precinto_protocol::{
+    aeo::{
+        Action::{self, Amend, Certify, Reinstate, Revoke, Suspend, Withdraw},
+        Date, ReasonClass, Standing,
+    },
+    hash::Hash,
+};
+
+use crate::list;
+
+const TODAY: &str = "2026-06-15";
+const NOON_MS: u64 = 12 * 3_600_000;
+
+fn day(text: &str) -> Date {
+    Date::parse(text).unwrap()
+}
+
+/// Returns a row from its status, `status_since` and `valid_until`. It is valid from 2025-03-01.
+fn row(cells: &str) -> Row {
+    list(&format!("status,status_since,valid_until\n{cells}"), "").unwrap().rows.remove(0)
+}
+
+/// An authorization without an end, with its changes after the grant, each at noon.
+#[derive(Clone, Copy)]
+struct Known(Standing, &'static [(Action, &'static str)]);
+
+const VALID: Known = Known(Standing::Valid, &[]);
+const SUSPENDED: Known = Known(Standing::Suspended, &[(Suspend, "2026-05-10")]);
+const REINSTATED: Known =
+    Known(Standing::Valid, &[(Suspend, "2026-04-01"), (Reinstate, "2026-05-10")]);
+
+/// Returns the code of the decision or of the error, then the request's action and version, and the undone day.
+fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> String {
+    let known = known.map(|Known(standing, changes)| {
+        let mut terms = (*row.terms).clone();
+        terms.valid_until = (standing == Standing::Expired).then(|| day("2026-01-31"));
+        let (operator, valid_from) = (Hash([1; 32]), row.valid_from);
+        let recorded = Recorded {
+            operator,
+            valid_from,
+            terms,
+            later: None,
+            versions: Vec::new(),
+            record: None,
+            standing,
+        };
+        let changes = changes.iter().map(|it| (it.0, day(it.1).start_ms() + NOON_MS));
+        let versions = [(Certify, valid_from.start_ms())].into_iter().chain(changes);
+        (recorded, Timeline::new(versions, day(TODAY).start_ms(), has_proposal))
+    });
+    let rules = Statuses { reason: ReasonClass::Criteria, today: day(TODAY) };
+    match rules.decide(row, known.as_ref().map(|it| (&it.0, &it.1)), amends) {
+        Ok(None) => "agrees".into(),
+        Ok(Some(change)) => {
+            let request = change
+                .request
+                .map(|it| format!("{}@{}", it["action"].as_str().unwrap(), it["follows"]));
+            let words = [Some(change.code.to_owned()), request, change.undoes];
+            words.into_iter().flatten().collect::<Vec<_>>().join(" ")
+        }
+        Err(error) => format!("error {}", error.code),
+    }
+}
+
+#[track_caller]
+fn check(cases: &[(&str, Option<Known>, &str)]) {
+    for (cells, known, expected) in cases {
+        assert_eq!(decide(&row(cells), *known, false, false), *expected, "{cells}");
+    }
+}
+
+#[test]
+fn a_different_status_gives_one_guarded_change() {
+    check(&[
+        ("valid,,", Some(VALID), "agrees"),
+        ("suspended,never,", Some(SUSPENDED), "agrees"),
+        ("suspended,,", Some(VALID), "suspend suspend@1"),
+        ("valid,,", Some(SUSPENDED), "reinstate reinstate@2 2026-05-10"),
+        ("revoked,,", Some(SUSPENDED), "revoke revoke@2"),
+        ("suspended,,", None, "grant-suspended suspend@1"),
+        ("revoked,,", None, "not-granted"),
+    ]);
+    assert_eq!(decide(&row("suspended,,"), Some(VALID), true, false), "suspend suspend@2");
+    assert_eq!(decide(&row("revoked,,"), Some(VALID), false, true), "proposal-pending");
+}
+
+#[test]
+fn a_list_that_states_an_older_date_undoes_nothing() {
+    check(&[
+        ("valid,2026-05-09,", Some(SUSPENDED), "error status-outdated"),
+        ("valid,2026-05-10T11:59:59Z,", Some(SUSPENDED), "error status-outdated"),
+        ("valid,2026-05-10T00:00:00Z,", Some(SUSPENDED), "error status-outdated"),
+        ("valid,2026-05-10,", Some(SUSPENDED), "reinstate reinstate@2 2026-05-10"),
+        ("valid,2026-05-10T09:00:00-03:00,", Some(SUSPENDED), "reinstate reinstate@2 2026-05-10"),
+        ("valid,last week,", Some(SUSPENDED), "error bad-status-date"),
+        ("suspended,2026-04-01,", Some(REINSTATED), "error status-outdated"),
+        ("suspended,,", Some(REINSTATED), "suspend suspend@3 2026-05-10"),
+        ("suspended,2020-01-01,", Some(VALID), "suspend suspend@1"),
+        ("suspended,2026-06-16,", Some(VALID), "error status-in-future"),
+    ]);
+}
+
+#[test]
+fn only_a_suspension_overrides_a_scheduled_change() {
+    let lifted = Known(Standing::Suspended, &[(Suspend, "2026-05-10"), (Reinstate, "2026-07-01")]);
+    let announced = Known(Standing::Valid, &[(Amend, "2026-01-01"), (Suspend, "2026-07-01")]);
+    let ending = Known(Standing::Valid, &[(Withdraw, "2026-07-01")]);
+    // A colleague suspended it after the standing was read.
+    let overtaken = Known(Standing::Valid, SUSPENDED.1);
+    check(&[
+        ("valid,,", Some(lifted), "error status-scheduled"),
+        ("suspended,,", Some(lifted), "agrees"),
+        ("valid,,", Some(announced), "agrees"),
+        ("suspended,,", Some(announced), "suspend suspend@3"),
+        ("withdrawn,,", Some(ending), "already-recorded"),
+        ("suspended,,", Some(overtaken), "already-recorded"),
+    ]);
+}
+
+#[test]
+fn an_expired_or_ended_authorization_keeps_its_status() {
+    let revoked = Known(Standing::Revoked, &[(Revoke, "2026-05-10")]);
+    check(&[
+        ("valid,,", Some(revoked), "error status-differs"),
+        ("expired,,", Some(VALID), "error status-differs"),
+        ("revoked,,2026-01-31", Some(Known(Standing::Expired, &[])), "expired"),
+        ("suspended,,2026-01-31", None, "expired"),
+        // Without the amendment, the authorization stays in force.
+        ("suspended,,2026-01-31", Some(VALID), "suspend suspend@1"),
+    ]);
+    assert_eq!(decide(&row("valid,,2026-01-31"), Some(SUSPENDED), true, false), "expired");
+}

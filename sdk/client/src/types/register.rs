@@ -1,0 +1,320 @@
+//! List checks, the sorted register, status changes and watch lists.
+
+use serde::{Deserialize, Serialize};
+
+use super::{AsKnown, AsOf, Eligibility, Fault, Identifier, OperatorHit, SearchAnswer};
+
+/// A list to check. A time is a date (its last millisecond in UTC), an RFC 3339 time or Unix time in milliseconds.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct ListCheck {
+    /// 1 to 10,000 identifiers, authorization numbers or names, in any mixture.
+    pub entries: Vec<String>,
+    /// The only scheme in which the entries are read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scheme: Option<String>,
+    /// The operators' role in the consignments; any if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub role: Option<String>,
+    /// The type that the benefit requires; any if absent.
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    pub aeo_type: Option<String>,
+    /// Effective time; `known` if absent, or else now.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub date: Option<String>,
+    /// Recorded time; all recorded data if absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub known: Option<String>,
+}
+
+impl ListCheck {
+    /// Creates the check of these entries for the present, with any type and role.
+    pub fn new(entries: impl IntoIterator<Item = impl Into<String>>) -> ListCheck {
+        ListCheck { entries: entries.into_iter().map(Into::into).collect(), ..ListCheck::default() }
+    }
+
+    /// Returns the check with the times of a response, so that its proof has that response's results.
+    #[must_use]
+    pub fn at(self, as_of: &AsKnown) -> ListCheck {
+        ListCheck {
+            date: Some(as_of.effective_ms.to_string()),
+            known: Some(as_of.known_ms.to_string()),
+            ..self
+        }
+    }
+}
+
+/// The results of a list.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CheckedList {
+    /// One row for each entry, in the order of the request.
+    pub rows: Vec<CheckedRow>,
+    /// Number of eligible rows.
+    pub eligible: usize,
+    /// Whether the account may read names. If not, no entry matches by name or by another identifier.
+    pub names: bool,
+    /// Number of authorizations whose name the node does not have for the account. A name cannot find them.
+    pub unnamed: usize,
+    /// The state and times of the response.
+    #[serde(flatten)]
+    pub as_of: AsKnown,
+}
+
+/// An entry with its result.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CheckedRow {
+    /// The entry, as it was sent.
+    pub entry: String,
+    /// The result.
+    #[serde(flatten)]
+    pub result: CheckedEntry,
+}
+
+/// The result for an identifier, an authorization number or a name.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CheckedEntry {
+    /// `identifier`, `number`, `other-identifier` or `name`; never eligible: `similar`, `ambiguous`, `none` or `invalid`.
+    #[serde(rename = "match")]
+    pub matched: String,
+    /// The eligibility.
+    #[serde(flatten)]
+    pub decision: MraDecision,
+    /// The identifier as which the entry was read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub read_as: Option<Identifier>,
+    /// The deciding authorization; absent unless the entry names one operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub authorization: Option<AuthorizationRow>,
+    /// Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous entry.
+    pub others: Vec<AuthorizationRow>,
+    /// The reason why the entry is, or may be, mistyped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flaw: Option<Flaw>,
+}
+
+/// Whether the node's member owes MRA benefits.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MraDecision {
+    /// Whether benefits are due under at least one arrangement.
+    pub eligible: bool,
+    /// A reason code of [`Eligibility`], `own-authorization`, `no-arrangement`, or why the entry names no single operator.
+    pub reason: String,
+    /// The result under each arrangement with the issuer, closest to eligibility first.
+    pub arrangements: Vec<Eligibility>,
+}
+
+/// An authorization with its status at the effective time.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct AuthorizationRow {
+    /// The member that granted the authorization.
+    pub member: String,
+    /// Authorization number.
+    pub number: String,
+    /// Lookup tag of the operator.
+    pub operator: String,
+    /// Status, as [`super::StandingAuthorization::standing`], or `issuer-left`.
+    pub standing: String,
+    /// Start of that status, Unix time in milliseconds.
+    pub since_ms: u64,
+    /// AEO types.
+    pub types: Vec<String>,
+    /// Supply chain roles.
+    pub roles: Vec<String>,
+    /// First day of validity.
+    pub valid_from: String,
+    /// Last day of validity, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub valid_until: Option<String>,
+    /// Legal name, if the node holds a record that the account may read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// The published identifier, or else the first identifier in that record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub identifier: Option<Identifier>,
+}
+
+/// The reason why a text is not the identifier that it seems to be.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Flaw {
+    /// `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
+    pub code: String,
+    /// The schemes that the text seems to be of; may be empty.
+    pub schemes: Vec<String>,
+    /// The cause, in English.
+    pub explanation: String,
+}
+
+/// [`SearchAnswer`] with similar names, and the flaw of a mistyped identifier.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DetailedSearch {
+    /// The matches.
+    #[serde(flatten)]
+    pub matches: SearchAnswer,
+    /// Authorizations whose name only resembles the text.
+    #[serde(default)]
+    pub similar: Vec<OperatorHit>,
+    /// Present if no operator matches, and the text seems to be a mistyped identifier.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flaw: Option<Flaw>,
+}
+
+/// The eligibility of the operators in declarations.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CheckedDeclarations {
+    /// One result for each declaration, in the order of the request.
+    pub declarations: Vec<CheckedDeclaration>,
+    /// Number of declarations that were refused.
+    pub refused: usize,
+    /// The state of the response.
+    #[serde(flatten)]
+    pub as_of: AsOf,
+}
+
+/// The result for one declaration.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CheckedDeclaration {
+    /// The declaration's reference; absent if the declaration was refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reference: Option<String>,
+    /// The time of acceptance, for which the results hold, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub effective_ms: Option<u64>,
+    /// One result for each operator of the declaration, in its order.
+    pub operators: Vec<DeclaredOperator>,
+    /// Validation errors of a refused declaration.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faults: Vec<Fault>,
+}
+
+/// The result for one operator of a declaration.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DeclaredOperator {
+    /// The operator's role in the declaration.
+    pub role: String,
+    /// The supply chain role that was checked; absent for a seller or a buyer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checked_as: Option<String>,
+    /// The result; absent if the operator was not checked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub result: Option<CheckedEntry>,
+}
+
+/// The filters, the order and the page of the register. An absent filter admits all authorizations.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct RegisterQuery {
+    /// The issuer.
+    pub member: Option<String>,
+    /// The status at the effective time.
+    pub standing: Option<String>,
+    /// A type of the authorization.
+    #[serde(rename = "type")]
+    pub aeo_type: Option<String>,
+    /// A role of the authorization.
+    pub role: Option<String>,
+    /// An arrangement that recognizes the authorization's kind.
+    pub mra: Option<String>,
+    /// The last day of validity is the effective date, or at most this number of days later.
+    pub ends_within_days: Option<u32>,
+    /// Lookup tag of the operator, or of an alias.
+    pub operator: Option<String>,
+    /// Whether the operator must be on the account's watch list.
+    pub watched: bool,
+    /// Effective time, as [`ListCheck::date`].
+    pub effective: Option<String>,
+    /// Recorded time, as [`ListCheck::known`].
+    pub known: Option<String>,
+    /// `name` (the default), `number`, `member`, `standing`, `since` or `valid-until`.
+    pub sort: Option<String>,
+    /// Whether the greatest value comes first.
+    pub descending: bool,
+    /// [`RegisterPage::next`] of the previous page. Keep the other fields.
+    pub cursor: Option<String>,
+    /// Page size: up to 1000, default 50.
+    pub limit: Option<u32>,
+}
+
+/// A page of the register.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RegisterPage {
+    /// The authorizations.
+    pub authorizations: Vec<RegisterRow>,
+    /// Number of matching authorizations in all pages.
+    pub total: usize,
+    /// Cursor of the next page; absent on the last page.
+    pub next: Option<String>,
+    /// Whether names are missing because the node is still indexing them.
+    pub indexing: bool,
+    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    pub changes_ms: Option<u64>,
+    /// The state and times of the response.
+    #[serde(flatten)]
+    pub as_of: AsKnown,
+}
+
+/// An authorization with its eligibility at the node's member.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct RegisterRow {
+    /// The authorization.
+    #[serde(flatten)]
+    pub authorization: AuthorizationRow,
+    /// The eligibility.
+    #[serde(flatten)]
+    pub decision: MraDecision,
+    /// Whether the operator is on the account's watch list.
+    pub watched: bool,
+}
+
+/// The changes that an account has not dismissed.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StatusChanges {
+    /// The changes: those of watched operators first, then the newest.
+    pub changes: Vec<StatusChange>,
+    /// Number of changes, including those beyond the limit.
+    pub total: usize,
+    /// Number of these changes that concern watched operators.
+    pub watched: usize,
+    /// Whether names are missing because the node is still indexing them.
+    pub indexing: bool,
+    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changes_ms: Option<u64>,
+    /// The state of the response.
+    #[serde(flatten)]
+    pub as_of: AsOf,
+}
+
+/// The last time that an authorization lost or regained its validity.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StatusChange {
+    /// The authorization with its present status.
+    pub authorization: AuthorizationRow,
+    /// Whether the authorization lost its validity.
+    pub lost: bool,
+    /// Time of the change, Unix time in milliseconds.
+    pub changed_ms: u64,
+    /// Whether the operator is on the account's watch list.
+    pub watched: bool,
+}
+
+/// An account's watch list.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct WatchList {
+    /// Lookup tags of the watched operators.
+    pub operators: Vec<String>,
+}
