@@ -49,7 +49,8 @@ def first_run(tmp_path_factory):
 
 
 @pytest.mark.parametrize(
-    ("page", "shows_output", "least"), [("README.md", False, 6), ("docs/TOUR.md", True, 90)]
+    ("page", "shows_output", "least"),
+    [("README.md", False, 6), ("docs/TOUR.md", True, 90), ("docs/using/AEO.md", False, 17)],
 )
 def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
     steps = [it for it in commands((ROOT / page).read_text()) if not it[0].startswith(("make ", "#"))]

@@ -34,7 +34,7 @@ from precinto import (
     lookup_tag,
 )
 from precinto.governance import CancelProposal, ProposalStatus, SetParameter
-from precinto.verify import Trust, verify
+from precinto.verify import Trust, verify, verify_list
 
 _COUNT = itertools.count(1)
 OFFICER_ROLE = 2
@@ -259,6 +259,34 @@ def test_aliases_lead_to_an_operator(uruguay: Client, brazil: Client) -> None:
     assert retired.periods[0].end is not None
 
 
+def check_and_watch(network: Network, brazil: Client, form: Certification) -> None:
+    """Checks and proves a list with an eligible operator, and watches that operator."""
+    entries = [form.identifier.lower(), form.number, "RUT 217770250015"]
+    checked = brazil.register.check(entries, role="importer")
+    assert list(checked.frame()["reason"]) == ["due", "due", "wrong-check-digit"]
+    assert brazil.search(entries[2]).flaw == checked.rows[2].flaw
+    proof = brazil.register.prove(entries, role="importer", date=checked.effective, known=checked.known)
+    for key, tie in [(network.lookup_key(), "lookup-key"), (None, "published")]:
+        rows = verify_list(proof, Trust.from_json(brazil.trust_file()), key).rows
+        assert [(it.eligible, it.tie) for it in rows] == [(True, tie), (True, "number"), (None, None)]
+
+    declaration = {
+        "reference": "D-1",
+        "accepted": checked.effective.isoformat(timespec="seconds"),
+        **{"direction": "import", "transport_mode": "1", "hs_edition": "2022"},
+        "operators": [{"role": "importer", "scheme": form.scheme, "value": form.identifier}],
+        "lines": [{"line": 1, "hs": "080390"}],
+    }
+    valid, invalid = brazil.register.check_declarations([declaration, {}])
+    assert [it.result and it.result.eligible for it in valid.operators] == [True]
+    assert invalid.faults
+
+    assert (found := checked.rows[0].authorization)
+    assert brazil.register.watch([found.operator]) == brazil.register.watched() == (found.operator,)
+    (page,) = brazil.register.pages(watched=True, sort="number")
+    assert [(it.number, it.eligible) for it in page.authorizations] == [(form.number, True)]
+
+
 def test_a_benefit_is_due_until_it_is_not(network: Network, uruguay: Client, brazil: Client) -> None:
     form = certification()
     uruguay.aeo.certify(form)
@@ -288,7 +316,14 @@ def test_a_benefit_is_due_until_it_is_not(network: Network, uruguay: Client, bra
         reached(brazil, accepted)
         assert benefit() == (True, "due")
         assert benefit("broker") == (False, "role-not-recognized")
+        check_and_watch(network, brazil, form)
         reached(brazil, uruguay.aeo.suspend(change(form, "security")))
+        (lost,) = [it for it in brazil.register.changes().changes if it.watched]
+        assert (lost.authorization.number, lost.lost) == (form.number, True)
+        brazil.register.dismiss([lost])
+        assert brazil.register.changes().watched == 0
+        brazil.register.dismiss(until=brazil.register.changes().time)
+        assert brazil.register.watch(remove=[lost.authorization.operator]) == ()
         assert benefit() == (False, "suspended")
         reached(brazil, partner.aeo.leave_mra(terms.id))
         assert benefit() == (False, "mra-ended")

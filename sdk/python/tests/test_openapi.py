@@ -22,6 +22,7 @@ from precinto import (
     events,
     governance,
     records,
+    register_types,
     tables,
     types,
 )
@@ -56,6 +57,11 @@ RESPONSES = {
     aeo_types.Benefit: "get /v1/aeo/benefit",
     aeo_types.PendingAction: "get /v1/aeo/pending pending",
     aeo_types.Mra: "get /v1/aeo/mras mras",
+    register_types.CheckedList: "post /v1/aeo/check",
+    register_types.CheckedDeclaration: "post /v1/aeo/eligibility declarations",
+    register_types.RegisterPage: "get /v1/aeo/register",
+    register_types.StatusChanges: "get /v1/aeo/changes",
+    register_types.SearchResult: "get /v1/search",
     documents.Document: "get /v1/documents documents",
     tables.Table: "get /v1/tables tables",
     tables.TableReceivers: "get /v1/table-files/{sha256}/receivers",
@@ -99,6 +105,7 @@ REQUESTS = {
 }
 QUERIES = {
     aeo_forms.ListQuestion: "get /v1/aeo/authorizations",
+    register_types.RegisterQuestion: "get /v1/aeo/register",
     documents.DocumentQuestion: "get /v1/documents",
     records.RecordQuestion: "get /v1/records/{type}",
     library.ScanQuestion: "get /v1/library/scans",

@@ -249,6 +249,49 @@ def test_an_answer_that_is_no_record_is_an_error() -> None:
         client.control_results.show("1")
 
 
+def test_the_command_names_its_flags_where_the_node_names_options(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    hint = 'pass the option `date_format = excel`, the option `ignore = "a b"` or the option `zone`'
+    errors = [
+        {
+            "line": 2,
+            "field": "at",
+            "value": "460",
+            "reason": "is old",
+            "hint": hint,
+            "code": "serial-date",
+        },
+        {
+            "line": 2,
+            "field": "result",
+            "value": "Z9",
+            "reason": "Z9 is odd",
+            "hint": "",
+            "code": "unknown-code",
+        },
+    ]
+    rows = [{"lines": [2], "errors": errors}]
+    preview = {
+        "format": "CSV",
+        "heading_line": 1,
+        "fields": [],
+        "unread": [],
+        "rows": rows,
+        "total_rows": 1,
+    }
+    table = tmp_path / "t.csv"
+    table.write_text("at\n460\n")
+    command = ["import", "control-result", str(table), "--node", "-", "--token-file", "-"]
+    node = httpx.MockTransport(lambda _: httpx.Response(200, json=preview))
+    with Client("http://node", "t", http=node) as client:
+        assert run_import(client, parse(command)) == 1
+    assert capsys.readouterr().err.splitlines() == [
+        'row 2, at: "460" is old; pass --date-format excel, --ignore-column "a b" or --zone [serial-date]',
+        "row 2, result: Z9 is odd [unknown-code]",
+    ]
+
+
 def test_a_node_without_the_import_route_gets_locally_read_documents(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

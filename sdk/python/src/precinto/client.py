@@ -21,6 +21,8 @@ from precinto.items import item_result
 from precinto.library import Library
 from precinto.records.client import ControlResults, Records
 from precinto.records.types import ReferenceData
+from precinto.register import Register
+from precinto.register_types import SearchResult
 from precinto.signer import Call, Signer, Statement
 from precinto.tables import Tables
 from precinto.transport import Retries, Transport
@@ -62,6 +64,8 @@ class Client:
         self._transport = Transport(base_url, token, retries=retries, http=http, ca_file=ca_file)
         self.aeo = Aeo(self._transport)
         """Authorized Economic Operators."""
+        self.register = Register(self._transport)
+        """List checks, the sorted register, status changes and the account's watch list."""
         self.control_results = ControlResults(self._transport)
         """What the own administration's controls found."""
         self.reference_data = Records(self._transport, "reference-data", ReferenceData)
@@ -116,6 +120,10 @@ class Client:
     def contracts(self) -> Contracts:
         """The active contracts."""
         return read(Contracts, self._transport.get("v1", "contracts"))
+
+    def search(self, text: str, *, limit: int = 20) -> SearchResult:
+        """Searches operators, records, transactions, blocks and documents, for at most 50 of each."""
+        return read(SearchResult, self._transport.get("v1", "search", query={"q": text, "limit": limit}))
 
     def trust_file(self) -> bytes:
         """The current trust file, for `precinto.verify.Trust.from_json`."""

@@ -25,6 +25,7 @@ from precinto.aeo_types import (
 )
 from precinto.records import columns as result_columns
 from precinto.records.types import ControlResult
+from precinto.register_types import CheckedList, CheckedRow, Match
 
 _TIME = result_columns.TIME
 _DATE = result_columns.DATE
@@ -64,6 +65,48 @@ _HISTORY = {
     "transaction": _TEXT,
     **_AUTHORIZATION,
 }
+
+_CHECKED = {
+    "entry": _TEXT,
+    "match": pd.CategoricalDtype([it.value for it in Match]),
+    "eligible": "bool",
+    "reason": _TEXT,
+    "arrangements": _TEXT,
+    "scheme": "category",
+    "identifier": _TEXT,
+    "flaw": _TEXT,
+    "member": "category",
+    "number": _TEXT,
+    "operator": _TEXT,
+    "name": _TEXT,
+    "standing": _STANDING["standing"],
+    "since": _TIME,
+    "valid_until": _DATE,
+    "effective": _TIME,
+    "known": _TIME,
+}
+
+
+def checked_frame(checked: CheckedList) -> pd.DataFrame:
+    """Returns one row for each entry of a checked list.
+
+    The columns from `member` to `valid_until` describe the deciding authorization, and are missing unless
+    the entry names one operator. `arrangements` has the ids under which benefits are due, joined by `+`.
+    """
+
+    def values(row: CheckedRow) -> tuple[object, ...]:
+        it, due = row.authorization, "+".join(it.mra for it in row.arrangements if it.due)
+        identifier = row.read_as or (it and it.identifier)
+        return (
+            *(row.entry, row.match.value, row.eligible, row.reason, due),
+            *((identifier.scheme, identifier.value) if identifier else (None, None)),
+            row.flaw and row.flaw.explanation,
+            *((it.member, it.number, it.operator, it.name) if it else (None,) * 4),
+            *((it.standing.value, it.since, it.valid_until) if it else (None,) * 3),
+            *(checked.effective, checked.known),
+        )
+
+    return _frame(list(map(values, checked.rows)), _CHECKED)
 
 
 def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.DataFrame:

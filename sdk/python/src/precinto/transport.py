@@ -94,9 +94,9 @@ class Transport:
         """Reads a file. Without `repeatable`, only a request that the node did not process is repeated."""
         return self._send("GET", path, query=query, repeatable=repeatable).content
 
-    def ask_bytes(self, *path: str, form: object) -> bytes:
+    def ask_bytes(self, *path: str, form: object, query: Query | None = None) -> bytes:
         """A question whose answer is a file, repeated where that can help."""
-        return self._send("POST", path, form=form, repeatable=True).content
+        return self._send("POST", path, query=query, form=form, repeatable=True).content
 
     def get_whatever(self, *path: str) -> Any:
         """The JSON of an answer whose HTTP status is part of what it says. Not repeated."""

@@ -1,4 +1,4 @@
-"""Waiting for a node that computes the rates of risk models after its start."""
+"""Waiting for a node that loads the rates of risk models, or an index, after its start."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from precinto.errors import PrecintoError
 from precinto.transport import Transport
 
 
-def when_loaded(transport: Transport, request: Callable[[], Any]) -> Any:
-    """Repeats a request while the node responds with `rates-loading`.
+def when_loaded(transport: Transport, request: Callable[[], Any], code: str = "rates-loading") -> Any:
+    """Repeats a request while the node responds with the error `code`.
 
     The wait has the limit of a node's restart, five minutes. The caller's own `Retries` replace it.
     """
@@ -20,6 +20,6 @@ def when_loaded(transport: Transport, request: Callable[[], Any]) -> Any:
         try:
             return request()
         except PrecintoError as error:
-            if error.code != "rates-loading" or time.monotonic() >= deadline:
+            if error.code != code or time.monotonic() >= deadline:
                 raise
             time.sleep(transport.retries.pause(1, error))

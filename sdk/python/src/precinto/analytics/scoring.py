@@ -78,8 +78,8 @@ class Analytics:
         if not 1 <= batch_size <= MAX_BATCH:
             message = f"batch_size is {batch_size}; it must be 1 to {MAX_BATCH}"
             raise ValueError(message)
-        for batch in _batches(declarations, batch_size):
-            for entry in self._request(_ENVELOPE % b",".join(batch), options):
+        for body in request_bodies(declarations, batch_size):
+            for entry in self._request(body, options):
                 options["model"] = entry["model"]
                 yield read(InvalidDeclaration, entry) if "faults" in entry else read(Score, entry)
 
@@ -156,16 +156,16 @@ def _encode(declaration: Declaration, number: int) -> bytes:
     return encoded
 
 
-def _batches(declarations: Iterable[Declaration], batch_size: int) -> Iterator[list[bytes]]:
-    """Groups encoded declarations so that each group fits into one request."""
+def request_bodies(declarations: Iterable[Declaration], batch_size: int = MAX_BATCH) -> Iterator[bytes]:
+    """Groups declarations so that each group fits into one request, and yields its body."""
     batch: list[bytes] = []
     size = len(_ENVELOPE)
     for number, declaration in enumerate(declarations, 1):
         encoded = _encode(declaration, number)
         if len(batch) == batch_size or size + len(encoded) > MAX_BODY_BYTES:
-            yield batch
+            yield _ENVELOPE % b",".join(batch)
             batch, size = [], len(_ENVELOPE)
         batch.append(encoded)
         size += len(encoded) + 1
     if batch:
-        yield batch
+        yield _ENVELOPE % b",".join(batch)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import sys
 import tomllib
 from argparse import Namespace
@@ -140,13 +141,31 @@ def _preview(records: Records[Any], file: Path, mapping: dict[str, Any]) -> Prev
             raise _NoPreviewError("the node's release does not read tables") from None
         if error.code in ("body-too-large", "too-many-items"):
             raise _NoPreviewError(error.detail) from None
+        if error.code == "bad-file":
+            raise PrecintoError(
+                error.code, error.detail, _with_flags(error.hint), status=error.status
+            ) from None
         raise
+
+
+def _with_flags(text: str) -> str:
+    """Returns a hint of the node with this command's flags in place of the mapping's options."""
+
+    def flag(option: re.Match[str]) -> str:
+        name = "ignore-column" if option[1] == "ignore" else option[1].replace("_", "-")
+        return f"--{name} {option[2] or ''}".rstrip()
+
+    text = text.replace("describe them in a mapping", "describe them in a mapping file (--mapping)")
+    text = text.replace(
+        "an export of whole records", "the table of `python -m precinto.records export --records`"
+    )
+    return re.sub(r"the option `(\w+)(?: = ([^`]*))?`", flag, text)
 
 
 def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, Any]) -> _Checked:
     preview = _preview(records, asked.file, mapping)
     if problem := preview.problem:
-        raise TableError(f"{asked.file}: {problem.detail} [{problem.code}] {problem.hint}")
+        raise TableError(f"{asked.file}: {problem.detail} [{problem.code}] {_with_flags(problem.hint)}")
     if asked.dry_run:
         sheet = preview.sheet and f"sheet {preview.sheet}"
         parts = (preview.format, preview.encoding, sheet, f"headings on line {preview.heading_line}")
@@ -155,10 +174,12 @@ def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, A
             if field.column not in (None, field.name):
                 print(f"{field.name}: from column {field.column}")
     for notice in preview.notices:
-        print(f"{asked.file}: {notice.detail}", file=sys.stderr)
+        print(f"{asked.file}: {_with_flags(notice.detail)}", file=sys.stderr)
     if preview.unread:
         print(f"{asked.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
-    show_problems([str(error) for row in preview.rows for error in row.errors])
+    show_problems(
+        [str(replace(it, hint=_with_flags(it.hint))) for row in preview.rows for it in row.errors]
+    )
     good = [
         _Record(place(it.lines[0], it.position), it.document, comparison=it.comparison)
         for it in preview.rows

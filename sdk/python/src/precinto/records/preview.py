@@ -41,13 +41,14 @@ class RowProblem:
     reason: str
     hint: str
     code: str | None
-    """Code of the validation error, if the record's schema or rules refuse the value."""
+    """Stable code of the cause. A node of an earlier release has one only for validation errors."""
     position: int | None = None
     """Number of the row, from 1, in a file whose rows share a line, such as compact JSON."""
 
     def __str__(self) -> str:
         cell = place(self.line, self.position) + (f", {self.field}" if self.field else "")
-        value = json.dumps(self.value, ensure_ascii=False) + " " if self.value else ""
+        # A validation error has no hint, and its reason describes the value.
+        value = json.dumps(self.value, ensure_ascii=False) + " " if self.value and self.hint else ""
         hint = f"; {self.hint}" if self.hint else ""
         return f"{cell}: {value}{self.reason}{hint}" + (f" [{self.code}]" if self.code else "")
 

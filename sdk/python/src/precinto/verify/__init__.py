@@ -3,6 +3,7 @@
 Mental model: a bundle shows what the ledger contains, with hashes that lead up to a checkpoint, and a
 majority of the administrations signed that checkpoint. `verify` needs nothing but the bundle and a
 `Trust`: which channel, and who signs for it. It gives a `Proof`, or it raises `ProofError`.
+`verify_list` does the same for the proof of a checked list.
 
 This is written from docs/assurance/FORMATS.md alone and shares no code with the ledger, so that
 each finds the mistakes of the other. `python -m precinto.verify --help` is the same as a command.
@@ -17,6 +18,7 @@ from precinto.verify.fields import RecordError
 from precinto.verify.former import Membership
 from precinto.verify.head import SignedBy
 from precinto.verify.listings import Listing
+from precinto.verify.lists import MAX_LIST_BYTES, ProvenList, ProvenRow, verify_list
 from precinto.verify.notarized import Disclosed, RecordVersion
 from precinto.verify.reader import ProofError
 from precinto.verify.records import LogEntry, Record
@@ -25,6 +27,7 @@ from precinto.verify.trust import Checkpoint, Pin, Signatory, Trust, TrustedSeal
 
 __all__ = [
     "MAX_BYTES",
+    "MAX_LIST_BYTES",
     "BenefitQuestion",
     "Checkpoint",
     "Disclosed",
@@ -38,6 +41,8 @@ __all__ = [
     "ProofError",
     "ProvenAuthorization",
     "ProvenBenefit",
+    "ProvenList",
+    "ProvenRow",
     "ProvenTransaction",
     "Record",
     "RecordError",
@@ -52,4 +57,5 @@ __all__ = [
     "commitment_of",
     "verify",
     "verify_disclosure",
+    "verify_list",
 ]

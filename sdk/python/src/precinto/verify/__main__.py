@@ -1,7 +1,7 @@
 """Says what a proof bundle proves.
 
 Exit status 0 if it is verified, 1 if it is refused, 2 if the question is wrong, 5 if --check finds the
-operator not eligible.
+operator, or a row of a list, not eligible.
 """
 
 from __future__ import annotations
@@ -14,8 +14,10 @@ from datetime import UTC, date, datetime, time
 from pathlib import Path
 
 from precinto.aeo_types import AeoType, Role
-from precinto.verify import MAX_BYTES, BenefitQuestion, ProofError, Trust, verify
-from precinto.verify.report import Report
+from precinto.signer import read_secret
+from precinto.verify import MAX_LIST_BYTES, BenefitQuestion, ProofError, Trust, verify, verify_list
+from precinto.verify.lists import is_list
+from precinto.verify.report import ListReport, Report
 
 
 def main(arguments: list[str]) -> int:
@@ -25,11 +27,24 @@ def main(arguments: list[str]) -> int:
     try:
         trust = _trust(asked)
         with asked.file.open("rb") as file:
-            bundle = file.read(MAX_BYTES + 1)
-    except (OSError, ProofError) as error:
+            bundle = file.read(MAX_LIST_BYTES + 1)
+        key = read_secret(asked.lookup_key) if asked.lookup_key else None
+    except (OSError, ValueError, ProofError) as error:
         parser.error(str(error))
+    if is_list(bundle) and (
+        asked.effective or asked.known or _question(asked) not in (None, BenefitQuestion())
+    ):
+        parser.error("the proof of a list states its own times and question: leave out these options")
+    if key and not is_list(bundle):
+        parser.error("--lookup-key applies only to the proof of a list")
+    report: Report | ListReport
     try:
-        report = Report.of(verify(bundle, trust), asked.effective, asked.known, _question(asked))
+        if is_list(bundle):
+            report = ListReport(verify_list(bundle, trust, key))
+            is_due = all(it.eligible for it in report.proven.rows)
+        else:
+            report = Report.of(verify(bundle, trust), asked.effective, asked.known, _question(asked))
+            is_due = any(it.due for it in report.benefits)
         answer = json.dumps(report.json(), indent=2) + "\n" if asked.json else report.text()
     except ProofError as error:
         refusal = (
@@ -38,7 +53,7 @@ def main(arguments: list[str]) -> int:
         print(refusal)
         return 1
     print(answer, end="")
-    return 5 if asked.check and not any(it.due for it in report.benefits) else 0
+    return 5 if asked.check and not is_due else 0
 
 
 def _question(asked: argparse.Namespace) -> BenefitQuestion | None:
@@ -58,7 +73,7 @@ def _parser() -> argparse.ArgumentParser:
         prog="python -m precinto.verify",
         description="Verify a proof bundle offline, and show what it proves.",
     )
-    parser.add_argument("file", type=Path, help="proof bundle (.precinto)")
+    parser.add_argument("file", type=Path, help="proof bundle, or proof of a checked list (.precinto)")
     trust = parser.add_mutually_exclusive_group(required=True)
     trust.add_argument("--trust", type=Path, metavar="FILE", help="trust file to verify against")
     trust.add_argument("--genesis", type=Path, metavar="FILE", help="channel genesis to verify against")
@@ -77,8 +92,18 @@ def _parser() -> argparse.ArgumentParser:
         help=f"use only data recorded by this time: {when} (default: the bundle's time)",
     )
     parser.add_argument("--json", action="store_true", help="print the full result as JSON")
+    parser.add_argument(
+        "--lookup-key",
+        type=Path,
+        metavar="FILE",
+        help="channel's lookup key, which ties a list's identifiers",
+    )
     benefit = parser.add_argument_group("proofs of a benefit", "An omitted option stands for any value.")
-    benefit.add_argument("--check", action="store_true", help="exit with 5 unless the operator is eligible")
+    benefit.add_argument(
+        "--check",
+        action="store_true",
+        help="exit with 5 unless the operator, or every row of a list, is eligible",
+    )
     benefit.add_argument("--mra", metavar="ID", help="arrangement that the proof must be about")
     benefit.add_argument("--tag", type=str.lower, help="lookup tag of the operator in the proof's channel")
     benefit.add_argument("--party", metavar="MEMBER", help="member that would grant the benefit")

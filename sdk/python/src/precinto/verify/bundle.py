@@ -62,7 +62,7 @@ def verify(bundle: bytes, trust: Trust) -> Proof:
     if len(bundle) > MAX_BYTES:
         raise ProofError(f"the bundle exceeds the limit of {MAX_BYTES} bytes")
     body = read_all(bundle, "bundle", _read_file)
-    return read_all(body, "body of the bundle", lambda it: _read_body(it, trust))
+    return read_all(body, "body of the bundle", lambda it: read_body(it, trust))
 
 
 def claimed_time(bundle: bytes) -> datetime:
@@ -102,7 +102,8 @@ def _read_file(reader: Reader) -> bytes:
     return body
 
 
-def _read_body(reader: Reader, trust: Trust) -> Proof:
+def read_body(reader: Reader, trust: Trust) -> Proof:
+    """Verifies the body of a bundle, which another file may embed."""
     fields = reader.array(3, 4)
     head, signers, replaced = read_signed_head(reader, trust)
     claims = reader.items(lambda it: _read_claim(it, head, trust))

@@ -113,15 +113,19 @@ def arrangements(proof: Proof, known: datetime) -> dict[str, Mra | None]:
         if (name := subject(listing, b"m")) is not None:
             found[name.decode(errors="replace")] = None
             for mra in map(read_arrangement, listing.records):
-                if acceptances := tuple(it for it in mra.acceptances if it.accepted <= known):
-                    departures = tuple(it for it in mra.departures if it.recorded <= known)
+                if then := as_known(mra, known):
                     former = tuple(
                         FormerParty(member=it, removed=at) for it, at in removed if it in mra.parties
                     )
-                    found[mra.id] = replace(
-                        mra, acceptances=acceptances, departures=departures, former_parties=former
-                    )
+                    found[mra.id] = replace(then, former_parties=former)
     return found
+
+
+def as_known(mra: Mra, known: datetime) -> Mra | None:
+    """Returns an arrangement as it was recorded at a time; `None` before its proposal."""
+    acceptances = tuple(it for it in mra.acceptances if it.accepted <= known)
+    departures = tuple(it for it in mra.departures if it.recorded <= known)
+    return replace(mra, acceptances=acceptances, departures=departures) if acceptances else None
 
 
 def benefits(
@@ -135,21 +139,17 @@ def benefits(
     `effective` defaults to `known`, and `known` to the time of the proof.
     """
     asked, known = question or BenefitQuestion(), known or proof.time
-    histories, aliases = {}, {}
-    for listing in proof.listings:
-        if tag := subject(listing, b"h"):
-            histories[tag.hex()] = listing.authorizations or ()
-        elif tag := subject(listing, b"i"):
-            aliases[tag.hex()] = tuple(map(read_alias, listing.records))
+    inputs = Inputs.of(proof, asked, effective or known, known)
+    histories, aliases = inputs.histories, inputs.aliases
     tags = list(aliases or histories) if asked.tag is None else [it for it in histories if it == asked.tag]
-    membership = proof.membership or Membership(tuple(it.member for it in proof.signed_by), {})
-    inputs = _Inputs(histories, aliases, asked, effective or known, known, membership)
     matching = [it for it in arrangements(proof, known).items() if asked.mra in (None, it[0])]
     return tuple(inputs.decide(name, mra, it) for name, mra in matching for it in tags)
 
 
 @dataclass(frozen=True, slots=True)
-class _Inputs:
+class Inputs:
+    """The histories and aliases of a proof by lookup tag, with the question about them."""
+
     histories: Mapping[str, tuple[ProvenAuthorization, ...]]
     aliases: Mapping[str, tuple[Alias, ...]]
     asked: BenefitQuestion
@@ -157,7 +157,20 @@ class _Inputs:
     known: datetime
     membership: Membership
 
+    @classmethod
+    def of(cls, proof: Proof, asked: BenefitQuestion, effective: datetime, known: datetime) -> Inputs:
+        """Reads the listings of a proof."""
+        histories, aliases = {}, {}
+        for listing in proof.listings:
+            if tag := subject(listing, b"h"):
+                histories[tag.hex()] = listing.authorizations or ()
+            elif tag := subject(listing, b"i"):
+                aliases[tag.hex()] = tuple(map(read_alias, listing.records))
+        membership = proof.membership or Membership(tuple(it.member for it in proof.signed_by), {})
+        return cls(histories, aliases, asked, effective, known, membership)
+
     def decide(self, name: str, mra: Mra | None, tag: str) -> ProvenBenefit:
+        """Decides the question about one identifier under one arrangement."""
         if mra is None:
             return ProvenBenefit(
                 mra=name, tag=tag, due=False, reason="unknown-mra", complete=True, results=()
@@ -178,15 +191,15 @@ class _Inputs:
 
     def _results(self, mra: Mra, tag: str) -> Iterator[Eligibility]:
         asked = self.asked
-        issuers = sorted({it.member for it in self._reached(tag, None)} or mra.parties)
+        issuers = sorted({it.member for it in self.reached(tag, None)} or mra.parties)
         for party in mra.parties if asked.party is None else [asked.party]:
-            reached = list(self._reached(tag, party))
+            reached = list(self.reached(tag, party))
             for issuer in issuers if asked.issuer is None else [asked.issuer]:
                 if party != issuer or None not in (asked.party, asked.issuer):
                     issued = [it for it in reached if it.member == issuer]
-                    yield from (self._evaluate(mra, party, issuer, it) for it in issued or (None,))
+                    yield from (self.evaluate(mra, party, issuer, it) for it in issued or (None,))
 
-    def _reached(self, tag: str, party: str | None) -> Iterator[StandingAuthorization]:
+    def reached(self, tag: str, party: str | None) -> Iterator[StandingAuthorization]:
         """Yields the authorizations to which the identifier leads `party`, or any member."""
         aliases = self.aliases.get(tag, ())
         for operator in sorted({tag, *(it.operator for it in aliases)}):
@@ -202,9 +215,10 @@ class _Inputs:
             if it.start <= self.known and (it.end is None or self.known < it.end)
         )
 
-    def _evaluate(
+    def evaluate(
         self, mra: Mra, party: str, issuer: str, stood: StandingAuthorization | None
     ) -> Eligibility:
+        """Evaluates an authorization of `issuer`, or the lack of one, at `party`."""
         asked, terms, pair = self.asked, stood or mra, {party, issuer}
         day = next((it.start for it in mra.activations if {it.a, it.b} == pair), mra.valid_from)
         start = datetime.combine(day, time(), UTC)

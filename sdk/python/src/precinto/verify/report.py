@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from typing import Any
 
@@ -24,6 +25,7 @@ from precinto.verify.eligibility import (
 )
 from precinto.verify.former import removal_time
 from precinto.verify.listings import Listing
+from precinto.verify.lists import ProvenList
 from precinto.verify.notarized import Disclosed, RecordVersion
 from precinto.verify.reader import ProofError
 from precinto.verify.transactions import ProvenTransaction
@@ -104,13 +106,7 @@ class Report:
 
     def _lines(self) -> Iterator[str]:
         proof = self.proof
-        yield f"VERIFIED as of {_time(proof.time)}, the ledger time of block {proof.height}."
-        yield f"Channel {proof.channel}, log of {proof.size} leaves. Signed by:"
-        for by in proof.signed_by:
-            yield f"  {by.member} ({signer_name(by.node)}) at {_time(by.time)}"
-        yield from epoch_lines(proof.epoch)
-        yield from replacement_lines(proof)
-        yield ""
+        yield from _head_lines(proof)
         yield "Proven:"
         for transaction in proof.transactions:
             yield from _transaction_lines(transaction)
@@ -179,6 +175,65 @@ class Report:
         standing = f"{stood.standing} since {_time(stood.since)}" if stood else "not recorded yet"
         yield f"    {it.member} {it.number}: {standing}"
         yield from (f"      {_history_line(entry)}" for entry in it.history)
+
+
+@dataclass(frozen=True, slots=True)
+class ListReport:
+    """The results of a verified list."""
+
+    proven: ProvenList
+
+    def json(self) -> dict[str, Any]:
+        """Returns the head of the proof, the question and the rows."""
+        head = replace(self.proven.proof, listings=(), transactions=(), disclosed=None)
+        found = write(replace(self.proven, proof=head))
+        claims = ("listings", "transactions", "disclosed", "membership")
+        return {
+            "verified": True,
+            **{name: it for name, it in found.pop("proof").items() if name not in claims},
+            **found,
+        }
+
+    def text(self) -> str:
+        """Returns what is proven of each row, and what is not."""
+        return "".join(f"{_printable(line)}\n" for line in self._lines())
+
+    def _lines(self) -> Iterator[str]:
+        it = self.proven
+        yield from _head_lines(it.proof)
+        yield f"Eligibility at {it.party!r}; type: {it.type or 'any'}; role: {it.role or 'any'}"
+        yield f"on {_time(it.effective)}, according to data recorded by {_time(it.known)}:"
+        for number, row in enumerate(it.rows, 1):
+            verdict = "ELIGIBLE" if row.eligible else "NOT ELIGIBLE" if row.proven else "NOT PROVEN"
+            parts = [f"{number}: {verdict} [{row.reason}]"]
+            if stood := row.authorization:
+                parts += [
+                    f"{stood.member} {stood.number}: {stood.standing}",
+                    f"tie: {row.tie or 'NOT PROVEN'}",
+                ]
+            parts += [f"for {by.scheme!r} {by.value!r}" for by in row.identifiers]
+            # The entry comes last and in quotes, so that it cannot imitate the proven parts.
+            yield f"  {'; '.join(parts)}; entry (not signed): {row.entry!r}"
+        count = Counter(row.eligible for row in it.rows)
+        totals = f"{count[True]} eligible, {count[False]} not eligible, {count[None]} not proven"
+        yield f"Of {len(it.rows)} rows: {totals}"
+        yield ""
+        yield "Not proven:"
+        if untied := sum(1 for row in it.rows if row.authorization and not row.tie):
+            yield f"  for {untied} rows, that the entry names the authorization: no member signs names or"
+            yield "    privately listed identifiers, and an unpublished identifier needs --lookup-key"
+        yield "  that the list is complete, and that an entry has no other reading"
+        yield f"  what happened after {_time(it.proof.time)}, and that the recorded data is true"
+
+
+def _head_lines(proof: Proof) -> Iterator[str]:
+    yield f"VERIFIED as of {_time(proof.time)}, the ledger time of block {proof.height}."
+    yield f"Channel {proof.channel}, log of {proof.size} leaves. Signed by:"
+    for by in proof.signed_by:
+        yield f"  {by.member} ({signer_name(by.node)}) at {_time(by.time)}"
+    yield from epoch_lines(proof.epoch)
+    yield from replacement_lines(proof)
+    yield ""
 
 
 def _arrangement_lines(mra: Mra) -> Iterator[str]:

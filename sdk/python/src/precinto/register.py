@@ -1,0 +1,118 @@
+"""Questions about many operators: list checks, the sorted register, status changes and watch lists."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from datetime import datetime
+from functools import partial
+from typing import Any, Unpack
+
+from precinto.aeo_forms import to_form
+from precinto.analytics.loading import when_loaded
+from precinto.analytics.scoring import Declaration, request_bodies
+from precinto.decode import read, write
+from precinto.register_types import (
+    CheckedDeclaration,
+    CheckedList,
+    CheckQuestion,
+    RegisterPage,
+    RegisterQuestion,
+    StatusChange,
+    StatusChanges,
+)
+from precinto.transport import Transport
+
+_AEO = ("v1", "aeo")
+_MAX_PAGE = 1000
+
+
+class Register:
+    """The operators of all members, with their eligibility at the node's member (`Client.register`).
+
+    After a node's start, a request waits up to five minutes for the node's indexes, unless the client has
+    its own `Retries`. A read of a name is reported to the owner of its record.
+    """
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+
+    def check(self, entries: Iterable[str], **question: Unpack[CheckQuestion]) -> CheckedList:
+        """Checks up to 10,000 identifiers, authorization numbers or names. Every entry gets a row."""
+        return read(CheckedList, self._post("check", _list(entries, question)))
+
+    def prove(
+        self, entries: Iterable[str], *, short: bool = False, **question: Unpack[CheckQuestion]
+    ) -> bytes:
+        """Returns the proof of a list, for `precinto.verify.verify_list`.
+
+        To prove an earlier result, pass its `effective` as `date`, and its `known`.
+        """
+        query, form = {"proof": "short" if short else "bundle"}, _list(entries, question)
+        proof: bytes = self._indexed(
+            lambda: self._transport.ask_bytes(*_AEO, "check", form=form, query=query)
+        )
+        return proof
+
+    def check_declarations(self, declarations: Iterable[Declaration]) -> Iterator[CheckedDeclaration]:
+        """Checks the operators of any number of declarations, each at its time of acceptance, in order."""
+        send = partial(self._transport.request, "POST", (*_AEO, "eligibility"), repeatable=True)
+        for body in request_bodies(declarations):
+            answer = self._indexed(partial(send, body=("application/json", body)))
+            yield from (read(CheckedDeclaration, it) for it in answer["declarations"])
+
+    def pages(self, **question: Unpack[RegisterQuestion]) -> Iterator[RegisterPage]:
+        """Yields the sorted pages of the matching authorizations. All pages have the times of the first."""
+        query = {"limit": _MAX_PAGE, **to_form(question)}
+        while True:
+            page = read(RegisterPage, self._get("register", query))
+            yield page
+            if page.next is None:
+                return
+            query["cursor"] = page.next
+
+    def changes(self, limit: int = _MAX_PAGE) -> StatusChanges:
+        """Returns the authorizations that lost or regained their validity, until they are dismissed."""
+        return read(StatusChanges, self._get("changes", {"limit": limit}))
+
+    def dismiss(self, changes: Iterable[StatusChange] = (), *, until: datetime | None = None) -> None:
+        """Dismisses these changes for the account, and all changes up to `until` (`StatusChanges.time`)."""
+        single = [
+            {
+                "member": it.authorization.member,
+                "number": it.authorization.number,
+                "changed_ms": write(it.changed),
+            }
+            for it in changes
+        ]
+        self._transport.ask_bytes(
+            *_AEO, "changes", "dismiss", form={"changes": single, "until_ms": write(until)}
+        )
+
+    def watched(self) -> Sequence[str]:
+        """Returns the lookup tags of the operators on the account's watch list."""
+        return tuple(self._get("watch", {})["operators"])
+
+    def watch(self, add: Iterable[str] = (), *, remove: Iterable[str] = ()) -> Sequence[str]:
+        """Changes the account's watch list by lookup tags (`AuthorizationRow.operator`), and returns it."""
+        return tuple(self._post("watch", {"add": _texts(add), "remove": _texts(remove)})["operators"])
+
+    def _get(self, name: str, query: dict[str, Any]) -> Any:
+        return self._indexed(lambda: self._transport.get(*_AEO, name, query=query))
+
+    def _post(self, name: str, form: object) -> Any:
+        return self._indexed(lambda: self._transport.post(*_AEO, name, form=form, repeatable=True))
+
+    def _indexed(self, request: Callable[[], Any]) -> Any:
+        return when_loaded(self._transport, request, "index-incomplete")
+
+
+def _list(entries: Iterable[str], question: CheckQuestion) -> dict[str, object]:
+    return {"entries": _texts(entries), **{name: str(it) for name, it in to_form(question).items()}}
+
+
+def _texts(texts: Iterable[str]) -> list[str]:
+    items = list(texts)
+    if isinstance(texts, str) or not all(isinstance(it, str) for it in items):
+        message = "expected a list of strings: a number may have lost its leading zeros or its last digits"
+        raise TypeError(message)
+    return items

@@ -1,0 +1,257 @@
+"""Results of list checks, searches, the sorted register and the status changes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import date, datetime
+from enum import StrEnum
+from typing import TYPE_CHECKING, TypedDict
+
+from precinto.aeo_forms import When
+from precinto.aeo_types import AeoType, AsOf, Identifier, Role, Standing
+from precinto.records.types import Fault
+from precinto.types import Answer
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+class CheckQuestion(TypedDict, total=False):
+    """The question about each entry of a list."""
+
+    scheme: str
+    """Read every entry as an identifier of this scheme only."""
+    role: str
+    """The operators' role in the consignments; any by default."""
+    type: str
+    """The type that the benefit requires; any by default."""
+    date: When
+    """Effective time; by default `known`, or else now."""
+    known: When
+    """Recorded time; by default all recorded data counts."""
+
+
+class RegisterQuestion(TypedDict, total=False):
+    """The filters and the order of the register."""
+
+    member: str
+    standing: str
+    type: str
+    role: str
+    mra: str
+    ends_within_days: int
+    operator: str
+    """Lookup tag of an operator or an alias."""
+    watched: bool
+    """Only operators on the account's watch list."""
+    effective: When
+    known: When
+    sort: str
+    """`name` (the default), `number`, `member`, `standing`, `since` or `valid-until`."""
+    descending: bool
+    cursor: str
+    """`RegisterPage.next`; repeat the other fields."""
+    limit: int
+    """Size of a page, 1 to 1000."""
+
+
+class Match(StrEnum):
+    """How an entry names an operator. Only the first four can be eligible."""
+
+    IDENTIFIER = "identifier"
+    NUMBER = "number"
+    OTHER_IDENTIFIER = "other-identifier"
+    """By an identifier that only the issuer's private record lists."""
+    NAME = "name"
+    SIMILAR = "similar"
+    AMBIGUOUS = "ambiguous"
+    NONE = "none"
+    INVALID = "invalid"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class OperatorHit:
+    """An authorization that matches a search."""
+
+    member: str
+    number: str
+    standing: Standing
+    name: str | None
+    """Legal name, if the node holds a record that the account may read."""
+    identifier: Identifier | None
+    """The published identifier, or else the first identifier in that record."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AuthorizationRow(OperatorHit):
+    """An authorization with its status at the effective time."""
+
+    operator: str
+    """The operator's lookup tag."""
+    since: datetime
+    types: tuple[AeoType, ...]
+    roles: tuple[Role, ...]
+    valid_from: date
+    valid_until: date | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ArrangementResult:
+    """Eligibility under one arrangement."""
+
+    mra: str
+    due: bool
+    reason: str
+    since: datetime | None
+    types: tuple[AeoType, ...]
+    """The eligible types."""
+    roles: tuple[Role, ...]
+    """The eligible roles."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Flaw:
+    """The reason why a text is not the identifier that it seems to be."""
+
+    code: str
+    """`wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`."""
+    schemes: tuple[str, ...]
+    explanation: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckedEntry:
+    """The result for an identifier, an authorization number or a name."""
+
+    match: Match
+    eligible: bool
+    reason: str
+    """A benefit's reason, `own-authorization`, `no-arrangement`, or why no single operator is named."""
+    arrangements: tuple[ArrangementResult, ...]
+    read_as: Identifier | None
+    authorization: AuthorizationRow | None
+    """The deciding authorization, if the entry names one operator."""
+    others: tuple[AuthorizationRow, ...]
+    """Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous entry."""
+    flaw: Flaw | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckedRow(CheckedEntry):
+    """An entry with its result."""
+
+    entry: str
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckedList(AsOf):
+    """The results of a list."""
+
+    rows: tuple[CheckedRow, ...]
+    """One row for each entry, in their order."""
+    eligible: int
+    names: bool
+    """Whether the account may read names. If not, no entry matches by name."""
+    unnamed: int
+    """Authorizations whose name the node does not have for the account. A name cannot find them."""
+
+    def frame(self) -> pd.DataFrame:
+        """Returns one row for each entry (needs `precinto[pandas]`)."""
+        from precinto.frames import checked_frame  # noqa: PLC0415, pandas is optional
+
+        return checked_frame(self)
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class DeclaredOperator:
+    """The result for one operator of a declaration."""
+
+    role: str
+    """The role in the declaration."""
+    checked_as: Role | None
+    result: CheckedEntry | None
+    """`None` for a seller or a buyer, whom no authorization covers as such."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class CheckedDeclaration:
+    """The result for one declaration. An invalid declaration has only `faults`."""
+
+    reference: str | None
+    effective: datetime | None
+    """The time of acceptance, for which the results hold."""
+    operators: tuple[DeclaredOperator, ...]
+    faults: tuple[Fault, ...] = ()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RegisterRow(AuthorizationRow):
+    """An authorization with its eligibility at the node's member."""
+
+    eligible: bool
+    reason: str
+    arrangements: tuple[ArrangementResult, ...]
+    watched: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RegisterPage(AsOf):
+    """A page of the register."""
+
+    authorizations: tuple[RegisterRow, ...]
+    total: int
+    """Matching authorizations in all pages."""
+    next: str | None
+    indexing: bool
+    """Whether names are missing because the node is still indexing them."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StatusChange:
+    """The last time that an authorization lost or regained its validity."""
+
+    authorization: AuthorizationRow
+    lost: bool
+    changed: datetime
+    watched: bool
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class StatusChanges(Answer):
+    """The changes that the account has not dismissed."""
+
+    changes: tuple[StatusChange, ...]
+    """Those of watched operators first, then the newest."""
+    total: int
+    """Number of changes, including those beyond the limit."""
+    watched: int
+    indexing: bool = False
+    """Whether names are missing because the node is still indexing them."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RecordHit:
+    """A private record that matches a search."""
+
+    type: str
+    member: str
+    id: str
+    reference: str | None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class SearchResult:
+    """The results of a search."""
+
+    operators: tuple[OperatorHit, ...]
+    similar: tuple[OperatorHit, ...] = ()
+    """Authorizations whose name only resembles the text."""
+    flaw: Flaw | None
+    """Present if no operator matches, and the text seems to be a mistyped identifier."""
+    records: tuple[RecordHit, ...]
+    transactions: tuple[str, ...]
+    blocks: tuple[int, ...]
+    documents: tuple[str, ...]
+    more: bool
+    indexing: bool
+    """Whether matches may be missing because the node is still building an index."""

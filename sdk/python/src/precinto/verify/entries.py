@@ -1,0 +1,50 @@
+"""Whether the entry of a checked list is a spelling of an identifier or an authorization number."""
+
+from __future__ import annotations
+
+import re
+from string import ascii_lowercase
+
+from precinto.aeo_types import Identifier, Scheme
+
+_REPLACEMENTS: dict[int, str | None] = {
+    **dict.fromkeys((0xAD, 0x200B, 0x200E, 0x200F, 0x2060, 0xFEFF)),
+    **dict.fromkeys((*range(0x2010, 0x2016), 0x2212, 0xFE58, 0xFE63, 0xFF0D), "-"),
+    **dict.fromkeys((*b"\t/:#", 0xA0, 0xB0, 0xBA, *range(0x2000, 0x200B), 0x202F, 0x205F, 0x3000), " "),
+    ord(","): ".",
+    **{ord(it): it.upper() for it in ascii_lowercase + "ñ"},
+    **{zero + digit: str(digit) for zero in (0x660, 0x6F0, 0xFF10) for digit in range(10)},
+}
+_NATIONAL = {it[:2].upper(): it.value for it in Scheme if "-" in it and it is not Scheme.US_MID}
+"""The national schemes, by country."""
+_DAMAGED = re.compile(r"(-|\.0*|[0-9][ .-][0-9]{3})\Z")
+_MAX_PREFIX = 24
+
+
+def _text(entry: str) -> str:
+    return entry.translate(_REPLACEMENTS).strip(" ")
+
+
+def is_number(entry: str, number: str) -> bool:
+    """Whether an entry is this authorization number."""
+    return re.sub("[ -]+", lambda run: "-" if " " in run[0] else run[0], _text(entry)) == number
+
+
+def spells(entry: str, identifier: Identifier) -> bool:
+    """Whether an entry consists of an identifier, perhaps after the names of its register and country."""
+    scheme, value, text = identifier.scheme, identifier.value, _text(entry)
+    if scheme == Scheme.TIN and value[:2] in _NATIONAL:
+        scheme, value = _NATIONAL[value[:2]], value[2:]
+    is_national = scheme in _NATIONAL.values()
+    zeros = "0" if is_national else ""
+    value, compact = value.lstrip(zeros), re.sub("[ .-]", "", text)
+    if scheme not in tuple(Scheme) or not value or not compact.endswith(value):
+        return False
+    if is_national and _DAMAGED.search(text):
+        return False
+    prefix = compact.removesuffix(value).rstrip(zeros)
+    if not prefix:
+        return True
+    labels = scheme.upper().replace("-", "|") + ("|TIN" if is_national else "")
+    pattern = f"({labels})({labels}|N|NO|NR|NRO|NUM|NUMBER)*"
+    return scheme != Scheme.AEO and len(prefix) <= _MAX_PREFIX and bool(re.fullmatch(pattern, prefix))

@@ -1,0 +1,216 @@
+"""The proof of a checked list: rows that nobody signed, and the bundles that decide them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import datetime
+
+from precinto.aeo_types import AeoType, Identifier, Mra, Role, Standing, StandingAuthorization
+from precinto.cbor import encode
+from precinto.signer import lookup_tag, tagged
+from precinto.verify.arrangements import read_arrangement
+from precinto.verify.bundle import Proof, read_body
+from precinto.verify.eligibility import REASONS, BenefitQuestion, Inputs, as_known
+from precinto.verify.entries import is_number, spells
+from precinto.verify.reader import ProofError, Reader, moment, read_all
+from precinto.verify.trust import Trust
+
+MAX_LIST_BYTES = 128 * 1024 * 1024
+
+_LABEL = encode("precinto/list/1")
+_MAX_ROWS = 10_000
+_MAX_SUBJECTS = 8
+_LAST_MS = 253_402_300_799_999
+"""The end of the year 9999."""
+_RANKS = {reason: rank for rank, reason in enumerate(REASONS)}
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProvenRow:
+    """The result for one row of a list."""
+
+    entry: str
+    """The officer's text. No member signed it."""
+    match: str
+    """The node's claim about the entry. No member signed it."""
+    proven: bool = False
+    eligible: bool | None = None
+    """`None` unless the row is proven."""
+    reason: str
+    """A benefit's reason, `own-authorization`, `no-arrangement` or `no-authorization`. A row that is not
+    proven has `not-identified` or `unproven`."""
+    authorization: StandingAuthorization | None = None
+    """The deciding authorization."""
+    tie: str | None = None
+    """The evidence that the entry names that authorization: `number`, `lookup-key` or `published`."""
+    identifiers: tuple[Identifier, ...] = ()
+    """The identifiers for which the result is proven, whatever the entry says."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class ProvenList:
+    """The results of a verified list. The proof does not show that the list is complete."""
+
+    proof: Proof
+    """The part with the earliest head, whose time is the time of the proof."""
+    party: str
+    """The member that would grant the benefits."""
+    type: AeoType | None
+    """The required type; `None` stands for any."""
+    role: Role | None
+    """The required role; `None` stands for any."""
+    effective: datetime
+    known: datetime
+    rows: tuple[ProvenRow, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class _Row:
+    entry: str
+    match: str
+    subjects: tuple[tuple[str, Identifier | None], ...]
+    only: tuple[str, str] | None
+
+
+def is_list(file: bytes) -> bool:
+    """Whether a file begins like the proof of a list."""
+    return file.startswith(_LABEL, 1)
+
+
+def verify_list(file: bytes, trust: Trust, lookup_key: bytes | None = None) -> ProvenList:
+    """Verifies the proof of a list. The channel's lookup key ties identifiers to their operators.
+
+    Raises:
+        ProofError: the file proves nothing.
+
+    """
+    if len(file) > MAX_LIST_BYTES:
+        raise ProofError(f"the proof of a list exceeds the limit of {MAX_LIST_BYTES} bytes")
+    if "aeo" not in trust.contracts:
+        raise ProofError("the genesis or trust file does not list the contract aeo")
+    body = read_all(file, "proof of a list", _read_file)
+    return read_all(body, "body of the list", lambda it: _read_list(it, trust, lookup_key))
+
+
+def _read_file(reader: Reader) -> bytes:
+    reader.array(3)
+    reader.constant(_LABEL)
+    body = reader.binary()
+    if reader.hash() != tagged("precinto/list", body):
+        raise ProofError("the proof is damaged: request a new copy")
+    return body
+
+
+def _read_list(reader: Reader, trust: Trust, key: bytes | None) -> ProvenList:
+    reader.array(5)
+    party = reader.text()
+    reader.array(2)
+    effective, known = moment(reader.number(_LAST_MS)), moment(reader.number(_LAST_MS))
+    kind, role = reader.optional(lambda it: it.choice(AeoType)), reader.optional(lambda it: it.choice(Role))
+    question = BenefitQuestion(type=kind, role=role)
+    rows: list[ProvenRow] = []
+    earliest = None
+    for _ in range(reader.array(1, _MAX_ROWS)):
+        reader.array(2)
+        stated = [_read_row(reader, key) for _ in range(reader.array(1, _MAX_ROWS))]
+        if len(rows) + len(stated) > _MAX_ROWS:
+            raise ProofError(f"the list has more than {_MAX_ROWS} rows")
+        proof = read_body(reader, trust)
+        inputs = Inputs.of(proof, question, effective, min(known, proof.time))
+        rows += map(_Part(party, inputs, _arrangements(proof), key is not None).decide, stated)
+        earliest = min(earliest or proof, proof, key=lambda it: it.time)
+    assert earliest is not None  # noqa: S101, the array has an item
+    known = min(known, earliest.time)
+    return ProvenList(
+        proof=earliest,
+        party=party,
+        type=kind,
+        role=role,
+        effective=effective,
+        known=known,
+        rows=tuple(rows),
+    )
+
+
+def _read_row(reader: Reader, key: bytes | None) -> _Row:
+    fields = reader.array(3, 4)
+    entry, match = reader.text(), reader.text()
+    subjects = tuple(_read_subject(reader, key) for _ in range(reader.array(0, _MAX_SUBJECTS)))
+    return _Row(entry, match, subjects, reader.trailing(4, fields, _read_pair))
+
+
+def _read_subject(reader: Reader, key: bytes | None) -> tuple[str, Identifier | None]:
+    fields = reader.array(1, 2)
+    tag, pair = reader.hash().hex(), reader.trailing(2, fields, _read_pair)
+    if pair and key is not None and not (pair[0].isascii() and lookup_tag(key, *pair) == tag):
+        raise ProofError(
+            "a row's lookup tag is not that of its identifier:"
+            " the file is forged, unless the lookup key belongs to another channel"
+        )
+    return tag, Identifier(scheme=pair[0], value=pair[1]) if pair else None
+
+
+def _read_pair(reader: Reader) -> tuple[str, str]:
+    reader.array(2)
+    return reader.text(), reader.text()
+
+
+def _arrangements(proof: Proof) -> tuple[Mra, ...] | None:
+    """Returns all arrangements, if the bundle lists them."""
+    listings = (it for it in proof.listings if it.contract == "aeo" and it.components == (b"m",))
+    return next((tuple(map(read_arrangement, it.records)) for it in listings), None)
+
+
+@dataclass(frozen=True, slots=True)
+class _Part:
+    party: str
+    inputs: Inputs
+    mras: tuple[Mra, ...] | None
+    has_key: bool
+
+    def decide(self, row: _Row) -> ProvenRow:
+        inputs, tags = self.inputs, [tag for tag, _ in row.subjects]
+        result = ProvenRow(
+            entry=row.entry, match=row.match, reason="unproven" if tags else "not-identified"
+        )
+        if not tags or self.mras is None or any(it not in inputs.aliases for it in tags):
+            return result
+        operators = {*tags, *(alias.operator for it in tags for alias in inputs.aliases[it])}
+        reached = [it for tag in tags for it in inputs.reached(tag, self.party)]
+        reached = [it for it in reached if row.only in (None, (it.member, it.number))]
+        concerned = {it.member for it in reached} | {
+            self.party for it in self.mras if self.party in it.parties
+        }
+        if not operators <= inputs.histories.keys() or any(map(inputs.membership.is_unproven, concerned)):
+            return result
+        confirmed = tuple(it for _, it in row.subjects if it and self.has_key and not row.only)
+        result = replace(result, proven=True, eligible=False, identifiers=confirmed)
+        if not reached:
+            return replace(result, reason="no-authorization")
+        reason, deciding = max(((self._reason(it), it) for it in reached), key=_closeness)
+        tie = self._tie(row, deciding)
+        if tie == "published" and deciding.identifier:
+            result = replace(result, identifiers=(deciding.identifier,))
+        return replace(result, eligible=reason == "due", reason=reason, authorization=deciding, tie=tie)
+
+    def _reason(self, stood: StandingAuthorization) -> str:
+        if stood.member == self.party:
+            return "own-authorization"
+        shared = (it for it in self.mras or () if self.party in it.parties and stood.member in it.parties)
+        known = filter(None, (as_known(it, self.inputs.known) for it in shared))
+        reasons = (self.inputs.evaluate(it, self.party, stood.member, stood).reason for it in known)
+        return max(reasons, key=_RANKS.__getitem__, default="no-arrangement")
+
+    def _tie(self, row: _Row, deciding: StandingAuthorization) -> str | None:
+        if row.only:
+            return "number" if is_number(row.entry, deciding.number) else None
+        spelt = [(tag, it) for tag, it in row.subjects if it and spells(row.entry, it)]
+        if self.has_key and len(spelt) == len(row.subjects):
+            return "lookup-key"
+        return "published" if (deciding.operator, deciding.identifier) in spelt else None
+
+
+def _closeness(result: tuple[str, StandingAuthorization]) -> tuple[object, ...]:
+    rank, it = _RANKS.get(result[0], -1), result[1]
+    covered = rank if rank > _RANKS["unknown-operator"] else -1
+    return covered, it.standing is Standing.VALID, rank, it.valid_from, it.member, it.number
