@@ -69,6 +69,9 @@ function hasChanged(query: Query, since: "asked" | "shown"): boolean {
   return query.state.fetchStatus === "idle" && (limit.height > then.height || hasPassed);
 }
 
+/** Whether the result of a query that no page shows may be out of date. */
+export const isOld = (query: Query): boolean => hasChanged(query, "shown");
+
 const isDue = (query: Query): boolean =>
   Boolean(query.meta?.follows ?? sourceOf(query)?.follows) && hasChanged(query, "asked");
 

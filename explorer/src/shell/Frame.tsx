@@ -8,6 +8,7 @@ import { Ring } from "../proof/Ring";
 import { useText } from "../text";
 import { ErrorNote, Loading } from "../ui/feedback";
 import { Button } from "../ui/fields";
+import { isReturning } from "../ui/history";
 import { NotFound, Page } from "../ui/layout";
 import { useMembers } from "../ui/marks";
 import { Outdated } from "../ui/Outdated";
@@ -49,7 +50,7 @@ export function Frame(): ReactElement {
   const { connection, seal } = useConnection();
   const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
-  useEffect(() => void scrollTo(0, 0), [path]);
+  useEffect(() => void (isReturning() || scrollTo(0, 0)), [path]);
   return (
     <div className={css.frame}>
       <header className={css.masthead}>

@@ -1,7 +1,8 @@
 /** The frame of a page and its parts. */
-import { Fragment, type ReactElement, type ReactNode, useEffect, useId, useRef } from "react";
+import { Fragment, type ReactElement, type ReactNode, useEffect, useId, useRef, useState } from "react";
 import { Link, useLocation } from "wouter";
 import { useText } from "../text";
+import { isReturning } from "./history";
 import css from "./ui.module.css";
 
 interface Parent {
@@ -9,17 +10,35 @@ interface Parent {
 }
 
 export const Stack = ({ children }: Parent): ReactElement => <div className={css.stack}>{children}</div>;
-/** Fields side by side, such as the filters of a list. */
+/** Fields side by side. */
 export const Row = ({ children }: Parent): ReactElement => <div className={css.row}>{children}</div>;
 /** Buttons side by side. They are not printed. */
 export const Actions = ({ children }: Parent): ReactElement => <div className={css.actions}>{children}</div>;
+
+/** The filters of a list, side by side or in the layout of `className`. On a phone, a button shows them. */
+export function FilterBar({
+  of,
+  className = css.row,
+  children,
+}: Parent & { of: object; className?: string }): ReactElement {
+  const [c, [open, setOpen]] = [useText("common"), useState(false)];
+  return (
+    <div className={css.filters}>
+      <button type="button" className={css.button} aria-expanded={open} onClick={() => setOpen(!open)}>
+        {c("filters", { count: Object.values(of).filter(Boolean).length })}
+      </button>
+      <div className={className}>{children}</div>
+    </div>
+  );
+}
 
 export function Page(props: Parent & { title: string; lead?: ReactNode; actions?: ReactNode }): ReactElement {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => void (document.title = `${props.title} · Precinto`), [props.title]);
   useEffect(() => {
     // After navigation the keyboard continues at the title, unless the page or the search box has taken the focus.
-    if (!document.activeElement?.matches("input, select, textarea")) heading.current?.focus();
+    if (document.activeElement?.matches("input, select, textarea")) return;
+    heading.current?.focus({ preventScroll: isReturning() });
   }, []);
   return (
     <div className={css.page}>

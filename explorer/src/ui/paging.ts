@@ -4,6 +4,8 @@ import { ApiError } from "../api/client";
 export interface Rows<T> {
   rows: T[];
   next?: string | null;
+  /** The number of matching rows in all pages, if the node counts them. */
+  total?: number | null;
 }
 
 const ATTEMPTS = 3;

@@ -1,24 +1,24 @@
 /** Tables, and lists that follow the API's cursors. */
 import { hashKey, type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
-import type { ReactElement, ReactNode } from "react";
+import { type ReactElement, type ReactNode, useReducer, useState } from "react";
 import { useText } from "../text";
 import { Export } from "./Export";
-import { Empty, Loaded } from "./feedback";
+import { Empty, ErrorNote, Loaded } from "./feedback";
 import { Button } from "./fields";
 import type { Cell } from "./files";
+import { useListQuery } from "./history";
 import { Actions } from "./layout";
 import { Outdated } from "./Outdated";
 import { pagesOf, type Rows } from "./paging";
+import { type Order, type Sortable, type Sorting, useSorting } from "./sorting";
 import css from "./ui.module.css";
 
 export type { Rows };
 
-export interface Column<T> {
+export interface Column<T> extends Sortable<T> {
   title: string;
   /** What the table shows; by default, `text`. */
   cell?: (row: T) => ReactNode;
-  /** The value in an export. A column without it is not exported. */
-  text?: (row: T) => Cell;
   numeric?: boolean;
 }
 
@@ -38,26 +38,29 @@ interface TableProps<T> {
   rowKey?: (row: T) => string;
 }
 
-export function Table<T>({
-  label,
-  columns,
-  rows,
-  empty,
-  rowKey,
-  span,
-}: TableProps<T> & { rows: readonly T[]; span?: Span<T> }): ReactElement {
-  if (rows.length === 0) return <Empty>{empty}</Empty>;
+interface ShownProps<T> extends TableProps<T> {
+  rows: readonly T[];
+  span?: Span<T>;
+  /** Turns the headings of sortable columns into buttons. `rows` must already be in this order. */
+  sorting?: Pick<Sorting<T>, "order" | "toggle">;
+  /** Shows the headings although the rows have not arrived. */
+  pending?: boolean;
+  /** Keeps the columns on a phone, where the rows of other tables become cards. */
+  grid?: boolean;
+}
+
+export function Table<T>(props: ShownProps<T>): ReactElement {
+  const { label, columns, rows, empty, rowKey, span, sorting, pending, grid } = props;
+  if (rows.length === 0 && !pending) return <Empty>{empty}</Empty>;
   const shown = columns.filter((it) => it !== false);
   return (
     <div className={css.scroll} role="group" aria-label={label} tabIndex={0}>
-      <table className={css.table}>
+      <table className={css.table} data-cards={!grid || undefined}>
         <caption className={css.hidden}>{label}</caption>
         <thead>
           <tr>
             {shown.map((it, at) => (
-              <th key={at} scope="col" data-numeric={it.numeric}>
-                {it.title}
-              </th>
+              <Heading key={at} column={it} sorting={sorting} />
             ))}
           </tr>
         </thead>
@@ -68,7 +71,7 @@ export function Table<T>({
             return (
               <tr key={rowKey?.(row) ?? index}>
                 {cells.map((it, at) => (
-                  <td key={at} data-numeric={it.numeric}>
+                  <td key={at} data-numeric={it.numeric} data-label={it.title}>
                     {(it.cell ?? it.text)?.(row)}
                   </td>
                 ))}
@@ -82,68 +85,149 @@ export function Table<T>({
   );
 }
 
+function Heading<T>({ column, sorting }: { column: Column<T> } & Pick<ShownProps<T>, "sorting">): ReactElement {
+  const [{ title, sort, numeric }, order] = [column, sorting?.order];
+  const direction = order && order.sort === sort ? (order.descending ? "descending" : "ascending") : undefined;
+  return (
+    <th scope="col" data-numeric={numeric} aria-sort={direction}>
+      {sorting && sort ? (
+        <button type="button" className={css.sort} onClick={() => sorting.toggle(sort)}>
+          {title}
+          <svg viewBox="0 0 8 12" aria-hidden>
+            {direction !== "descending" && <path d="M0 5l4-4 4 4z" />}
+            {direction !== "ascending" && <path d="M0 7l4 4 4-4z" />}
+          </svg>
+        </button>
+      ) : (
+        title
+      )}
+    </th>
+  );
+}
+
 /** The API may return an empty page although more follow. One click skips at most this many. */
 const MAX_EMPTY_PAGES = 20;
 
 /** An export holds its rows in memory. A page may be short or empty, so the pages have a limit too. */
 const EXPORT = { rows: 100_000, pages: 10_000, pageSize: 100 };
 
+/** The browser sorts at most this many rows, and shows them in steps. */
+const SORT = { rows: 10_000, step: 50 };
+
+/** The number of rows that a list in the browser's order showed last, for Back. */
+const shownRows = new WeakMap<object, number>();
+
 interface ListProps<T> extends TableProps<T> {
   /** Includes the filters. Start it with a contract's name only if the rows may change under the reader. */
   queryKey: QueryKey;
-  /** `limit` is the page size of an export. */
-  load: (cursor: string | undefined, limit?: number) => Promise<Rows<T>>;
+  /** `limit` is the page size when all rows are read. `order` is the initial order, or one of `nodeSorts`. */
+  load: (cursor: string | undefined, limit?: number, order?: Order) => Promise<Rows<T>>;
+  /** The node's order without a choice, such as `name` or `-recorded`. */
+  initialSort?: string;
+  /** The columns by which the node sorts; `true` for all. For another column, the browser reads and sorts all rows. */
+  nodeSorts?: true | string[];
   /** Name of the exported file, without its extension. The export reads all matching rows from the node. */
   exportAs?: string;
   /** Shown beside the export buttons. Needed if reading the rows is reported to their owners. */
   exportHint?: string;
 }
 
-export function List<T>({ queryKey, load, exportAs, exportHint, ...table }: ListProps<T>): ReactElement {
-  const c = useText("common");
+export function List<T>(props: ListProps<T>): ReactElement {
+  const { queryKey, load, initialSort, nodeSorts = [], exportAs, exportHint, ...table } = props;
+  const [c, sorting] = [useText("common"), useSorting(table.columns, initialSort)];
+  const [hasSorted, setSorted] = useState(false);
+  const inBrowser = sorting.isChosen && nodeSorts !== true && !nodeSorts.includes(sorting.order?.sort ?? "");
+  const order = inBrowser ? undefined : sorting.order;
+  const key = [...queryKey, inBrowser ? "all" : order];
+
+  /** Reads all matching rows, and throws `tooLong` if there are more than `max`. */
+  async function readAll(max: number, tooLong: string, signal: AbortSignal, onProgress?: (count: number) => void) {
+    const limits = { maxPages: EXPORT.pages, tooLong: c("exportTooSparse", EXPORT), signal };
+    const all: T[] = [];
+    async function page(cursor: string | undefined): Promise<Rows<T>> {
+      const page = await load(cursor, EXPORT.pageSize, order);
+      if (Math.max(page.total ?? 0, all.length + page.rows.length) > max) throw new Error(tooLong);
+      return page;
+    }
+    onProgress?.(0);
+    for await (const rows of pagesOf(page, limits)) {
+      all.push(...rows);
+      onProgress?.(all.length);
+    }
+    return all;
+  }
   const query = useInfiniteQuery({
-    queryKey,
+    ...useListQuery(key),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page: Rows<T>) => page.next,
-    gcTime: 0,
-    meta: { list: true },
-    async queryFn({ pageParam }) {
-      let page = await load(pageParam);
+    async queryFn(context): Promise<Rows<T>> {
+      if (inBrowser) return { rows: await readAll(SORT.rows, c("sortTooLong", SORT), context.signal) };
+      let page = await load(context.pageParam, undefined, order);
       for (let skipped = 0; page.rows.length === 0 && page.next && skipped < MAX_EMPTY_PAGES; skipped++)
-        page = await load(page.next);
+        page = { total: page.total, ...(await load(page.next, undefined, order)) };
       return page;
     },
   });
-  const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
-  const canExport = exportAs && (rows.length > 0 || query.hasNextPage);
+  const [, render] = useReducer((count: number) => count + 1, 0);
+  const loaded = query.data?.pages.flatMap((page) => page.rows) ?? [];
+  const limit = (query.data && shownRows.get(query.data)) ?? SORT.step;
+  const rows = inBrowser ? sorting.apply(loaded).slice(0, limit) : loaded;
+  const hasMore = query.hasNextPage || rows.length < loaded.length;
+  const total = query.hasNextPage ? query.data?.pages[0]?.total : loaded.length;
+  function more(): void {
+    if (!inBrowser) return void query.fetchNextPage({ cancelRefetch: false });
+    if (query.data) shownRows.set(query.data, limit + SORT.step);
+    render();
+  }
   async function cells(signal: AbortSignal, onProgress: (count: number) => void): Promise<Cell[][]> {
     const columns = table.columns.filter((it) => it !== false).filter((it) => it.text);
-    const limits = { maxPages: EXPORT.pages, tooLong: c("exportTooSparse", EXPORT), signal };
-    const all: Cell[][] = [];
-    onProgress(0);
-    for await (const page of pagesOf((cursor) => load(cursor, EXPORT.pageSize), limits)) {
-      if (all.length + page.length > EXPORT.rows) throw new Error(c("exportTooLong", EXPORT));
-      all.push(...page.map((row) => columns.map((it) => it.text?.(row))));
-      onProgress(all.length);
-    }
-    return [columns.map((it) => it.title), ...all];
+    const all = await readAll(EXPORT.rows, c("exportTooLong", EXPORT), signal, onProgress);
+    const ordered = inBrowser ? sorting.apply(all) : all;
+    return [columns.map((it) => it.title), ...ordered.map((row) => columns.map((it) => it.text?.(row)))];
+  }
+  const canExport = exportAs && (rows.length > 0 || hasMore);
+  // The headings stay while the rows load in another order, so that their button keeps the focus.
+  const isSorting = !query.data && (hasSorted || sorting.isChosen);
+  function toggle(sort: string): void {
+    setSorted(true);
+    sorting.toggle(sort);
   }
   return (
     <div className={css.section}>
-      <Outdated list={queryKey} />
-      <Loaded query={query}>{() => (rows.length > 0 || !query.hasNextPage) && <Table {...table} rows={rows} />}</Loaded>
+      <Outdated list={key} />
+      {exportAs && (rows.length > 0 || isSorting) && (
+        <Actions>
+          <small role="status">{query.data && <Total shown={rows.length} total={total} />}</small>
+          {sorting.isChosen && (
+            <Button kind="link" onClick={sorting.reset}>
+              <small>{c("resetSort")}</small>
+            </Button>
+          )}
+        </Actions>
+      )}
+      {query.data && query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
+      {(isSorting || (query.data && (rows.length > 0 || !hasMore))) && (
+        <Table {...table} rows={rows} sorting={{ ...sorting, toggle }} pending={isSorting} />
+      )}
+      {!query.data && <Loaded query={query}>{() => null}</Loaded>}
       <Actions>
-        {query.hasNextPage && (
-          <Button onClick={() => query.fetchNextPage({ cancelRefetch: false })}>
-            {c(query.isFetchingNextPage ? "loading" : "more")}
-          </Button>
+        {hasMore && <Button onClick={more}>{c(query.isFetchingNextPage ? "loading" : "more")}</Button>}
+        {/* A change of the filters or of the order cancels a running export. */}
+        {canExport && (
+          <Export key={hashKey([key, sorting.order])} label={c("exportAll")} name={exportAs} rows={cells} />
         )}
-        {/* A change of the filters cancels a running export. */}
-        {canExport && <Export key={hashKey(queryKey)} label={c("exportAll")} name={exportAs} rows={cells} />}
       </Actions>
-      {canExport && query.hasNextPage && <small>{[c("exportLimit", EXPORT), exportHint].join(" ")}</small>}
+      {canExport && hasMore && <small>{[c("exportLimit", EXPORT), exportHint].join(" ")}</small>}
     </div>
   );
+}
+
+/** The number of matching rows. Without `total`, the text claims nothing about the rows that are not shown. */
+function Total({ shown, total }: { shown: number; total?: number | null }): string {
+  const c = useText("common");
+  // Rows may have entered the list since the node counted it.
+  if (total === undefined || total === null || total < shown) return c("firstRows", { shown });
+  return total === shown ? c("allRows", { total }) : c("someRows", { shown, total });
 }
 
 const MAX_PAGES = 100;

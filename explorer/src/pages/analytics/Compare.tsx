@@ -219,6 +219,7 @@ function Facts({ title, facts, pair }: { title: string; facts: Fact[]; pair: Pai
     rows.length > 0 && (
       <div className={css.compared}>
         <Table
+          grid
           label={title}
           rows={rows}
           empty=""

@@ -52,6 +52,7 @@ function Grants({ agreements }: { agreements: Agreement[] }): ReactElement {
           </Verdict>
           <div className={css.matrix}>
             <Table
+              grid
               label={t("matrix")}
               rows={ids}
               empty=""

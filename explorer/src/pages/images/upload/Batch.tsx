@@ -129,6 +129,7 @@ export default function Batch(): ReactElement {
           {items.length > 0 && (
             <div className={css.files}>
               <Table<Item>
+                grid
                 label={t("chosenFiles")}
                 empty=""
                 rows={items}

@@ -1,0 +1,69 @@
+/** Back and Forward return to a page as the user left it: with its loaded rows, its scroll position and its focus. */
+import { hashKey, type Query, type QueryKey } from "@tanstack/react-query";
+import { useMemo } from "react";
+import { queries } from "../api/client";
+import { isOld } from "../api/live";
+
+/** How long the rows of a list stay in memory after the user has left its page. */
+const KEEP_MS = 1_800_000;
+/** How long a page may take to reach its earlier height. */
+const RESTORE_MS = 5_000;
+
+interface Position {
+  top: number;
+  /** The target of the link that had the focus. */
+  link?: string | null;
+}
+
+const here = (): string => location.pathname + location.search;
+const positions = new Map<string, Position>();
+let [address, returning, frame] = [here(), false, 0];
+
+/** Whether the user came to the page with Back or Forward. */
+export const isReturning = (): boolean => returning;
+
+/** Scrolls in each frame until the page has loaded, because parts above the position may arrive late. */
+function restore(position: Position, until: number): void {
+  frame = requestAnimationFrame(() => {
+    scrollTo(0, position.top);
+    const isLoaded = Math.abs(scrollY - position.top) < 1 && !document.querySelector("[data-loading]");
+    if (!isLoaded && Date.now() < until) return restore(position, until);
+    const links = [...document.querySelectorAll<HTMLElement>("main a")];
+    links.find((it) => it.getAttribute("href") === position.link)?.focus({ preventScroll: true });
+  });
+}
+
+const stop = (): void => cancelAnimationFrame(frame);
+
+/** Runs before the router's listeners, so the window still shows the old page. */
+function move({ type }: Event): void {
+  // A link to a fragment also causes `popstate`.
+  if (type === "popstate" && here() === address) return;
+  stop();
+  positions.set(address, { top: scrollY, link: document.activeElement?.getAttribute("href") });
+  [address, returning] = [here(), type === "popstate"];
+  if (returning) restore(positions.get(address) ?? { top: 0 }, Date.now() + RESTORE_MS);
+}
+
+history.scrollRestoration = "manual";
+// The router dispatches the last two events.
+for (const type of ["popstate", "pushState", "replaceState"]) addEventListener(type, move);
+for (const type of ["wheel", "pointerdown", "keydown"]) addEventListener(type, stop, { passive: true });
+
+/**
+ * Returns the query options of a list or a search. Each visit asks the node, except that Back and Forward show the rows
+ * from memory, and read them again only if they may be out of date.
+ */
+export function useListQuery(queryKey: QueryKey) {
+  const queryHash = hashKey(queryKey);
+  // This must precede the query's first render, which would show the rows of an earlier visit.
+  useMemo(() => {
+    if (!returning) queries.removeQueries({ type: "inactive", predicate: (it) => it.queryHash === queryHash });
+  }, [queryHash]);
+  return {
+    queryKey,
+    gcTime: KEEP_MS,
+    meta: { list: true },
+    staleTime: (query: unknown) => (isOld(query as Query) ? 0 : Infinity),
+  };
+}

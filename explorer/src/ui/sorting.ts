@@ -1,0 +1,57 @@
+/** The order of a table. The address holds it as `sort=name`, or as `sort=-name` if it is descending. */
+import { useLanguage } from "../text";
+import type { Cell } from "./files";
+import { useFilters } from "./state";
+
+export interface Order {
+  sort: string;
+  descending: boolean;
+}
+
+export interface Sortable<T> {
+  /** The column's name in the address, which makes the column sortable. */
+  sort?: string;
+  /** The value by which the browser sorts; by default, `text`. */
+  rank?: (row: T) => Cell;
+  /** The value in an export. A column without it is not exported. */
+  text?: (row: T) => Cell;
+}
+
+export interface Sorting<T> {
+  order?: Order;
+  /** Whether the order differs from the initial one. */
+  isChosen: boolean;
+  /** Sorts by a column, or reverses the order if the table is sorted by that column. */
+  toggle: (sort: string) => void;
+  reset: () => void;
+  /** Sorts in the browser. `rows` must be all matching rows. Empty values come last in both directions. */
+  apply: (rows: readonly T[]) => readonly T[];
+}
+
+/** `initial` is the order without a choice, written as in the address. */
+export function useSorting<T>(columns: (Sortable<T> | false)[], initial?: string): Sorting<T> {
+  const [filters, { locale }] = [useFilters("sort"), useLanguage()];
+  const columnOf = (text = "") => columns.find((it) => it && it.sort === text.replace(/^-/, "")) || undefined;
+  // The address may name a column of another table.
+  const current = columnOf(filters.value.sort) ? filters.value.sort : initial;
+  const column = columnOf(current);
+  const order = column?.sort ? { sort: column.sort, descending: current !== column.sort } : undefined;
+  const set = (sort?: string): void => filters.set({ sort: sort === initial ? "" : sort });
+  return {
+    order,
+    isChosen: current !== initial,
+    toggle: (sort) => set(current === sort ? `-${sort}` : sort),
+    reset: () => set(initial),
+    apply(rows) {
+      const rank = column?.rank ?? column?.text;
+      if (!rank) return rows;
+      const [{ compare }, sign] = [new Intl.Collator(locale, { numeric: true }), order?.descending ? -1 : 1];
+      const ranked = rows.map((row) => ({ row, value: rank(row) ?? "" }));
+      ranked.sort(({ value: a }, { value: b }) => {
+        if (a === "" || b === "") return Number(a === "") - Number(b === "");
+        return sign * (typeof a === "number" && typeof b === "number" ? a - b : compare(String(a), String(b)));
+      });
+      return ranked.map((it) => it.row);
+    },
+  };
+}
