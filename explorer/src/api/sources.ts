@@ -43,6 +43,20 @@ const details: Concerns = (event, query) => {
   return changed ? changed.number === shown?.number && changed.consent !== shown.consent : changesSharing(event);
 };
 
+/** A grant makes no operator lose or regain its status. */
+const changesStatus: Concerns = (event, query) =>
+  (event.transition ? event.transition.action !== "certify" : events()(event, query)) || changesSharing(event);
+
+/** The key names the shown authorization and its operator. The result has the operator's other authorizations. */
+const otherAuthorizations: Concerns = (event, query) => {
+  const shown = query.queryKey[1] as { member: string; number: string; operator: string };
+  const others = (query.state.data as { rows: Schemas["RegisterRow"][] } | undefined)?.rows ?? [];
+  const changed = event.transition?.authorization;
+  if (!changed) return Boolean(event.alias) || (others.length > 0 && (Boolean(event.mra) || events()(event, query)));
+  const isShown = changed.member === shown.member && changed.number === shown.number;
+  return !isShown && [shown, ...others].some((it) => it.operator === changed.operator);
+};
+
 const SOURCES: Record<string, Source> = {
   aeo: { concerns: events("aeo"), follows: true },
   agreements: { concerns: events("agreements"), follows: true },
@@ -60,6 +74,10 @@ const SOURCES: Record<string, Source> = {
   candidates: { concerns: events("models"), follows: true },
   "model-health": { concerns: (event, query) => changesSharing(event) || events()(event, query), follows: true },
   authorizations: { concerns: records("aeo", "aeo-details") },
+  "list-check": { concerns: records("aeo", "aeo-details") },
+  "status-changes": { concerns: changesStatus, follows: true },
+  "other-authorizations": { concerns: otherAuthorizations, follows: true },
+  "details-record": { concerns: records() },
   cards: { concerns: events("models") },
   controls: { concerns: records("control-results") },
   details: { concerns: details },
@@ -73,6 +91,7 @@ const UNRELATED = new Set([
   ...["connection", "exchange", "nodes", "training", "webhooks"],
   ...["block", "check", "chosen-trust", "pixels", "preview", "proof", "table-preview", "transaction"],
   ...["channels", "pseudonyms", "record-proposals", "session", "sso", "trail", "trail-accounts", "users"],
+  ...["certified-identifier", "watch-list"],
   ...["controls/has-proposals", "library/has-proposals", "library/choices"],
 ]);
 

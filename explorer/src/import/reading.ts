@@ -31,7 +31,7 @@ function base64(bytes: Upload["bytes"]): Promise<string> {
   });
 }
 
-export async function read(kind: MappedKind | "table", file: Upload, settings: Settings): Promise<Reading> {
+export async function read(kind: MappedKind | "table" | "entries", file: Upload, settings: Settings): Promise<Reading> {
   const body = { ...settings, file: await base64(file.bytes) };
   return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
     (error: unknown) => {

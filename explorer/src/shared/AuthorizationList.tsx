@@ -1,54 +1,82 @@
 /** The authorizations that match the filters. */
 import type { ReactElement } from "react";
-import { api, ok, type Schemas } from "../api/client";
-import { useText } from "../text";
+import { api, ApiError, ok, type Schemas } from "../api/client";
+import type { operations } from "../api/schema";
+import { useSession } from "../api/session";
+import { isoDay, useText } from "../text";
 import { Day, Issuer, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
-import { identifierText, OperatorLink, Standing } from "./operators";
+import { Eligible, identifierText, OperatorLink, Standing } from "./operators";
 
-type Filters = { member?: string; standing?: string; role?: string; ends_within_days?: number; effective?: string };
+type Query = NonNullable<operations["list_register"]["parameters"]["query"]>;
+type Row = Schemas["RegisterRow"];
 
-export function AuthorizationList({ filters, empty }: { filters: Filters; empty: string }): ReactElement {
-  const [t, c, members] = [useText("operators"), useText("common"), useMembers()];
-  const identifier = (it: Schemas["StandingAnswer"]): string => {
-    const known = it.identifier ?? it.details?.identifiers[0];
-    return known ? identifierText(known) : "";
-  };
+/** The largest page of the register. */
+const MAX_PAGE = 1000;
+
+interface Props {
+  filters: Pick<Query, "member" | "standing" | "role" | "ends_within_days" | "effective" | "watched">;
+  empty: string;
+  sort?: Query["sort"];
+  /** The cell of a last column. */
+  action?: (row: Row) => ReactElement;
+}
+
+export function AuthorizationList({ filters, empty, sort = "name", action }: Props): ReactElement {
+  const [t, members, { member }] = [useText("operators", "company", "common"), useMembers(), useSession()];
+  const check = useText("listCheck", "operators");
+  const isOwn = filters.member === member;
   return (
-    <List<Schemas["StandingAnswer"]>
+    <List<Row>
       label={t("authorizations")}
       queryKey={["authorizations", filters]}
+      nodeSorts
+      initialSort={sort}
+      rowKey={(it) => `${it.member}/${it.number}`}
       exportAs="authorizations"
       exportHint={t("namesReported")}
       empty={empty}
-      load={async (cursor, limit) => {
-        const page = await ok(
-          api.GET("/v1/aeo/authorizations", {
-            params: { query: { ...filters, names: true, changes: true, cursor, limit } },
-          }),
-        );
-        return { rows: page.authorizations, next: page.next, changes_ms: page.changes_ms };
+      load={async (cursor, forExport, order) => {
+        const query = { ...filters, ...(order as Query), cursor, limit: forExport && MAX_PAGE };
+        const { authorizations, ...page } = await ok(api.GET("/v1/aeo/register", { params: { query } }));
+        // An export would lack names without saying so.
+        if (forExport && page.indexing) throw new ApiError("index-incomplete", "", "", true);
+        return { rows: authorizations, next: page.next, total: page.total, changes_ms: page.changes_ms };
       }}
       columns={[
         {
-          title: c("operator"),
-          text: (it) => it.details?.name,
-          cell: (it) => <OperatorLink of={it} name={it.details?.name} />,
+          title: t("operator"),
+          sort: "name",
+          text: (it) => it.name,
+          cell: (it) => <OperatorLink of={it} name={it.name} />,
         },
         {
-          title: c("status"),
+          title: t("status"),
+          sort: "standing",
           text: (it) => [t.code("standing", it.standing), members.left(it.member)].filter(Boolean).join(". "),
           cell: (it) => <Standing standing={it.standing} />,
         },
-        { title: t("issuer"), text: (it) => it.member, cell: (it) => <Issuer id={it.member} /> },
-        { title: t("number"), text: (it) => it.number, cell: (it) => <code>{it.number}</code> },
-        { title: t("identifier"), text: identifier, cell: (it) => <code>{identifier(it)}</code> },
+        { title: t("since"), sort: "since", text: (it) => isoDay(it.since_ms), cell: (it) => <Day at={it.since_ms} /> },
+        !isOwn && {
+          title: t("eligible"),
+          text: (it) => (it.eligible ? t("yes") : `${t("no")}. ${check.code("reason", it.reason)}`),
+          cell: (it) => <Eligible of={it} />,
+        },
+        { title: t("issuer"), sort: "member", text: (it) => it.member, cell: (it) => <Issuer id={it.member} /> },
+        { title: t("number"), sort: "number", text: (it) => it.number, cell: (it) => <code>{it.number}</code> },
+        {
+          title: t("identifier"),
+          text: (it) => it.identifier && identifierText(it.identifier),
+          cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code>,
+        },
         { title: t("types"), text: (it) => it.types.join(", ") },
         {
           title: t("validUntil"),
+          sort: "valid-until",
           text: (it) => it.valid_until,
-          cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : c("noEnd")),
+          cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
         },
+        action !== undefined && { title: t("actions"), cell: action },
       ]}
     />
   );

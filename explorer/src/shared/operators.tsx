@@ -1,6 +1,7 @@
 /** Pieces of an authorization that lists, search results and other sections show. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
+import type { Schemas } from "../api/client";
 import { useText } from "../text";
 import { Status, type Tone } from "../ui/marks";
 
@@ -9,6 +10,11 @@ export const SCHEMES =
     " ",
   );
 
+const schemeText = (scheme: string): string => scheme.toUpperCase().replace("-", " ");
+export const SCHEME_OPTIONS = SCHEMES.map((it) => [it, schemeText(it)] as const);
+
+export type Authorization = Schemas["AuthorizationRow"];
+
 export function toneOf(standing: string): Tone {
   if (standing === "valid" || standing === "suspended") return standing;
   return standing === "not-yet-valid" ? "neutral" : "ended";
@@ -16,6 +22,26 @@ export function toneOf(standing: string): Tone {
 
 export function Standing({ standing }: { standing: string }): ReactElement {
   return <Status tone={toneOf(standing)}>{useText("operators").code("standing", standing)}</Status>;
+}
+
+/** Whether this node's member owes MRA benefits for an authorization. The question does not arise for its own. */
+export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElement {
+  const t = useText("listCheck", "operators", "common");
+  if (of.reason === "own-authorization") return <small>{t("own")}</small>;
+  return (
+    <span title={of.eligible ? undefined : t.code("reason", of.reason)}>
+      <Status tone={of.eligible ? "valid" : "ended"}>{t(of.eligible ? "yes" : "no")}</Status>
+    </span>
+  );
+}
+
+/** Returns a function that says why a text is not the identifier that it seems to be. */
+export function useFlawText(): (flaw: Schemas["FlawAnswer"]) => string {
+  const t = useText("listCheck");
+  return ({ code, schemes, explanation }) => {
+    const key = code === "damaged-identifier" && schemes.length === 0 ? "flaw.damaged-number" : `flaw.${code}`;
+    return t.has(key) ? t(key as "flaw.empty", { schemes: schemes.map(schemeText).join(", ") }) : explanation;
+  };
 }
 
 export const operatorPath = (of: { member: string; number: string }): string =>

@@ -17,6 +17,7 @@ import { SectionPage } from "./SectionPage";
 import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
 import { type PendingSeal, StuckSeal } from "./StuckSeal";
+import { WatchCount } from "./WatchCount";
 
 const POLL_MS = 5_000;
 
@@ -69,6 +70,7 @@ export function Frame(): ReactElement {
           </span>
         </Link>
         <SearchBox />
+        <WatchCount />
         <span className={css.connection} data-state={connection}>
           {t(`state.${connection}`)}
         </span>

@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { AuthorizationList } from "../../shared/AuthorizationList";
 import { useText } from "../../text";
 import { DayInput, Select } from "../../ui/fields";
-import { Row } from "../../ui/layout";
+import { FilterBar } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 
@@ -16,13 +16,13 @@ export function Authorizations(): ReactElement {
   const days = filters.value.ends_within_days;
   return (
     <>
-      <Row>
+      <FilterBar of={filters.value}>
         <Select label={t("issuer")} blank={c("all")} options={members.filterOptions} {...filters.bind("member")} />
         <Select label={c("status")} blank={c("all")} options={standings} {...filters.bind("standing")} />
         <Select label={t("role")} blank={c("all")} options={t.options("role")} {...filters.bind("role")} />
         <Select label={t("expiring")} blank={c("all")} options={periods} {...filters.bind("ends_within_days")} />
         <DayInput label={t("asOf")} {...filters.bind("effective")} />
-      </Row>
+      </FilterBar>
       <AuthorizationList
         filters={{ ...filters.value, ends_within_days: days ? Number(days) : undefined }}
         empty={t("noAuthorizations")}

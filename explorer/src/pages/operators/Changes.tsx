@@ -7,6 +7,9 @@ import { announce } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
+import type { DetailsRecord, Other } from "./Company";
+import { Correct } from "./Correct";
+import { Renew } from "./Renew";
 import { Schedule, scheduledOf, useChangeDraft, type Version } from "./Schedule";
 import { Amend } from "./TermsForms";
 
@@ -24,17 +27,31 @@ export function Changes({
   authorization,
   versions,
   name,
+  details,
+  others,
 }: {
   authorization: Schemas["StandingAnswer"];
   versions: Version[];
   name: string;
+  /** The private record: null if there is none, and undefined until that is known. */
+  details: DetailsRecord | null | undefined;
+  others: Other[];
 }): ReactElement | null {
   const [t, { can }] = [useText("operators"), useSession()];
   const [open, setOpen] = useState<Change | "amend">();
+  const [company, [form, setForm]] = [useText("company"), useState<"renew" | "correct">()];
   const close = (): void => setOpen(undefined);
   if (!can("officer")) return null;
+  const isOpen = OFFERED[authorization.standing]?.includes("amend");
+  function extend(): void {
+    setForm(undefined);
+    setOpen("amend");
+  }
   return (
     <Actions>
+      {details !== undefined && (!isOpen || authorization.valid_until) && (
+        <Button onClick={() => setForm("renew")}>{company("renew")}</Button>
+      )}
       {OFFERED[authorization.standing]?.map((change) => (
         <Button
           key={change}
@@ -44,6 +61,22 @@ export function Changes({
           {t(`do.${change}`)}
         </Button>
       ))}
+      {details && (
+        <Button kind="link" onClick={() => setForm("correct")}>
+          {company("correct")}
+        </Button>
+      )}
+      {form === "renew" && (
+        <Renew
+          {...{ authorization, name, others }}
+          details={details?.document}
+          onExtend={isOpen ? extend : undefined}
+          onClose={() => setForm(undefined)}
+        />
+      )}
+      {form === "correct" && details && (
+        <Correct number={authorization.number} record={details} onClose={() => setForm(undefined)} />
+      )}
       {open === "amend" && <Amend versions={versions} authorization={authorization} name={name} onClose={close} />}
       {open && open !== "amend" && (
         <ChangeStatus versions={versions} change={open} number={authorization.number} name={name} onClose={close} />

@@ -17,8 +17,10 @@ import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Band } from "./Band";
 import { Changes } from "./Changes";
+import { BetterOne, CompanyFacts, type Other, OtherAuthorizations, useDetails, useOthers } from "./Company";
 import css from "./operators.module.css";
 import { Schedule, useVersionText } from "./Schedule";
+import { WatchToggle } from "./Watch";
 
 type Id = { member: string; number: string };
 
@@ -68,13 +70,24 @@ export function Operator(path: Id): ReactElement {
   const details = named.data?.authorization.details;
   const published = query.data?.authorization.identifier;
   const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(identifierText);
-  const title = details?.name ?? path.number;
+  const [record, otherQuery] = [
+    useDetails(path.member, details?.record),
+    useOthers(query.data?.authorization, query.data?.day),
+  ];
+  const others = otherQuery.data?.rows ?? [];
+  // After a correction, the record has the new name before the node's index of names does.
+  const title = record.data?.document.names?.[0]?.name ?? details?.name ?? path.number;
   return (
     <div className={day && css.otherDay}>
       <Page
         title={title}
         lead={[details ? path.number : t("noName"), ...identifiers].join(" · ")}
-        actions={<Button onClick={() => print()}>{t("print")}</Button>}
+        actions={
+          <>
+            {query.data && <WatchToggle operator={query.data.authorization.operator} />}
+            <Button onClick={() => print()}>{t("print")}</Button>
+          </>
+        }
       >
         {day && (
           <Actions>
@@ -90,7 +103,7 @@ export function Operator(path: Id): ReactElement {
                 {state.day && (
                   <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
                 )}
-                <Answer state={state} />
+                <Answer state={state} others={others} />
                 {!state.day && !state.authorization.issuer_left_ms && (
                   <Schedule
                     versions={state.versions}
@@ -111,12 +124,24 @@ export function Operator(path: Id): ReactElement {
                   />
                 </div>
                 {path.member === member && !state.day && (
-                  <Changes versions={state.versions} authorization={state.authorization} name={title} />
+                  <Changes
+                    versions={state.versions}
+                    authorization={state.authorization}
+                    name={title}
+                    details={details ? record.data : named.data && null}
+                    others={others}
+                  />
                 )}
               </Stack>
               {path.member === member ? <Approvals number={path.number} /> : <Eligibility state={state} />}
+              <OtherAuthorizations query={otherQuery} />
               <Terms of={state.authorization} />
-              {named.data && <OperatorResults of={[...(details?.identifiers ?? []), published]} />}
+              <CompanyFacts query={record} />
+              {named.data && (
+                <OperatorResults
+                  of={[...(details?.identifiers ?? []), published, ...others.map((it) => it.identifier)]}
+                />
+              )}
               <History state={state} />
             </Columns>
           )}
@@ -126,7 +151,7 @@ export function Operator(path: Id): ReactElement {
   );
 }
 
-function Answer({ state: { authorization, arrangements } }: { state: State }): ReactElement {
+function Answer({ state: { authorization, arrangements }, others }: { state: State; others: Other[] }): ReactElement {
   const [t, format, members, { member }] = [useText("operators"), useFormat(), useMembers(), useSession()];
   const c = useText("common");
   const { standing, since_ms, valid_from, issuer_left_ms } = authorization;
@@ -134,11 +159,17 @@ function Answer({ state: { authorization, arrangements } }: { state: State }): R
     issuer: members.name(authorization.member),
     day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
   };
-  const benefits = t(arrangements.some((it) => it.due) ? "eligibleVerdict" : "notEligibleVerdict");
+  const isEligible = arrangements.some((it) => it.due);
+  const benefits = (
+    <>
+      {authorization.member !== member && t(isEligible ? "eligibleVerdict" : "notEligibleVerdict")}
+      <BetterOne others={others} isValid={standing === "valid"} isEligible={isEligible} />
+    </>
+  );
   return (
     <>
       {" "}
-      <Verdict tone={toneOf(standing)} then={authorization.member !== member && benefits}>
+      <Verdict tone={toneOf(standing)} then={benefits}>
         {t(`verdict.${standing}` as "verdict.valid", values)}
       </Verdict>
       {issuer_left_ms && standing !== "issuer-left" && (

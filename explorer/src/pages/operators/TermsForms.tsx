@@ -3,13 +3,14 @@ import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { api, committed, filed, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { operatorPath, SCHEMES } from "../../shared/operators";
-import { isoDay, useText } from "../../text";
+import { operatorPath, SCHEME_OPTIONS, SCHEMES } from "../../shared/operators";
+import { isoDay, useFormat, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Check, Checks, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Row, Stack } from "../../ui/layout";
 import { useDraft } from "../../ui/state";
+import type { Details } from "./Company";
 import { Schedule, useChangeDraft, useChangeText, type Version } from "./Schedule";
 
 interface Terms {
@@ -41,26 +42,49 @@ function TermsFields({ value, set }: { value: Terms; set: (changes: Partial<Term
   );
 }
 
-export function Certify({ onClose }: { onClose: () => void }): ReactElement {
+/** The authorization that a new one follows, and the values with which the form starts. */
+interface Renewal {
+  title: string;
+  old: Schemas["StandingAnswer"];
+  details?: Details;
+  values: Partial<Terms & Record<"name" | "street" | "city" | "scheme" | "identifier" | "valid_from", string>>;
+}
+
+export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => void }): ReactElement {
+  const [company, format] = [useText("company"), useFormat()];
   const [t, { member, members }, [, navigate]] = [useText("operators", "common"), useSession(), useLocation()];
   const country = members.find((it) => it.id === member)?.country ?? "";
-  const draft = useDraft("certify", {
+  const draft = useDraft(renews ? `renewal:${renews.old.number}` : "certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
     ...{ types: [] as string[], roles: [] as string[], consent: false, publish: false, granted: false },
     irregular: false,
     scheme: SCHEMES.find((it) => it.startsWith(`${country.toLowerCase()}-`)) ?? "",
+    ...renews?.values,
   });
   const { name, street, city, granted, irregular, ...form } = draft.value;
   const isRfc = form.scheme === "mx-rfc";
+  // An imported record may have no address.
+  const needsCity = Boolean(!renews || renews.details?.addresses?.length || street.trim() || city.trim());
+  const isIdentified = Boolean(renews?.values.identifier);
   async function submit(): Promise<void> {
     const { number, scheme, identifier } = form;
-    const record = {
-      number,
-      names: [{ kind: "legal", name: name.trim() }],
-      addresses: [{ kind: "registered", street: street.trim() || undefined, city: city.trim(), country }],
-      identifiers: [{ scheme, value: identifier.trim() }],
+    const { names = [], addresses = [], identifiers = [], ...unchanged } = renews?.details ?? {};
+    const address = {
+      kind: "registered",
+      country,
+      ...addresses[0],
+      street: street.trim() || undefined,
+      city: city.trim(),
     };
-    const file = async (mode: Schemas["BatchMode"]): Promise<unknown> => {
+    const record = {
+      ...unchanged,
+      number,
+      names: [{ kind: "legal", ...names[0], name: name.trim() }, ...names.slice(1)],
+      addresses: needsCity ? [address, ...addresses.slice(1)] : undefined,
+      identifiers:
+        isIdentified && identifiers.length > 0 ? identifiers : [{ scheme, value: identifier.trim() }, ...identifiers],
+    };
+    const file = async (mode: Schemas["BatchMode"]): Promise<Schemas["FilingAnswer"]> => {
       const body = { mode, records: [record as never] };
       return filed(
         (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }))).results[0],
@@ -68,6 +92,10 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
     };
     // The grant and the private record are two transactions. If the second fails, the next attempt repeats only that one.
     if (!granted) {
+      if (renews && !isIdentified) {
+        const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [{ scheme, identifier }] } }));
+        if (tags[0] !== renews.old.operator) throw new Error(company("otherOperator"));
+      }
       await file("check");
       committed(
         await ok(
@@ -83,33 +111,41 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
       );
       draft.set({ granted: true });
     }
-    await file("strict");
+    const { outcome } = await file("strict");
     // The node normalizes the number.
     const { authorization } = await ok(
       api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path: { member, number } } }),
     );
     draft.clear();
-    announce(t("done"));
+    announce(outcome === "proposed" ? company("detailsProposed") : t("done"));
     navigate(operatorPath(authorization));
   }
   return (
-    <FormDialog title={t("do.certify")} submit={t("do.certify")} draft={draft} onSubmit={submit} onClose={onClose}>
+    <FormDialog
+      title={renews?.title ?? t("do.certify")}
+      submit={renews ? company("renew") : t("do.certify")}
+      draft={draft}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      {renews && <p>{company("newHint", { number: renews.old.number })}</p>}
       {granted && <Note tone="suspended">{t("onlyDetailsLeft")}</Note>}
       <Input label={t("legalName")} hint={t("privateHint")} required {...draft.bind("name")} />
       <Row>
         <Input label={t("street")} optional {...draft.bind("street")} />
-        <Input label={t("city")} required {...draft.bind("city")} />
+        <Input label={t("city")} required={needsCity} {...draft.bind("city")} />
       </Row>
       <fieldset disabled={granted}>
         <Stack>
           <Row>
             <Select
               label={t("scheme")}
-              options={SCHEMES.map((it) => [it, it.toUpperCase().replace("-", " ")])}
+              options={SCHEME_OPTIONS}
+              disabled={isIdentified}
               required
               {...draft.bind("scheme")}
             />
-            <Input label={t("identifier")} required {...draft.bind("identifier")} />
+            <Input label={t("identifier")} required readOnly={isIdentified} {...draft.bind("identifier")} />
           </Row>
           {isRfc && (
             <Check label={t("irregularRfc")} checked={irregular} onChange={(irregular) => draft.set({ irregular })} />
@@ -123,7 +159,18 @@ export function Certify({ onClose }: { onClose: () => void }): ReactElement {
               onChange={(it) => draft.set({ number: it.toUpperCase() })}
             />
             <Input type="date" label={t("validFrom")} required {...draft.bind("valid_from")} />
-            <Input type="date" label={t("validUntil")} optional min={form.valid_from} {...draft.bind("valid_until")} />
+            <Input
+              type="date"
+              label={t("validUntil")}
+              hint={
+                renews?.old.valid_until
+                  ? company("previousEnd", { day: format.day(renews.old.valid_until) })
+                  : undefined
+              }
+              optional
+              min={form.valid_from}
+              {...draft.bind("valid_until")}
+            />
           </Row>
           <TermsFields value={form} set={draft.set} />
           <Check label={t("publish")} checked={form.publish} onChange={(publish) => draft.set({ publish })} />

@@ -8,8 +8,10 @@ import { Button } from "../../ui/fields";
 import { NotFound, Page, Tabs } from "../../ui/layout";
 import { Arrangements, ProposeArrangement } from "./Arrangements";
 import { Authorizations } from "./Authorizations";
+import { CheckList } from "./check/CheckList";
 import { Operator } from "./Operator";
 import { Certify } from "./TermsForms";
+import { WatchList } from "./Watch";
 
 export default function Operators(): ReactElement {
   return (
@@ -17,6 +19,16 @@ export default function Operators(): ReactElement {
       <Route path="/operators">
         <Overview>
           <Authorizations />
+        </Overview>
+      </Route>
+      <Route path="/operators/check">
+        <Overview>
+          <CheckList />
+        </Overview>
+      </Route>
+      <Route path="/operators/watched">
+        <Overview>
+          <WatchList />
         </Overview>
       </Route>
       <Route path="/operators/arrangements">
@@ -42,6 +54,7 @@ export default function Operators(): ReactElement {
 
 function Overview({ children }: { children: ReactElement }): ReactElement {
   const [t, { can }, [path]] = [useText("operators", "common"), useSession(), useLocation()];
+  const [check, watch] = [useText("listCheck"), useText("watch")];
   const [open, setOpen] = useState(false);
   const arranging = path === "/operators/arrangements";
   const Create = arranging ? ProposeArrangement : Certify;
@@ -53,11 +66,14 @@ function Overview({ children }: { children: ReactElement }): ReactElement {
       </Button>
     </>
   );
+  const creates = path !== "/operators/check" && path !== "/operators/watched";
   return (
-    <Page title={t("title")} actions={can(arranging ? "supervisor" : "officer") && create}>
+    <Page title={t("title")} actions={creates && can(arranging ? "supervisor" : "officer") && create}>
       <Tabs
         tabs={[
           ["/operators", t("authorizations")],
+          ["/operators/check", check("title")],
+          ["/operators/watched", watch("title")],
           ["/operators/arrangements", t("arrangements")],
           ["/operators/approvals", t("approvals")],
         ]}

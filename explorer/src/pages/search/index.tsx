@@ -5,9 +5,11 @@ import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { recordPath } from "../../records/paths";
 import { Uncovered } from "../../records/Uncovered";
-import { identifierText, OperatorLink, Standing } from "../../shared/operators";
+import { identifierText, OperatorLink, Standing, useFlawText } from "../../shared/operators";
 import { useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
+import { LinkButton } from "../../ui/fields";
+import { useListQuery } from "../../ui/history";
 import { Page, Section } from "../../ui/layout";
 import { Issuer, Member } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
@@ -18,18 +20,16 @@ const search = (q: string) => ok(api.GET("/v1/search", { params: { query: { q } 
 type Found = Awaited<ReturnType<typeof search>>;
 
 export default function Search(): ReactElement {
-  const t = useText("search");
+  const [t, check] = [useText("search"), useText("listCheck")];
   const { q = "" } = useFilters("q").value;
   const enabled = /^(\d|.{2,})$/s.test(q);
   const query = useQuery({
-    queryKey: ["search", q],
+    ...useListQuery(["search", q]),
     queryFn: () => search(q),
     enabled,
-    gcTime: 0,
-    meta: { list: true },
   });
   return (
-    <Page key={q} title={t("title", { q })}>
+    <Page key={q} title={t("title", { q })} actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}>
       <Outdated list={["search", q]} />
       {enabled ? <Loaded query={query}>{(found) => <Results found={found} />}</Loaded> : <Empty>{t("short")}</Empty>}
     </Page>
@@ -38,6 +38,7 @@ export default function Search(): ReactElement {
 
 function Results({ found }: { found: Found }): ReactElement {
   const [t, o, c, session] = [useText("search"), useText("operators"), useText("common"), useSession()];
+  const flawText = useFlawText();
   const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
     ...found.records.map(({ type, member, id, reference, sharing }) => ({
       kind: type,
@@ -53,21 +54,21 @@ function Results({ found }: { found: Found }): ReactElement {
   return (
     <>
       {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
-      {found.operators.length + others.length === 0 && !found.indexing && <Empty>{t("nothing")}</Empty>}
+      {found.flaw && others.length === 0 && <Note tone="suspended">{flawText(found.flaw)}</Note>}
+      {found.operators.length + others.length === 0 && !found.indexing && (
+        <Empty>
+          {t(found.similar.length > 0 ? "onlySimilar" : "nothing")} {t("noProof")}
+        </Empty>
+      )}
       {found.operators.length > 0 && (
         <Section title={t("operators")}>
-          <Table
-            label={o("authorizations")}
-            rows={found.operators}
-            empty=""
-            columns={[
-              { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
-              { title: c("status"), cell: (it) => <Standing standing={it.standing} /> },
-              { title: o("issuer"), cell: (it) => <Issuer id={it.member} /> },
-              { title: o("number"), cell: (it) => <code>{it.number}</code> },
-              { title: o("identifier"), cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code> },
-            ]}
-          />
+          <Operators label={o("authorizations")} rows={found.operators} />
+        </Section>
+      )}
+      {found.similar.length > 0 && (
+        <Section title={t("similar")}>
+          <Note tone="suspended">{t("similarHint")}</Note>
+          <Operators label={t("similarOperators")} rows={found.similar} />
         </Section>
       )}
       {others.length > 0 && (
@@ -94,5 +95,24 @@ function Results({ found }: { found: Found }): ReactElement {
       )}
       {found.more && <Note>{t("more")}</Note>}
     </>
+  );
+}
+
+/** Valid authorizations come first. */
+function Operators({ label, rows }: { label: string; rows: Found["operators"] }): ReactElement {
+  const t = useText("operators", "common");
+  return (
+    <Table
+      label={label}
+      rows={rows.toSorted((one, other) => Number(other.standing === "valid") - Number(one.standing === "valid"))}
+      empty=""
+      columns={[
+        { title: t("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+        { title: t("status"), cell: (it) => <Standing standing={it.standing} /> },
+        { title: t("issuer"), cell: (it) => <Issuer id={it.member} /> },
+        { title: t("number"), cell: (it) => <code>{it.number}</code> },
+        { title: t("identifier"), cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code> },
+      ]}
+    />
   );
 }

@@ -4,21 +4,30 @@ import { useSession } from "../../api/session";
 import { AuthorizationList } from "../../shared/AuthorizationList";
 import { OutstandingErasures } from "../../shared/Erasures";
 import { useFormat, useText } from "../../text";
+import { LinkButton } from "../../ui/fields";
 import { Page, Section } from "../../ui/layout";
 import { Awaiting } from "./Awaiting";
 import { Latest } from "./Latest";
 import { SOON_DAYS } from "./queries";
+import { StatusChanges } from "./StatusChanges";
 
 export default function Today(): ReactElement {
   const [t, format, { member, members, can }] = [useText("today"), useFormat(), useSession()];
+  const check = useText("listCheck");
   return (
-    <Page title={t("title")} lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}>
+    <Page
+      title={t("title")}
+      lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
+      actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}
+    >
       <Awaiting />
+      <StatusChanges />
       <OutstandingErasures />
       {can("officer", "supervisor") && (
         <Section title={t("expiring", { days: SOON_DAYS })}>
           <AuthorizationList
             filters={{ member, standing: "valid", ends_within_days: SOON_DAYS }}
+            sort="valid-until"
             empty={t("noneExpiring")}
           />
         </Section>

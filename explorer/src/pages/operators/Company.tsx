@@ -1,0 +1,147 @@
+/** The company behind an authorization: its other authorizations, and its private record. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { Eligible, identifierText, OperatorLink, Standing } from "../../shared/operators";
+import { useFormat, useText } from "../../text";
+import { ErrorNote, Loaded } from "../../ui/feedback";
+import { Facts, Section } from "../../ui/layout";
+import { Day, Issuer, Withheld } from "../../ui/marks";
+import { allPages, Table } from "../../ui/tables";
+
+type Authorization = Schemas["StandingAnswer"];
+export type Other = Schemas["RegisterRow"];
+
+export interface Address {
+  kind: string;
+  street?: string;
+  city: string;
+  region?: string;
+  postcode?: string;
+  country: string;
+}
+
+/** An `aeo` record. An agreement may withhold any field. */
+export interface Details {
+  names?: { kind: string; name: string }[];
+  addresses?: Address[];
+  identifiers?: { scheme: string; value: string }[];
+}
+
+export type DetailsRecord = { version: number; partial?: boolean; document: Details };
+
+/** Reads the operator's other authorizations, of all issuers, with their status on a day. */
+export function useOthers(of: Authorization | undefined, day: string | undefined): UseQueryResult<{ rows: Other[] }> {
+  const { member, number, operator } = of ?? {};
+  const on = (effective?: string) => ({
+    queryKey: ["other-authorizations", { member, number, operator }, effective],
+    gcTime: 0,
+    async queryFn() {
+      let changes_ms;
+      const all = await allPages(async (cursor) => {
+        const query = { operator, effective, cursor, sort: "since" as const, descending: true };
+        const page = await ok(api.GET("/v1/aeo/register", { params: { query } }));
+        changes_ms = page.changes_ms;
+        return { rows: page.authorizations, next: page.next };
+      });
+      return { rows: all.filter((it) => it.member !== member || it.number !== number), changes_ms };
+    },
+  });
+  const present = useQuery({ ...on(), enabled: Boolean(of) });
+  // Each read of a name is reported, and most operators have no other authorization on any day.
+  const isDated = Boolean(day && present.data?.rows.length);
+  const dated = useQuery({ ...on(day), enabled: isDated });
+  return isDated ? dated : present;
+}
+
+/** Names the other authorization that gives the operator what the shown one does not. */
+export function BetterOne(props: { others: Other[]; isValid: boolean; isEligible: boolean }): ReactElement | null {
+  const t = useText("company");
+  const eligible = props.others.find((it) => it.eligible && !props.isEligible);
+  const other = eligible ?? props.others.find((it) => it.standing === "valid" && !props.isValid);
+  if (!other) return null;
+  return (
+    <>
+      {" "}
+      {t(eligible ? "otherEligible" : "otherValid")} <OperatorLink of={other} />
+    </>
+  );
+}
+
+export function OtherAuthorizations({ query }: { query: UseQueryResult<{ rows: Other[] }> }): ReactElement | null {
+  const t = useText("company", "operators", "common");
+  if (!query.error && !query.data?.rows.length) return null;
+  return (
+    <Section title={t("others")}>
+      <Loaded query={query}>
+        {({ rows }) => (
+          <Table
+            label={t("authorizations")}
+            rows={rows}
+            empty=""
+            columns={[
+              {
+                title: t("number"),
+                cell: (it) => (
+                  <>
+                    <OperatorLink of={it} />
+                    <div>{it.name}</div>
+                  </>
+                ),
+              },
+              { title: t("status"), cell: (it) => <Standing standing={it.standing} /> },
+              { title: t("since"), cell: (it) => <Day at={it.since_ms} /> },
+              { title: t("issuer"), cell: (it) => <Issuer id={it.member} /> },
+              { title: t("eligible"), cell: (it) => <Eligible of={it} /> },
+            ]}
+          />
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+/** Reads the newest version of an `aeo` record; null if this node does not hold it. */
+export function useDetails(member: string, id: string | undefined): UseQueryResult<DetailsRecord | null> {
+  return useQuery({
+    queryKey: ["details-record", member, id],
+    enabled: Boolean(id),
+    gcTime: 0,
+    async queryFn() {
+      const params = { path: { type: "aeo", id: id ?? "" }, query: { member } };
+      const { version, partial, record } = await ok(api.GET("/v1/records/{type}/{id}", { params }));
+      return record ? { version, partial, document: record as Details } : null;
+    },
+  });
+}
+
+export function useAddressText(): (address: Address) => string {
+  const format = useFormat();
+  return ({ street, postcode, city, region, country }) =>
+    [street, [postcode, city].filter(Boolean).join(" "), region, country && format.country(country)]
+      .filter(Boolean)
+      .join(", ");
+}
+
+export function CompanyFacts({ query }: { query: UseQueryResult<DetailsRecord | null> }): ReactElement | null {
+  const [t, addressText] = [useText("company"), useAddressText()];
+  if (!query.data && !query.error) return null;
+  const { names = [], addresses = [], identifiers = [] } = query.data?.document ?? {};
+  const missing = query.data?.partial && <Withheld />;
+  return (
+    <Section title={t("title")}>
+      {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
+      <Facts
+        items={[
+          ...names.map((it): [string, string] => [t.code("name", it.kind), it.name]),
+          [
+            t("identifiers"),
+            identifiers.length > 0 ? identifiers.map((it, at) => <div key={at}>{identifierText(it)}</div>) : missing,
+          ],
+          ...addresses.map((it): [string, string] => [t.code("address", it.kind), addressText(it)]),
+          [t("address"), addresses.length === 0 && missing],
+        ]}
+      />
+    </Section>
+  );
+}

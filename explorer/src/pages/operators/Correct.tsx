@@ -1,0 +1,95 @@
+/** The issuer's correction of an operator's name or address, as a new version of the `aeo` record. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, filed, ok, WAIT } from "../../api/client";
+import { refresh } from "../../api/live";
+import { useSession } from "../../api/session";
+import { isEqual, type JsonObject, put, textAt } from "../../records/json";
+import { allPending } from "../../records/proposals";
+import { useText } from "../../text";
+import { announce, Note } from "../../ui/feedback";
+import { Input } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Row, Stack } from "../../ui/layout";
+import { useDraft } from "../../ui/state";
+import { type DetailsRecord, useAddressText } from "./Company";
+
+const MAX_TEXT = 500;
+
+export function Correct(props: { number: string; record: DetailsRecord; onClose: () => void }): ReactElement {
+  const [t, { member, members }] = [useText("company", "operators", "common"), useSession()];
+  const [{ version, document }, addressText] = [props.record, useAddressText()];
+  const [opened] = useState(version);
+  // The draft has only the changed fields, by their pointers, so that it applies to a colleague's newer version too.
+  const draft = useDraft(`details:${props.number}`, { edits: {} as Record<string, string>, began: opened }, "began");
+  const { edits, began } = draft.value;
+  const pending = useQuery({ queryKey: ["record-proposals", "aeo"], queryFn: () => allPending("aeo"), gcTime: 0 });
+  const country = members.find((it) => it.id === member)?.country ?? "";
+  const hasAddress = Boolean(document.addresses?.length);
+  const addsAddress = !hasAddress && Object.entries(edits).some(([at, it]) => at.startsWith("/addresses") && it.trim());
+  const addresses = document.addresses?.length ? document.addresses : [{ kind: "registered", city: "", country }];
+  const base = { ...document, addresses } as unknown as JsonObject;
+  const bind = (pointer: string) => ({
+    maxLength: MAX_TEXT,
+    value: edits[pointer] ?? textAt(base, pointer),
+    onChange: (it: string) => draft.set({ edits: { ...edits, [pointer]: it } }),
+  });
+
+  async function submit(): Promise<void> {
+    const edited = Object.entries(edits).reduce((it, [at, text]) => put(it, at, text.trim() || undefined), base);
+    const record = hasAddress || addsAddress ? edited : put(edited, "/addresses", undefined);
+    if (isEqual(record, document as JsonObject)) throw new Error(t("unchanged"));
+    const body = { records: [record as never], follows: [version] };
+    const { results } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }));
+    if (results[0]?.error?.code === "not-newest") await refresh("details-record");
+    const { outcome } = filed(results[0]);
+    draft.clear();
+    announce(t(outcome === "proposed" ? "proposed" : "done"));
+    void refresh("details", "details-record");
+  }
+  return (
+    <FormDialog
+      title={`${t("correct")}: ${props.number}`}
+      submit={t("saveCorrection")}
+      draft={draft}
+      onSubmit={submit}
+      onClose={props.onClose}
+    >
+      {pending.data?.some((it) => it.record?.number === props.number) && <Note tone="suspended">{t("pending")}</Note>}
+      <p>{t("privateHint")}</p>
+      {document.names?.map((it, at) => (
+        <Input key={at} label={t.code("name", it.kind)} required {...bind(`/names/${at}/name`)} />
+      ))}
+      {addresses.map((it, at) => (
+        <fieldset key={at}>
+          <legend>
+            <h3>{t.code("address", it.kind)}</h3>
+          </legend>
+          <Stack>
+            <Row>
+              <Input label={t("street")} optional {...bind(`/addresses/${at}/street`)} />
+              <Input label={t("city")} required={hasAddress || addsAddress} {...bind(`/addresses/${at}/city`)} />
+            </Row>
+            <Row>
+              <Input label={t("region")} optional {...bind(`/addresses/${at}/region`)} />
+              <Input label={t("postcode")} optional {...bind(`/addresses/${at}/postcode`)} />
+              <Input label={t("country")} required pattern="[A-Z]{2}" {...bind(`/addresses/${at}/country`)} />
+            </Row>
+          </Stack>
+        </fieldset>
+      ))}
+      {version > began && (
+        <Note tone="suspended">
+          <p>{t("changedMeanwhile")}</p>
+          {[...(document.names ?? []).map((it) => it.name), ...(document.addresses ?? []).map(addressText)].map(
+            (it, at) => (
+              <p key={at}>
+                <strong>{it}</strong>
+              </p>
+            ),
+          )}
+        </Note>
+      )}
+    </FormDialog>
+  );
+}

@@ -1,0 +1,66 @@
+/** The renewal of an authorization: a later end date, or a new authorization of the same operator. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { DAY_MS, isoDay, useText } from "../../text";
+import { Loaded, Note } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { Dialog } from "../../ui/forms";
+import { Actions } from "../../ui/layout";
+import type { Details, Other } from "./Company";
+import { Certify } from "./TermsForms";
+
+type Identifier = Schemas["IdentifierAnswer"];
+
+/** Returns the identifier under which the operator is on the ledger, if it is among these. */
+async function certified(operator: string, known: Identifier[]): Promise<Identifier | null> {
+  if (known.length === 0) return null;
+  const identifiers = known.map(({ scheme, value }) => ({ scheme, identifier: value }));
+  const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers } }));
+  return known[tags.indexOf(operator)] ?? null;
+}
+
+export function Renew(props: {
+  authorization: Schemas["StandingAnswer"];
+  name: string;
+  details?: Details;
+  others: Other[];
+  /** Opens the amendment; absent if the authorization has ended. */
+  onExtend?: () => void;
+  onClose: () => void;
+}): ReactElement {
+  const { authorization: old, details, onExtend, onClose } = props;
+  const t = useText("company", "common");
+  const successor = props.others.find(
+    (it) => it.member === old.member && ["valid", "not-yet-valid", "suspended"].includes(it.standing),
+  );
+  const [isNew, setNew] = useState(!onExtend && !successor);
+  const query = useQuery({
+    queryKey: ["certified-identifier", old.operator, details?.identifiers],
+    queryFn: () => old.identifier ?? certified(old.operator, details?.identifiers ?? []),
+    gcTime: 0,
+  });
+  const title = `${t("renewal")}: ${props.name}`;
+  if (isNew && query.data !== undefined) {
+    const next = onExtend && old.valid_until ? Date.parse(old.valid_until) + DAY_MS : Date.now();
+    const values = {
+      ...{ name: details?.names?.[0]?.name ?? "", valid_from: isoDay(next) },
+      ...{ street: details?.addresses?.[0]?.street ?? "", city: details?.addresses?.[0]?.city ?? "" },
+      ...{ types: old.types, roles: old.roles, consent: old.consent, publish: Boolean(old.identifier) },
+      ...(query.data && { scheme: query.data.scheme, identifier: query.data.value }),
+    };
+    return <Certify renews={{ title, old, details, values }} onClose={onClose} />;
+  }
+  return (
+    <Dialog title={title} onClose={onClose}>
+      {successor && <Note tone="suspended">{t("hasSuccessor", { number: successor.number })}</Note>}
+      {onExtend && <p>{t("renewHint")}</p>}
+      {isNew && <Loaded query={query}>{() => null}</Loaded>}
+      <Actions>
+        {onExtend && <Button onClick={onExtend}>{t("extend")}</Button>}
+        <Button onClick={() => setNew(true)}>{t("newAuthorization")}</Button>
+        <Button onClick={onClose}>{t("cancel")}</Button>
+      </Actions>
+    </Dialog>
+  );
+}

@@ -1,0 +1,72 @@
+/** The account's watch list. */
+import { useMutation, useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { refreshLists } from "../../api/live";
+import { AuthorizationList } from "../../shared/AuthorizationList";
+import { changeWatchList, WATCH_LIST } from "../../shared/watching";
+import { useText } from "../../text";
+import { announce, ErrorNote, Loaded } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { FormDialog } from "../../ui/forms";
+import { Actions } from "../../ui/layout";
+
+/** Adds an operator to the watch list, or removes it. */
+export function WatchToggle({ operator }: { operator: string }): ReactElement {
+  const query = useQuery(WATCH_LIST);
+  return query.error ? <ErrorNote error={query.error} /> : <Toggle operator={operator} list={query.data} />;
+}
+
+function Toggle({ operator, list }: { operator: string; list?: Set<string> }): ReactElement {
+  const [t, isWatched] = [useText("watch"), list?.has(operator)];
+  const { mutate, isPending, error } = useMutation({
+    mutationFn: (add: boolean) => changeWatchList(add ? { add: [operator] } : { remove: [operator] }),
+    onSuccess: (_, add) => announce(t(add ? "added" : "removed")),
+  });
+  const isBusy = isPending || !list;
+  return (
+    <>
+      <Button aria-disabled={isBusy} onClick={() => isBusy || mutate(!isWatched)}>
+        {t(isWatched ? "stop" : "start")}
+      </Button>
+      {error && <ErrorNote error={error} />}
+    </>
+  );
+}
+
+/** A removed operator's rows stay until the next visit, so that a mistake can be undone. */
+export function WatchList(): ReactElement {
+  const [t, query] = [useText("watch", "common"), useQuery(WATCH_LIST)];
+  const [isClearing, setClearing] = useState(false);
+  return (
+    <Loaded query={query}>
+      {(list) => (
+        <>
+          <Actions>
+            <p>{t("lead", { count: list.size })}</p>
+            {list.size > 0 && (
+              <Button kind="link" onClick={() => setClearing(true)}>
+                {t("clear")}
+              </Button>
+            )}
+          </Actions>
+          <AuthorizationList
+            filters={{ watched: true }}
+            empty={t("empty")}
+            action={(it) => <Toggle operator={it.operator} list={list} />}
+          />
+          {isClearing && (
+            <FormDialog
+              title={t("clear")}
+              submit={t("clear")}
+              danger
+              onSubmit={() => changeWatchList({ remove: [...list] }).then(refreshLists)}
+              onClose={() => setClearing(false)}
+            >
+              <p>{t("clearHint", { count: list.size })}</p>
+            </FormDialog>
+          )}
+        </>
+      )}
+    </Loaded>
+  );
+}

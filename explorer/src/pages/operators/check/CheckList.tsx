@@ -1,0 +1,155 @@
+/** Checks the status and the eligibility of all operators on a pasted list or in a file. */
+import { type ReactElement, useReducer, useRef } from "react";
+import { ApiError, queries } from "../../../api/client";
+import { Notices } from "../../../import/parts";
+import { MAX_FILE_MIB, read, type Reading, type Upload } from "../../../import/reading";
+import { SCHEME_OPTIONS } from "../../../shared/operators";
+import { useText } from "../../../text";
+import { Button, Field, Input, Select, TextArea } from "../../../ui/fields";
+import { FileDrop } from "../../../ui/FileDrop";
+import { Form } from "../../../ui/forms";
+import { Row, Stack } from "../../../ui/layout";
+import { useDraft, useFilters } from "../../../ui/state";
+import css from "./check.module.css";
+import { CHECKED, kept, MAX_ENTRIES } from "./checking";
+import { Results } from "./Results";
+
+/** Longer text would fill the tab's storage, so it is treated as a file. */
+const MAX_DRAFT_LENGTH = 500_000;
+const LIMITS = { count: MAX_ENTRIES, size: MAX_FILE_MIB };
+const OPTIONS = { sheet: "", encoding: "", separator: "" };
+
+const withoutBlanks = (values: Record<string, string>): Record<string, string> =>
+  Object.fromEntries(Object.entries(values).filter(([, it]) => it));
+
+export function CheckList(): ReactElement {
+  const [t, i] = [useText("listCheck", "operators", "common"), useText("import", "common")];
+  const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...OPTIONS });
+  const { text, sheet, encoding, separator, ...question } = draft.value;
+  const view = useFilters("outcome", "page");
+  const [, render] = useReducer((count: number) => count + 1, 0);
+  const { file, reading, column, request, problem } = kept;
+  // A slow reading of an earlier input is dropped.
+  const edits = useRef(0);
+
+  /** Changes the input, and removes the results of the earlier input. */
+  function keep(changes: Partial<typeof kept>): void {
+    edits.current++;
+    Object.assign(kept, { request: undefined, problem: undefined }, changes);
+    queries.removeQueries({ queryKey: CHECKED.queryKey });
+    render();
+  }
+  function choose(chosen: Upload | undefined, problem?: typeof kept.problem): void {
+    keep({ file: chosen, problem, reading: undefined, column: undefined });
+    draft.set({ text: "", ...OPTIONS });
+  }
+  async function take(chosen: File | undefined): Promise<void> {
+    if (!chosen) return;
+    if (chosen.size > LIMITS.size << 20) return choose(undefined, "tooLarge");
+    const buffer = await chosen.arrayBuffer().catch(() => undefined);
+    choose(buffer && { name: chosen.name, bytes: new Uint8Array(buffer) }, buffer ? undefined : "unreadable");
+  }
+  const pasted = (text: string): Upload => ({ name: t("pasted"), bytes: new TextEncoder().encode(text) });
+  function bind(name: keyof typeof draft.value): { value: string; onChange: (value: string) => void } {
+    function onChange(value: string): void {
+      if (value.length > MAX_DRAFT_LENGTH) return choose(pasted(value));
+      keep({});
+      draft.set({ [name]: value });
+    }
+    return { value: draft.value[name], onChange };
+  }
+
+  async function submit(): Promise<void> {
+    if (!file && !text.trim()) throw new Error(t("noEntries"));
+    const [input, edit] = [file ?? pasted(text), ++edits.current];
+    const mapping = withoutBlanks({ sheet, encoding, separator });
+    const readColumn = (column?: string): Promise<Reading> =>
+      read("entries", input, { column, mapping }).catch((error: unknown) => {
+        throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
+      });
+    const first = await readColumn(column);
+    // The column may have been chosen for another text.
+    const chosen = first.problem ? undefined : column;
+    const { rows, ...how } = chosen === column ? first : await readColumn();
+    if (edit !== edits.current) return;
+    const entries = rows.map((it) => ({ line: it.lines[0] ?? 0, text: it.entry ?? "" }));
+    view.set({ outcome: "", page: "" });
+    keep({
+      reading: { ...how, rows: [] },
+      column: chosen,
+      request: how.problem ? undefined : { entries, question: withoutBlanks(question) },
+    });
+  }
+
+  return (
+    <>
+      <Form submit={t("check")} onSubmit={submit}>
+        <p>{t("lead", LIMITS)}</p>
+        <div className={css.sources}>
+          {!file && <TextArea label={t("paste")} hint={t("pasteHint")} rows={5} spellCheck={false} {...bind("text")} />}
+          <Field
+            label={t("file")}
+            hint={t("fileHint", LIMITS)}
+            error={problem && (problem === "tooLarge" ? t(problem, LIMITS) : i(problem))}
+          >
+            {(control) => (
+              <FileDrop {...control} onFile={take}>
+                <p role="status">{file && <strong>{file.name}</strong>}</p>
+                <span>{t("drop")}</span>
+              </FileDrop>
+            )}
+          </Field>
+        </div>
+        {(file ?? text) && (
+          <div>
+            <Button kind="link" onClick={() => choose(undefined)}>
+              {t("clear")}
+            </Button>
+          </div>
+        )}
+        {reading && <Column reading={reading} value={column} onChange={(column) => keep({ column })} />}
+        <Row>
+          <Input type="date" label={t("asOf")} optional min="1970-01-01" max="9999-12-31" {...bind("date")} />
+          <Select label={t("role")} blank={t("any")} options={t.options("role")} {...bind("role")} />
+          <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
+          <Select label={t("scheme")} blank={i("automatic")} options={SCHEME_OPTIONS} {...bind("scheme")} />
+        </Row>
+        <details>
+          <summary>{i("options")}</summary>
+          <Row>
+            {(file ? (["sheet", "encoding", "separator"] as const) : (["separator"] as const)).map((name) => (
+              <Input key={name} label={i(`option.${name}`)} placeholder={i("automatic")} {...bind(name)} />
+            ))}
+          </Row>
+        </details>
+      </Form>
+      {request && <Results key={edits.current} />}
+    </>
+  );
+}
+
+/** Says which lines and which column the node read, and offers the other columns. */
+function Column(props: { reading: Reading; value?: string; onChange: (column: string) => void }): ReactElement {
+  const [t, { columns, fields, heading_line, notices, problem }] = [useText("listCheck"), props.reading];
+  const example = (samples: string[]): string => (samples[0] ? ` (${samples[0].slice(0, 30)})` : "");
+  const value = props.value ?? (problem ? "" : (fields[0]?.column ?? ""));
+  return (
+    <Stack>
+      {(problem ?? columns.length > 1) && (
+        <Row>
+          <Select
+            key={String(Boolean(problem))}
+            label={t("column")}
+            options={columns.map(({ heading, samples }) => [heading, heading + example(samples)])}
+            error={value ? undefined : t("chooseColumn")}
+            autoFocus={!value}
+            value={value}
+            onChange={(it) => it && props.onChange(it)}
+          />
+        </Row>
+      )}
+      {heading_line > 0 && <small>{t("heading", { line: heading_line })}</small>}
+      <Notices notices={notices} />
+    </Stack>
+  );
+}

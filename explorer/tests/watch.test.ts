@@ -1,0 +1,166 @@
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { readFileSync } from "node:fs";
+import type { Page } from "playwright-core";
+import { cli, COMMITTED, inspect, MARKUP, press, see, story, unique } from "./browser";
+
+const id = unique();
+/** A word that no other name resembles. The search reads a word with a digit as a number. */
+const word = `Q${randomUUID()
+  .slice(-12)
+  .replace(/\d/g, (it) => "ghjkmnprst"[Number(it)] ?? "")}`;
+const names = [`Lanas ${word} S.A.`, `=${word} ${MARKUP}`];
+const numberOf = (at: number): string => `UY-W-${id.toUpperCase()}-${at}`;
+const dunsOf = (at: number): string => String(1e8 + (parseInt(id, 36) % 8e7) * 10 + at);
+
+async function post(page: Page, path: string, data: object) {
+  const response = await page.request.post(path, { data, headers: { Origin: new URL(page.url()).origin } });
+  assert(response.ok(), await response.text());
+  return response.json();
+}
+
+async function saved(page: Page, button: string): Promise<string> {
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
+  return download.path();
+}
+
+story("an officer checks a list, watches it, and learns of a suspension and a renewal", async ({ open, step }) => {
+  const uruguay = await open("uy-dna", "officer", "/favicon.svg");
+  const write = (path: string, data: object) => post(uruguay, `${path}?${COMMITTED}`, data);
+  const recordOf = (at: number) => ({
+    number: numberOf(at),
+    names: [{ kind: "legal", name: names[at] }],
+    addresses: [{ kind: "registered", street: "Rambla 199", city: "Montevideo", country: "UY" }],
+    contacts: [{ name: "AEO office" }],
+    // The identifier of the ledger is not the first one.
+    identifiers: [
+      { scheme: "eori", value: `UY${dunsOf(at)}` },
+      { scheme: "duns", value: dunsOf(at) },
+    ],
+  });
+  const terms = { types: ["AEOS"], roles: ["exporter"], valid_from: "2026-01-01", consent: true };
+  await Promise.all(
+    [0, 1].map((at) =>
+      write("/v1/aeo/authorizations", { scheme: "duns", identifier: dunsOf(at), number: numberOf(at), ...terms }),
+    ),
+  );
+  await write("/v1/records/aeo", { records: [recordOf(0), recordOf(1)] });
+
+  // The watch list and the dismissed changes belong to an account.
+  const brazil = await open("br-rfb", "admin", "/favicon.svg");
+  const account = { name: `watch-${id}`, password: randomUUID() };
+  await post(brazil, "/v1/users", { ...account, roles: ["officer"] });
+  await post(brazil, "/v1/session/cookie", account);
+  for (let tries = 0; (await post(brazil, "/v1/aeo/check", { entries: names })).eligible < 2; tries++) {
+    assert(tries < 120, "the names did not arrive");
+    await brazil.waitForTimeout(500);
+  }
+  const addresses: string[] = [];
+  brazil.on("request", (it) => addresses.push(decodeURIComponent(it.url())));
+  const results = brazil.getByRole("region", { name: "Results" });
+  const row = (text: string) => results.getByRole("row", { name: text });
+
+  await step("pasted cells are checked, and unknown, invalid and similar entries stay visible", async () => {
+    await brazil.goto("/");
+    await brazil.getByRole("link", { name: "Check a list" }).click();
+    const unknown = Array.from({ length: 60 }, (_, at) => `XX-${id}-${at}`);
+    const entries = [`Lanaz ${word} S.A.`, names[1], "RUT 217770250015", ...unknown, dunsOf(1)];
+    await brazil.getByLabel("Paste the list").fill(entries.map((it, at) => `box ${at}\t${it}`).join("\n"));
+    await press(brazil, "Check");
+    await brazil.getByLabel("Column to check").selectOption("#2");
+    await press(brazil, "Check");
+    await see(results, "Eligible for MRA benefits: 2 of 64 entries.");
+    await see(row("217770250015"), "The check digit is wrong for UY RUT.");
+    await see(row("Lanaz"), "Unconfirmed");
+    assert.equal(await brazil.locator("main img").count(), 0);
+    await inspect(brazil, "list-check");
+  });
+
+  await step("a chosen candidate is checked, and Back returns to the results", async () => {
+    await press(row("Lanaz"), /^Choose/);
+    await see(results, "3 of 64 entries.");
+    await press(results, "3 Eligible");
+    await row("Lanaz").getByRole("link").click();
+    await see(brazil.getByRole("region", { name: "Company" }), "Rambla 199, Montevideo, Uruguay");
+    const checks = addresses.filter((it) => it.includes("/aeo/check")).length;
+    await brazil.goBack();
+    await see(row("Lanaz"), "Checked as");
+    assert.equal(await results.locator("tbody tr").count(), 3);
+    assert.equal(addresses.filter((it) => it.includes("/aeo/check")).length, checks);
+    assert.deepEqual(
+      addresses.filter((it) => /Lanaz|217770250015|XX-/.test(it)),
+      [],
+    );
+  });
+
+  await step("the export and the proof have all rows, as they were checked", async () => {
+    await press(results, "Watch these operators");
+    await see(brazil, "2 operators are now on your watch list.");
+    await write("/v1/aeo/authorizations/suspend", { number: numberOf(0), class: "security" });
+    await see(results, "This list may be out of date.");
+    const lines = readFileSync(await saved(brazil, "Export the results (CSV)"), "utf8").split("\r\n");
+    assert.equal(lines.length, 66);
+    assert.match(lines[1] ?? "", /^1,"Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z"$/);
+    assert(lines[2]?.startsWith(`2,"'=${word}`), lines[2]);
+    const proven = await cli("verify", await saved(brazil, "Download the proof"));
+    assert.deepEqual([proven.rows.length, proven.rows[0].eligible], [64, true]);
+    await press(results, "Refresh");
+    await see(results, "2 of 64 entries.");
+  });
+
+  await step("the header counts a watched operator's change, and Today names it until it is dismissed", async () => {
+    const count = brazil.getByRole("link", { name: "1 change of watched operators" });
+    await count.click();
+    const changes = brazil.getByRole("region", { name: "lost or regained" });
+    const first = changes.locator("tbody tr").first().filter({ hasText: names[0] });
+    await see(first, "Suspended");
+    await inspect(brazil, "today-changes");
+    await press(first, /^Dismiss/);
+    await count.waitFor({ state: "detached" });
+    await write("/v1/aeo/authorizations/reinstate", { number: numberOf(0), class: "security" });
+    await see(first, "Valid again");
+    await write("/v1/aeo/authorizations/withdraw", { number: numberOf(1), class: "holder-request" });
+    await see(changes.getByRole("row", { name: names[1] }), "Withdrawn");
+    await press(changes, /^Dismiss all/);
+    await see(changes, "There is no new change");
+    await changes.getByRole("link", { name: "Watch list" }).click();
+    await press(brazil.getByRole("row", { name: numberOf(0) }), "Stop watching");
+    await see(brazil, "You watch 1 operator.");
+    await inspect(brazil, "watch-list");
+  });
+
+  await step("the search marks a similar name, and explains a wrong check digit", async () => {
+    await brazil.goto(`/search?q=Lanaz ${word}`);
+    await see(brazil.getByRole("region", { name: "Similar names" }), names[0] ?? "");
+    await see(brazil, "may still be an AEO");
+    await brazil.goto("/search?q=217770250015");
+    await see(brazil, "The check digit is wrong for UY RUT.");
+  });
+
+  await step("a correction keeps a colleague's change, and a renewal keeps the record", async () => {
+    await brazil.goto(`/operators/uy-dna/${numberOf(1)}`);
+    await brazil.getByRole("button", { name: "Stop watching" }).waitFor();
+    await uruguay.goto(`/operators/uy-dna/${numberOf(1)}`);
+    const dialog = uruguay.getByRole("dialog");
+    await press(uruguay, "Correct the name or address");
+    await dialog.getByLabel("Legal name").fill(`Cueros ${word} S.A.`);
+    const moved = { ...recordOf(1), addresses: [{ kind: "registered", city: "Salto", country: "UY" }] };
+    await write("/v1/records/aeo", { records: [moved] });
+    await press(dialog, "Save the correction");
+    await see(dialog, "Salto, Uruguay");
+    await inspect(uruguay, "operator-correction");
+    await press(dialog, "Save the correction");
+    await uruguay.getByRole("heading", { name: `Cueros ${word} S.A.` }).waitFor();
+
+    await press(uruguay, "Renew");
+    await dialog.getByLabel("Authorization no.").fill(numberOf(2));
+    await press(dialog, "Renew");
+    await see(uruguay.getByRole("region", { name: "Other authorizations" }), numberOf(1));
+    const found = await uruguay.request.get(`/v1/records/aeo?identifier=duns ${dunsOf(1)}`);
+    const renewed = { ...moved, number: numberOf(2), names: [{ kind: "legal", name: `Cueros ${word} S.A.` }] };
+    const records: { record: typeof renewed }[] = (await found.json()).records;
+    assert.deepEqual(records.find((it) => it.record.number === numberOf(2))?.record, renewed);
+    await see(brazil, `Another authorization of this operator is valid and eligible: ${numberOf(2)}`);
+    await inspect(brazil, "operator-renewed");
+  });
+});
