@@ -102,7 +102,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert.equal(lines.length, 66);
     assert.match(lines[1] ?? "", /^1,"Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z"$/);
     assert(lines[2]?.startsWith(`2,"'=${word}`), lines[2]);
-    const proven = await cli("verify", await saved(brazil, "Download the proof"));
+    const [proven] = (await cli("verify", await saved(brazil, "Download the proof"))).proves;
     assert.deepEqual([proven.rows.length, proven.rows[0].eligible], [64, true]);
     await press(results, "Refresh");
     await see(results, "2 of 64 entries.");

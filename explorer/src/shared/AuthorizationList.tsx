@@ -1,9 +1,10 @@
 /** The authorizations that match the filters. */
-import type { ReactElement } from "react";
+import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, type Schemas } from "../api/client";
 import type { operations } from "../api/schema";
 import { useSession } from "../api/session";
 import { isoDay, useText } from "../text";
+import { Note } from "../ui/feedback";
 import { Day, Issuer, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
 import { Eligible, identifierText, OperatorLink, Standing } from "./operators";
@@ -25,59 +26,69 @@ interface Props {
 export function AuthorizationList({ filters, empty, sort = "name", action }: Props): ReactElement {
   const [t, members, { member }] = [useText("operators", "company", "common"), useMembers(), useSession()];
   const check = useText("listCheck", "operators");
+  const [isIndexing, setIndexing] = useState(false);
   const isOwn = filters.member === member;
   return (
-    <List<Row>
-      label={t("authorizations")}
-      queryKey={["authorizations", filters]}
-      nodeSorts
-      initialSort={sort}
-      rowKey={(it) => `${it.member}/${it.number}`}
-      exportAs="authorizations"
-      exportHint={t("namesReported")}
-      empty={empty}
-      load={async (cursor, forExport, order) => {
-        const query = { ...filters, ...(order as Query), cursor, limit: forExport && MAX_PAGE };
-        const { authorizations, ...page } = await ok(api.GET("/v1/aeo/register", { params: { query } }));
-        // An export would lack names without saying so.
-        if (forExport && page.indexing) throw new ApiError("index-incomplete", "", "", true);
-        return { rows: authorizations, next: page.next, total: page.total, changes_ms: page.changes_ms };
-      }}
-      columns={[
-        {
-          title: t("operator"),
-          sort: "name",
-          text: (it) => it.name,
-          cell: (it) => <OperatorLink of={it} name={it.name} />,
-        },
-        {
-          title: t("status"),
-          sort: "standing",
-          text: (it) => [t.code("standing", it.standing), members.left(it.member)].filter(Boolean).join(". "),
-          cell: (it) => <Standing standing={it.standing} />,
-        },
-        { title: t("since"), sort: "since", text: (it) => isoDay(it.since_ms), cell: (it) => <Day at={it.since_ms} /> },
-        !isOwn && {
-          title: t("eligible"),
-          text: (it) => (it.eligible ? t("yes") : `${t("no")}. ${check.code("reason", it.reason)}`),
-          cell: (it) => <Eligible of={it} />,
-        },
-        { title: t("issuer"), sort: "member", text: (it) => it.member, cell: (it) => <Issuer id={it.member} /> },
-        { title: t("number"), sort: "number", text: (it) => it.number, cell: (it) => <code>{it.number}</code> },
-        {
-          title: t("identifier"),
-          text: (it) => it.identifier && identifierText(it.identifier),
-          cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code>,
-        },
-        { title: t("types"), text: (it) => it.types.join(", ") },
-        {
-          title: t("validUntil"),
-          sort: "valid-until",
-          text: (it) => it.valid_until,
-          cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
-        },
-        action !== undefined && { title: t("actions"), cell: action },
-      ]}
-    />
+    <>
+      {isIndexing && <Note tone="suspended">{t("namesPending")}</Note>}
+      <List<Row>
+        label={t("authorizations")}
+        queryKey={["authorizations", filters]}
+        nodeSorts
+        initialSort={sort}
+        rowKey={(it) => `${it.member}/${it.number}`}
+        exportAs="authorizations"
+        exportHint={t("namesReported")}
+        empty={empty}
+        load={async (cursor, forExport, order) => {
+          const query = { ...filters, ...(order as Query), cursor, limit: forExport && MAX_PAGE };
+          const { authorizations, ...page } = await ok(api.GET("/v1/aeo/register", { params: { query } }));
+          // An export would lack names without saying so.
+          if (forExport && page.indexing) throw new ApiError("index-incomplete", "", "", true);
+          if (!forExport) setIndexing(page.indexing);
+          return { rows: authorizations, next: page.next, total: page.total, changes_ms: page.changes_ms };
+        }}
+        columns={[
+          {
+            title: t("operator"),
+            sort: "name",
+            text: (it) => it.name,
+            cell: (it) => <OperatorLink of={it} name={it.name} />,
+          },
+          {
+            title: t("status"),
+            sort: "standing",
+            text: (it) => [t.code("standing", it.standing), members.left(it.member)].filter(Boolean).join(". "),
+            cell: (it) => <Standing standing={it.standing} />,
+          },
+          {
+            title: t("since"),
+            sort: "since",
+            text: (it) => isoDay(it.since_ms),
+            cell: (it) => <Day at={it.since_ms} />,
+          },
+          !isOwn && {
+            title: t("eligible"),
+            text: (it) => (it.eligible ? t("yes") : `${t("no")}. ${check.code("reason", it.reason)}`),
+            cell: (it) => <Eligible of={it} />,
+          },
+          { title: t("issuer"), sort: "member", text: (it) => it.member, cell: (it) => <Issuer id={it.member} /> },
+          { title: t("number"), sort: "number", text: (it) => it.number, cell: (it) => <code>{it.number}</code> },
+          {
+            title: t("identifier"),
+            text: (it) => it.identifier && identifierText(it.identifier),
+            cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code>,
+          },
+          { title: t("types"), text: (it) => it.types.join(", ") },
+          {
+            title: t("validUntil"),
+            sort: "valid-until",
+            text: (it) => it.valid_until,
+            cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : t("noEnd")),
+          },
+          action !== undefined && { title: t("actions"), cell: action },
+        ]}
+      />
+    </>
   );
 }
