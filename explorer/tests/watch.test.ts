@@ -73,6 +73,9 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     await see(row("217770250015"), "The check digit is wrong for UY RUT.");
     await see(row("Lanaz"), "Unconfirmed");
     assert.equal(await brazil.locator("main img").count(), 0);
+    await press(results, "Next");
+    await see(row(dunsOf(1)), "Identifier");
+    await press(results, "1 Unconfirmed");
     await inspect(brazil, "list-check");
   });
 

@@ -19,7 +19,7 @@ interface Props {
   filters: Pick<Query, "member" | "standing" | "role" | "ends_within_days" | "effective" | "watched">;
   empty: string;
   sort?: Query["sort"];
-  /** The cell of a last column. */
+  /** The cell of a last column, which takes the place of the types and the last day. */
   action?: (row: Row) => ReactElement;
 }
 
@@ -79,8 +79,8 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
             text: (it) => it.identifier && identifierText(it.identifier),
             cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code>,
           },
-          { title: t("types"), text: (it) => it.types.join(", ") },
-          {
+          !action && { title: t("types"), text: (it) => it.types.join(", ") },
+          !action && {
             title: t("validUntil"),
             sort: "valid-until",
             text: (it) => it.valid_until,

@@ -1,6 +1,7 @@
 /** The issuer's changes of an authorization's status. */
 import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas, WAIT } from "../../api/client";
+import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { announce } from "../../ui/feedback";
@@ -43,6 +44,11 @@ export function Changes({
   const close = (): void => setOpen(undefined);
   if (!can("officer")) return null;
   const isOpen = OFFERED[authorization.standing]?.includes("amend");
+  function renew(): void {
+    // The new record is a copy, and must have a correction that was made since the page was opened.
+    void refresh("details-record");
+    setForm("renew");
+  }
   function extend(): void {
     setForm(undefined);
     setOpen("amend");
@@ -50,7 +56,7 @@ export function Changes({
   return (
     <Actions>
       {details !== undefined && (!isOpen || authorization.valid_until) && (
-        <Button onClick={() => setForm("renew")}>{company("renew")}</Button>
+        <Button onClick={renew}>{company("renew")}</Button>
       )}
       {OFFERED[authorization.standing]?.map((change) => (
         <Button

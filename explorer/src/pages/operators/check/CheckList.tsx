@@ -8,7 +8,7 @@ import { useText } from "../../../text";
 import { Button, Field, Input, Select, TextArea } from "../../../ui/fields";
 import { FileDrop } from "../../../ui/FileDrop";
 import { Form } from "../../../ui/forms";
-import { Row, Stack } from "../../../ui/layout";
+import { Row } from "../../../ui/layout";
 import { useDraft, useFilters } from "../../../ui/state";
 import css from "./check.module.css";
 import { CHECKED, kept, MAX_ENTRIES } from "./checking";
@@ -134,7 +134,7 @@ function Column(props: { reading: Reading; value?: string; onChange: (column: st
   const example = (samples: string[]): string => (samples[0] ? ` (${samples[0].slice(0, 30)})` : "");
   const value = props.value ?? (problem ? "" : (fields[0]?.column ?? ""));
   return (
-    <Stack>
+    <>
       {(problem ?? columns.length > 1) && (
         <Row>
           <Select
@@ -150,6 +150,6 @@ function Column(props: { reading: Reading; value?: string; onChange: (column: st
       )}
       {heading_line > 0 && <small>{t("heading", { line: heading_line })}</small>}
       <Notices notices={notices} />
-    </Stack>
+    </>
   );
 }

@@ -170,11 +170,11 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
     <ul className={css.candidates}>
       {candidates.map((it) => (
         <li key={`${it.member}/${it.number}`}>
-          <span>
+          <div>
             <Company of={it} />
-          </span>
-          <Member id={it.member} />
-          <Standing standing={it.standing} />
+            {it.identifier && <code className={css.number}>{identifierText(it.identifier)}</code>}
+            <Member id={it.member} /> · <Standing standing={it.standing} />
+          </div>
           <Button
             aria-label={`${t("pick")}: ${it.name ?? ""} ${it.number}`}
             aria-disabled={pick.isPending}
