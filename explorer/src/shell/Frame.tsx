@@ -8,6 +8,7 @@ import { Ring } from "../proof/Ring";
 import { useText } from "../text";
 import { ErrorNote, Loading } from "../ui/feedback";
 import { Button } from "../ui/fields";
+import { isReturning } from "../ui/history";
 import { NotFound, Page } from "../ui/layout";
 import { useMembers } from "../ui/marks";
 import { Outdated } from "../ui/Outdated";
@@ -16,6 +17,7 @@ import { SectionPage } from "./SectionPage";
 import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
 import { type PendingSeal, StuckSeal } from "./StuckSeal";
+import { WatchCount } from "./WatchCount";
 
 const POLL_MS = 5_000;
 
@@ -49,7 +51,7 @@ export function Frame(): ReactElement {
   const { connection, seal } = useConnection();
   const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
-  useEffect(() => void scrollTo(0, 0), [path]);
+  useEffect(() => void (isReturning() || scrollTo(0, 0)), [path]);
   return (
     <div className={css.frame}>
       <header className={css.masthead}>
@@ -68,6 +70,7 @@ export function Frame(): ReactElement {
           </span>
         </Link>
         <SearchBox />
+        <WatchCount />
         <span className={css.connection} data-state={connection}>
           {t(`state.${connection}`)}
         </span>
