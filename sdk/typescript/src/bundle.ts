@@ -121,7 +121,7 @@ function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"])
 }
 
 /** The body of an undamaged file. */
-function readFile(file: Uint8Array): Uint8Array {
+export function readFile(file: Uint8Array): Uint8Array {
   if (file.length > LARGEST) throw new Refused("malformed", `the file is larger than ${LARGEST} bytes`);
   return decode(
     file,

@@ -1,5 +1,6 @@
 /** Proofs as the text of a QR code: a prefix, then Base45 (RFC 9285). */
-import { Refused } from "./refused.js";
+import { readFile } from "./bundle.js";
+import { BrokenScan, Refused, unlessRefused } from "./refused.js";
 
 const PREFIX = "PRECINTO:";
 const ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ $%*+-./:";
@@ -15,13 +16,27 @@ export function toQrText(proof: Uint8Array): string {
   return text;
 }
 
+/** Cuts the text of a proof into the texts of several QR codes, each of at most `capacity` characters. */
+export function toQrTexts(proof: Uint8Array, capacity: number): string[] {
+  if (!(capacity >= 1)) throw new RangeError("the capacity of a QR code must be at least 1");
+  const [text, parts] = [toQrText(proof), [] as string[]];
+  for (let start = 0, end; start < text.length; start = end) {
+    end = start + capacity;
+    // Scanners trim their text, so a cut must not touch a space.
+    while (end > start + 1 && text.slice(end - 1, end + 1).includes(" ")) end -= 1;
+    parts.push(text.slice(start, end));
+  }
+  return parts;
+}
+
 /**
- * Returns the proof in a scanned text, or null if the text does not start with the prefix.
+ * Returns the proof in a scanned text, or null if the text does not start with the prefix. Line breaks, which
+ * separate the texts of several codes, are ignored.
  *
  * @throws {Refused} if the rest is not valid Base45
  */
 export function fromQrText(scanned: string): Uint8Array | null {
-  const text = scanned.trim();
+  const text = scanned.trim().replace(/[\r\n]/g, "");
   if (!text.startsWith(PREFIX)) return null;
   const bytes: number[] = [];
   for (let at = PREFIX.length; at < text.length; at += 3) {
@@ -36,4 +51,18 @@ export function fromQrText(scanned: string): Uint8Array | null {
     bytes.push(...(digits.length === 3 ? [value >> 8, value & 255] : [value]));
   }
   return Uint8Array.from(bytes);
+}
+
+/**
+ * Returns the proof in a file of scanned text, and any other file unchanged.
+ *
+ * @throws {BrokenScan} if a code is missing, repeated, misread or out of order
+ */
+export function unscanned(file: Uint8Array): Uint8Array {
+  const text = new TextDecoder().decode(file).trim();
+  // Only the first code has the prefix. Without that code, the alphabet identifies the text.
+  if (!text.startsWith(PREFIX) && (text === "" || /[^0-9A-Z $%*+\-./:\r\n]/.test(text))) return file;
+  const proof = unlessRefused(() => fromQrText(text));
+  if (proof === null || unlessRefused(() => readFile(proof)) === null) throw new BrokenScan();
+  return proof;
 }

@@ -38,6 +38,16 @@ export class NeedsSeals extends Refused {
   }
 }
 
+/** The refusal of scanned text that is not one whole proof. */
+export class BrokenScan extends Refused {
+  constructor() {
+    super(
+      "damaged",
+      "the scanned text is not a whole proof; scan each QR code once, in the order of their numbers",
+    );
+  }
+}
+
 /** Returns the result of `read`, or null if `read` refuses its input. */
 export function unlessRefused<T>(read: () => T): T | null {
   try {
