@@ -1,16 +1,22 @@
 /** Builds the verifying page: one HTML file that needs nothing else, dist/verify.html. */
 import { createHash } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { buildSync } from "esbuild";
 
 /** From where this file is when it is compiled. */
 const PACKAGE = new URL("../../", import.meta.url);
 
+const LOCALES = new URL("page/locales/", PACKAGE);
+const locales = readdirSync(LOCALES)
+  .sort()
+  .map((name) => [name.replace(/\.json$/, ""), JSON.parse(readFileSync(new URL(name, LOCALES), "utf8"))]);
+
 function bundled(entry: string): string {
   const { outputFiles } = buildSync({
     absWorkingDir: fileURLToPath(PACKAGE),
     entryPoints: [entry],
+    define: { LOCALES: JSON.stringify(Object.fromEntries(locales)) },
     bundle: true,
     minify: true,
     write: false,

@@ -15,7 +15,7 @@ import {
   type Transition,
 } from "../src/index.js";
 import { element, facts } from "./dom.js";
-import { ACTIONS, day, list, standing, time, TYPES } from "./words.js";
+import { day, list, member, period, scope, t, time } from "./words.js";
 
 /** The two times of a question: how things stood then, and as it was known when. */
 export interface Times {
@@ -26,16 +26,22 @@ export interface Times {
 export function transaction(it: ProvenTransaction): HTMLElement {
   return element(
     "article",
-    element("h3", `${it.member}: ${it.method}`),
+    element("h3", `${member(it.member)}: ${it.method}`),
     it.rejected === null
-      ? element("p.standing.valid", "Committed")
-      : element("p.standing.ended", "Rejected: nothing was changed"),
+      ? element("p.standing.valid", t("committed"))
+      : element("p.standing.ended", t("rejected")),
     facts(
-      ["Recorded at", `${time(it.timeMs)}, in block ${it.height}`],
-      ["Reason for rejection", it.rejected],
-      ["Signed by", it.onBehalf ? `a node, on behalf of its ${it.onBehalf.role}` : list(it.roles)],
-      ["Contract", it.contract],
-      ["Transaction", element("code", it.transaction)],
+      [t("recorded"), time(it.timeMs)],
+      [t("block"), `${it.height}`],
+      [t("rejection"), it.rejected],
+      [
+        t("signer"),
+        it.onBehalf
+          ? t("onBehalf", { role: t(`accountRole.${it.onBehalf.role}`) })
+          : list(it.roles.map((role) => t(`accountRole.${role}`))),
+      ],
+      [t("contract"), it.contract],
+      [t("transaction"), element("code", it.transaction)],
     ),
   );
 }
@@ -50,37 +56,46 @@ export function listing(
   if (movements !== null) return crossings(movements, times);
   if (table !== null) return tableVersions(table);
   if (authorizations === null) return other(prefix, records);
-  const { operator, member, number, found } = authorizations;
-  const scope = [
-    `${number ? ` ${number}` : ""} issued by ${member ?? "any administration"} for `,
-    ...(operator ? ["the operator with the tag ", element("code", operator)] : ["any operator"]),
-  ];
+  const { operator, member: issuer, number, found } = authorizations;
+  const subject = facts(
+    operator ? [t("tag"), element("code", operator)] : [t("operator"), t("anyOperator")],
+    [t("issuer"), issuer ? member(issuer) : t("anyMember")],
+    [t("number"), number],
+  );
   if (found.length === 0) {
     return element(
       "article",
-      element("h3", "No authorization"),
-      element("p.standing.ended", "No such authorization was ever recorded"),
-      element("p", "The ledger has no authorization", ...scope, "."),
+      element("h3", t("noAuthorization")),
+      element("p.standing.ended", t("neverAuthorized")),
+      subject,
     );
   }
   return element(
     "section",
-    element("p", "All authorizations", ...scope, " (complete list):"),
+    element("p", t("allAuthorizations")),
+    subject,
     ...found.map((it) => authorization(it, times)),
   );
 }
 
 /** What everybody may know of a record that its owner keeps. */
-function version({ member, id, number, facts: known, recordedMs, withdrawn }: RecordVersion): HTMLElement {
+function version({
+  member: owner,
+  id,
+  number,
+  facts: known,
+  recordedMs,
+  withdrawn,
+}: RecordVersion): HTMLElement {
   const named = Object.entries(known).map(([name, fact]): [string, string] => [
     name,
     Array.isArray(fact) ? list(fact) : `${fact}`,
   ]);
   return element(
     "article",
-    element("h3", `Record of ${member}, version ${number}`),
-    facts(["Recorded at", time(recordedMs)], ["Withdrawn", withdrawn], ...named, [
-      "Record",
+    element("h3", t("recordOf", { member: member(owner), number })),
+    facts([t("recorded"), time(recordedMs)], [t("withdrawn"), withdrawn], ...named, [
+      t("record"),
       element("code", id),
     ]),
   );
@@ -96,33 +111,30 @@ function issued(
   if (found.length === 0) {
     return element(
       "article",
-      element("h3", "No document"),
-      element("p.standing.ended", "No such document was ever issued"),
-      facts(["SHA-256 of the file", digest && element("code", digest)]),
+      element("h3", t("noDocument")),
+      element("p.standing.ended", t("neverIssued")),
+      facts([t("digest"), digest && element("code", digest)]),
     );
   }
   const articles = found.map((last, index) => {
     const history = records[index]?.entries;
     const it = history ? documentAt(history, times.effectiveMs, times.knownMs) : last;
-    if (it === null)
-      return element("article", element("p.standing.ended", "The document was not yet recorded"));
+    if (it === null) return element("article", element("p.standing.ended", t("notYetRecorded")));
     const status = documentStanding(it, history ? times.effectiveMs : provenMs);
     return element(
       "article",
-      element("h3", `Document (${it.kind}), issued by ${it.issuer}`),
-      element(
-        `p.standing.${status === "valid" ? "valid" : "ended"}`,
-        `Status: ${status.replaceAll("-", " ")}`,
-      ),
-      ...(last.status === it.status ? [] : [element("p.standing.ended", `Later ${last.status}`)]),
+      element("h3", t("document", { kind: t(`kind.${it.kind}`), member: member(it.issuer) })),
+      element(`p.standing.${status === "valid" ? "valid" : "ended"}`, t(`document.${status}`)),
+      ...(last.status === it.status
+        ? []
+        : [element("p.standing.ended", t("later", { status: t(`document.${last.status}`) }))]),
       facts(
-        ["SHA-256 of the file", element("code", it.digest)],
-        ["Issued at", time(it.issuedMs)],
-        ["Valid from", day(it.validFrom)],
-        ["Valid until", it.validUntil === null ? null : day(it.validUntil)],
-        ["Holder", it.title?.holder ? element("code", it.title.holder) : null],
-        ["Reason for revocation", it.reason],
-        ["Replaced by", it.replacedBy && element("code", it.replacedBy)],
+        [t("digest"), element("code", it.digest)],
+        [t("issuedAt"), time(it.issuedMs)],
+        [t("validity"), period(it.validFrom, it.validUntil)],
+        [t("holder"), it.title?.holder ? element("code", it.title.holder) : null],
+        [t("revocation"), it.reason && t(`revocation.${it.reason}`)],
+        [t("replacedBy"), it.replacedBy && element("code", it.replacedBy)],
       ),
     );
   });
@@ -133,18 +145,18 @@ function crossings({ digest, found }: Movements, { knownMs }: Times): HTMLElemen
   const known = found.filter((it) => it.recordedMs <= knownMs);
   return element(
     "article",
-    element("h3", known.length > 0 ? "Movements under the carnet" : "No movements under the carnet"),
-    facts(["SHA-256 of the file", element("code", digest)]),
+    element("h3", known.length > 0 ? t("movements") : t("noMovements")),
+    facts([t("digest"), element("code", digest)]),
     ...known.flatMap((it) => [
-      element("h4", `${it.number}. ${it.movement} at ${it.member}`),
+      element("h4", `${it.number}. ${t(`movement.${it.movement}`)}, ${member(it.member)}`),
       facts(
         [
-          "Cancelled at",
+          t("cancelledAt"),
           it.cancelledMs !== null && it.cancelledMs <= knownMs ? time(it.cancelledMs) : null,
         ],
-        ["Date", `${day(it.day)}${it.late ? " (late: after the carnet’s last day)" : ""}`],
-        ["Goods", list(it.goods.map(({ item, pieces }) => `${pieces} of item ${item}`))],
-        ["Voucher", it.voucher?.toString() ?? null],
+        [t("date"), it.late ? t("late", { day: day(it.day) }) : day(it.day)],
+        [t("goods"), list(it.goods.map((goods) => t("pieces", goods)))],
+        [t("voucher"), it.voucher?.toString() ?? null],
       ),
     ]),
   );
@@ -153,30 +165,30 @@ function crossings({ digest, found }: Movements, { knownMs }: Times): HTMLElemen
 function tableVersions({ owner, name, versions }: TableHistory): HTMLElement {
   return element(
     "article",
-    element("h3", owner ? `Table ${name} of ${owner}` : `Common table ${name}`),
-    element("p", versions.length > 0 ? "All versions (complete list):" : "No version was ever published."),
+    element("h3", owner ? t("table", { name, member: member(owner) }) : t("commonTable", { name })),
+    element("p", versions.length > 0 ? t("allVersions") : t("noVersions")),
     ...versions.flatMap((it) => [
       element("h4", it.label),
       facts(
-        ["Effective from", day(it.effective)],
-        ["Published at", time(it.publishedMs)],
-        ["Withdrawn", it.withdrawn && `${time(it.withdrawn.recordedMs)} (${it.withdrawn.reason})`],
-        ["SHA-256 of the file", element("code", it.digest)],
+        [t("effectiveFrom"), day(it.effective)],
+        [t("publishedAt"), time(it.publishedMs)],
+        [t("withdrawn"), it.withdrawn && `${time(it.withdrawn.recordedMs)} (${it.withdrawn.reason})`],
+        [t("digest"), element("code", it.digest)],
       ),
     ]),
   );
 }
 
 /** Fields that the owner of a record showed. */
-export function disclosed({ version: { member, number }, disclosure }: Disclosed): HTMLElement {
+export function disclosed({ version: { member: owner, number }, disclosure }: Disclosed): HTMLElement {
   const fields = [...disclosure.fields].map(([pointer, value]): [string, string] => [
     pointer,
     typeof value === "string" ? value : JSON.stringify(value),
   ]);
   return element(
     "article",
-    element("h3", `Disclosed fields, version ${number}`),
-    element("p", `${member} recorded these values in that version of the record:`),
+    element("h3", t("disclosed", { number })),
+    element("p", t("disclosedBy", { member: member(owner) })),
     facts(...fields),
   );
 }
@@ -184,40 +196,37 @@ export function disclosed({ version: { member, number }, disclosure }: Disclosed
 function authorization(it: Authorization, { effectiveMs, knownMs }: Times): HTMLElement {
   const stood = it.standing(effectiveMs, knownMs);
   const { terms } = stood ?? (it.history[0] as Transition);
-  const until = terms.validUntil === null ? ", with no end date" : ` to ${day(terms.validUntil)}`;
+  const status = stood
+    ? t(`stood.${stood.standing}`, { time: time(stood.sinceMs) })
+    : t("stood.unrecorded");
   const known = it.history.filter(({ recordedMs }) => recordedMs <= knownMs);
   return element(
     "article",
-    element("h3", `${it.number}, issued by ${it.member}`),
-    element(`p.standing.${stood?.standing === "valid" ? "valid" : "ended"}`, standing(stood)),
+    element("h3", t("authorization", { number: it.number, member: member(it.member) })),
+    element(`p.standing.${stood?.standing === "valid" ? "valid" : "ended"}`, status),
     facts(
-      ["Operator", terms.identifier?.join(" ") ?? element("code", it.operator)],
-      ["Validity", `from ${day(it.validFrom)}${until}`],
-      ["Scope", `${list(terms.types.map((type) => TYPES[type]))}, as ${list(terms.roles)}`],
-      ["Consent to benefits abroad", terms.consent ? "yes" : "no"],
+      [t("operator"), terms.identifier?.join(" ") ?? element("code", it.operator)],
+      [t("validity"), period(it.validFrom, terms.validUntil)],
+      [t("scope"), scope(terms)],
+      [t("consent"), terms.consent ? t("yes") : t("no")],
     ),
-    element("h4", "History"),
-    facts(...known.map((change): [string, string] => [ACTIONS[change.action], transition(change)])),
+    element("h4", t("history")),
+    facts(...known.map((change): [string, string] => [t(`action.${change.action}`), transition(change)])),
   );
 }
 
 function transition({ effectiveMs, recordedMs, reason, reference }: Transition): string {
-  const why = [reason, reference].filter(Boolean).join(", ");
-  const recorded = recordedMs === effectiveMs ? "" : `, recorded ${time(recordedMs)}`;
-  return `from ${time(effectiveMs)}${recorded}${why && ` (${why})`}`;
+  const why = [reason && t(`class.${reason}`), reference].filter(Boolean).join(", ");
+  const times = { time: time(effectiveMs), recorded: time(recordedMs) };
+  return `${t(recordedMs === effectiveMs ? "since" : "recordedLater", times)}${why && ` (${why})`}`;
 }
 
 /** Records that this page has no words for. */
 function other(prefix: Uint8Array, records: StateRecord[]): HTMLElement {
-  const found = `The ledger has ${records.length} record(s) under the key `;
   return element(
     "article",
-    element("h3", "Other records"),
-    element("p", found, element("code", toHex(prefix)), "."),
-    element(
-      "p.hint",
-      "If these records belong to a contract that was installed after your trust file or genesis was created, ",
-      "request a current trust file from a member administration.",
-    ),
+    element("h3", t("otherRecords")),
+    facts([t("key"), element("code", toHex(prefix))], [t("recordCount"), `${records.length}`]),
+    element("p.hint", t("unknownContract")),
   );
 }

@@ -1,32 +1,58 @@
 /** The answer: what is proven, by whom, as of when, and what is not; or why the file is refused. */
-import { benefits, NeedsSeals, type Proven, type Refused, toHex } from "../src/index.js";
+import {
+  benefits,
+  BrokenScan,
+  NeedsSeals,
+  type Proven,
+  type ProvenList,
+  Refused,
+  toHex,
+} from "../src/index.js";
 import { aliases, arrangement, benefit } from "./benefit.js";
 import { disclosed, listing, type Times, transaction } from "./claims.js";
 import { element, facts } from "./dom.js";
-import { list, REFUSALS, time } from "./words.js";
+import { checkedList } from "./list.js";
+import { type Key, list, member, t, time } from "./words.js";
+
+type Head = Omit<Proven, "claims" | "disclosed">;
 
 export function refusal(error: Refused): HTMLElement {
-  const reason = error instanceof NeedsSeals ? "needs-seals" : error.reason;
-  const [meaning, advice] = REFUSALS[reason];
+  // In these two cases the proof may be genuine.
+  const lacks = error instanceof NeedsSeals ? "needs-seals" : error instanceof BrokenScan && "scan";
+  const cause = lacks || error.reason;
+  const advice = cause === "malformed" || cause === "signatures" || cause === "unproven" ? "forged" : cause;
   return element(
     "section.verdict.refused",
-    element("h2", reason === "needs-seals" ? "Current trust file needed" : "Refused"),
-    element(
-      "p.lead",
-      `This file ${reason === "needs-seals" ? "is not verified" : "proves nothing"}. ${meaning}`,
-    ),
-    element("p", advice),
-    element("p.hint", `Details: ${error.message}.`),
+    element("h2", t(lacks ? `refused.${lacks}` : "refused")),
+    element("p.lead", `${t(lacks ? "notVerified" : "provesNothing")} ${t(`cause.${cause}`)}`),
+    element("p", t(`advice.${advice}`)),
+    details(error),
+  );
+}
+
+/** The library's own message, which is in English. */
+export function details(error: unknown): HTMLElement {
+  const message = element("span", `${error instanceof Refused ? error.message : error}.`);
+  message.lang = "en";
+  return element("p.hint", `${t("details")} `, message);
+}
+
+export function listAnswer(proven: ProvenList): HTMLElement {
+  return element(
+    "section",
+    ...verdict(proven, t("list.genuine"), false),
+    checkedList(proven),
+    limits(proven, ["list.limit.tie", "list.limit.reading", "list.limit.complete"]),
   );
 }
 
 export function answer(proven: Proven): HTMLElement {
-  const { claims, epoch, signedBy, timeMs } = proven;
+  const { claims, timeMs } = proven;
   const present = { effectiveMs: timeMs, knownMs: timeMs };
   const said = element("div", ...say(proven, present));
   said.ariaLive = "polite";
   const asked = (times: Times): void => {
-    const when = `Status on ${time(times.effectiveMs)}, according to data recorded by ${time(times.knownMs)}:`;
+    const when = t("asked", { effective: time(times.effectiveMs), known: time(times.knownMs) });
     said.replaceChildren(element("p.asked", when), ...say(proven, times));
   };
   const hasHistory = claims.some(
@@ -36,42 +62,32 @@ export function answer(proven: Proven): HTMLElement {
   );
   return element(
     "section",
-    element(
-      hasArrangement(proven) || notices(proven).length > 0 ? "div.verdict" : "div.verdict.genuine",
-      element("h2", "Genuine"),
-      element(
-        "p.lead",
-        `${list(signedBy.map(({ member }) => member))} signed the ledger's content as of ${time(timeMs)}:`,
-      ),
-    ),
-    ...(epoch > 0n ? [recovered(epoch)] : []),
-    ...notices(proven).map((it) => element("p.problem", it)),
+    ...verdict(proven, t("genuine"), !hasArrangement(proven)),
     ...(hasHistory ? [question(Number(timeMs), asked)] : []),
     said,
-    limits(proven),
+    limits(proven, claims.some(({ kind }) => kind === "listing") ? ["limit.tag"] : []),
   );
 }
 
-function notices({ signersReplaced, removals }: Proven): string[] {
-  const members = [...removals].map(([member, removal]) =>
+/** @param isResult whether genuineness is the result, so that the verdict is green unless it needs a warning */
+function verdict(head: Head, title: string, isResult: boolean): HTMLElement[] {
+  const { epoch, signedBy, signersReplaced, removals, timeMs } = head;
+  const notices = [...removals].map(([id, removal]) =>
     removal === "unproven"
-      ? `This file does not show that ${member} is still a member of the network. Request a new proof.`
-      : `${member} left the network on ${time(removal)}.`,
+      ? t("memberUnproven", { member: member(id) })
+      : t("memberLeft", { member: member(id), time: time(removal) }),
   );
-  if (signersReplaced === null) return members;
-  const replaced = `The signers of this proof were replaced on ${time(signersReplaced.timeMs)}.`;
+  if (signersReplaced) notices.unshift(t("signersReplaced", { time: time(signersReplaced.timeMs) }));
+  const members = list(signedBy.map((it) => member(it.member)));
   return [
-    `${replaced} Retired keys could backdate a proof. For current data, request a new proof.`,
-    ...members,
+    element(
+      isResult && notices.length === 0 ? "div.verdict.genuine" : "div.verdict",
+      element("h2", title),
+      element("p.lead", t("signedBy", { members, time: time(timeMs) })),
+    ),
+    ...(epoch > 0n ? [element("p", t("recovered", { epoch }))] : []),
+    ...notices.map((it) => element("p.problem", it)),
   ];
-}
-
-function recovered(epoch: bigint): HTMLElement {
-  return element(
-    "p",
-    `Epoch ${epoch}: the administrations recovered this network after a loss of nodes. `,
-    "Transactions acknowledged just before a recovery may be missing.",
-  );
 }
 
 function hasArrangement({ claims }: Proven): boolean {
@@ -80,7 +96,7 @@ function hasArrangement({ claims }: Proven): boolean {
 
 function say(proven: Proven, times: Times): HTMLElement[] {
   const { claims, disclosed: fields, timeMs } = proven;
-  if (claims.length === 0) return [element("p", "This file proves only that this ledger exists.")];
+  if (claims.length === 0) return [element("p", t("onlyLedger"))];
   const said = claims.flatMap((it) => {
     if (it.kind === "transaction") return transaction(it);
     if (it.formerMember) return [];
@@ -90,11 +106,7 @@ function say(proven: Proven, times: Times): HTMLElement[] {
   if (fields !== null) said.push(disclosed(fields));
   const decisions = benefits(proven, times).map(benefit);
   if (decisions.length === 0) return said;
-  const note = element(
-    "p",
-    "The result follows from these records. A valid authorization alone gives no benefit.",
-  );
-  return [...decisions, element("section.inputs", note, ...said)];
+  return [...decisions, element("section.inputs", element("p", t("inputs")), ...said)];
 }
 
 /** Asks how things stood at another time than that of the proof, `latest`. */
@@ -114,27 +126,18 @@ function question(latest: number, ask: (times: Times) => void): HTMLElement {
   const known = input();
   return element(
     "details",
-    element("summary", "Show the status at another time"),
-    element("label", "Status on (UTC)", effective),
-    element("label", "according to data recorded by (UTC)", known),
+    element("summary", t("otherTime")),
+    element("label", t("effective"), effective),
+    element("label", t("known"), known),
   );
 }
 
-function limits(proven: Proven): HTMLElement {
-  const { claims, height, root, timeMs } = proven;
-  const tags = element(
-    "li",
-    "Which company a tag identifies. The administrations can determine this from the company’s identifier.",
-  );
+function limits({ height, root, timeMs }: Head, more: Key[]): HTMLElement {
+  const texts = [t("limit.later", { time: time(timeMs) }), t("limit.true"), ...more.map((it) => t(it))];
   return element(
     "section.limits",
-    element("h3", "What this does not prove"),
-    element(
-      "ul",
-      element("li", `Anything recorded after ${time(timeMs)}. For current data, request a new proof.`),
-      element("li", "That a record is true. It proves only that the named administration recorded it."),
-      ...(claims.some(({ kind }) => kind === "listing") ? [tags] : []),
-    ),
-    facts(["Block", `${height}`], ["Log root hash", element("code", toHex(root))]),
+    element("h3", t("limits")),
+    element("ul", ...texts.map((it) => element("li", it))),
+    facts([t("block"), `${height}`], [t("root"), element("code", toHex(root))]),
   );
 }

@@ -1,79 +1,68 @@
-/** Times, lists and refusals in plain words. */
-import type { Action, Reason, Standing } from "../src/index.js";
+/** The page's language: messages, times, lists and the names of members. */
+import type { Terms } from "../src/index.js";
+import type English from "./locales/en.json";
+
+export type Key = keyof typeof English;
+type Messages = Record<Key, string>;
+
+/** The files of `locales/` by language tag. `build.ts` inserts them. */
+declare const LOCALES: Record<string, Messages> & { en: Messages };
 
 const DAY_MS = 86_400_000;
-const TIME = new Intl.DateTimeFormat("en-GB", { dateStyle: "long", timeStyle: "short", timeZone: "UTC" });
-const DAY = new Intl.DateTimeFormat("en-GB", { dateStyle: "long", timeZone: "UTC" });
-const LIST = new Intl.ListFormat("en-GB");
+
+export const languages = Object.entries(LOCALES).map(([tag, it]) => ({ tag, name: it["language.name"] }));
+
+let messages = LOCALES.en;
+let countries: ReadonlyMap<string, string> = new Map();
+
+/** Selects the first of these languages that the page has, or else English, and returns its tag. */
+export function setLanguage(wanted: readonly string[]): string {
+  const tags = wanted.flatMap((it) => [it, it.split("-")[0] as string]);
+  const tag = tags.find((it) => languages.some(({ tag }) => tag === it)) ?? "en";
+  messages = LOCALES[tag] as Messages;
+  return tag;
+}
+
+export function setCountries(byMember: ReadonlyMap<string, string>): void {
+  countries = byMember;
+}
+
+/** Returns a message, with each `{name}` replaced by its value. */
+export function t(key: Key, values: Record<string, string | number | bigint> = {}): string {
+  return messages[key].replace(/\{(\w+)\}/g, (_, name: string) => String(values[name]));
+}
+
+const locale = (): string => messages["language.locale"];
 
 /** Dates end in the year 275760; ledgers may say anything. */
-function format(formatter: Intl.DateTimeFormat, ms: number): string {
+function format(ms: number, options: Intl.DateTimeFormatOptions): string {
+  if (Math.abs(ms) > 8.64e15) return t("outOfRange");
+  const text = new Date(ms).toLocaleString(locale(), { dateStyle: "long", timeZone: "UTC", ...options });
   // The day stays with its month.
-  return Math.abs(ms) <= 8.64e15 ? formatter.format(ms).replace(" ", "\u00a0") : "a date out of range";
+  return text.replace(" ", "\u00a0");
 }
 
-export function time(ms: bigint): string {
-  return `${format(TIME, Number(ms))} UTC`;
+export const time = (ms: bigint): string => `${format(Number(ms), { timeStyle: "short" })} UTC`;
+export const day = (days: number): string => format(days * DAY_MS, {});
+export const count = (value: number): string => value.toLocaleString(locale());
+export const list = (items: Iterable<string>): string => new Intl.ListFormat(locale()).format(items);
+
+export function period(from: number, until: number | null): string {
+  return until === null
+    ? t("openPeriod", { from: day(from) })
+    : t("period", { from: day(from), until: day(until) });
 }
 
-export function day(days: number): string {
-  return format(DAY, days * DAY_MS);
+export function scope({ types, roles }: Pick<Terms, "types" | "roles">): string {
+  return t("typesAs", {
+    types: list(types.map((it) => t(`type.${it}`))),
+    roles: list(roles.map((it) => t(`role.${it}`))),
+  });
 }
 
-export function list(items: Iterable<string>): string {
-  return LIST.format(items);
+/** A member's country, if it is known, and its id: two members may have the same country. */
+export function member(id: string): string {
+  const code = countries.get(id) ?? "";
+  if (!/^[A-Z]{2}$/.test(code)) return id;
+  return `${new Intl.DisplayNames(locale(), { type: "region" }).of(code)} (${id})`;
 }
-
-export function standing(stood: Standing | null): string {
-  if (stood === null) return "Not recorded yet";
-  const { standing, sinceMs } = stood;
-  if (standing === "not-yet-valid") return "Not yet valid";
-  if (standing === "issuer-left") return `Not in force: the issuer left the network on ${time(sinceMs)}`;
-  if (standing === "issuer-unproven") return "Not proven: the issuer may have left the network";
-  if (standing === "annulled") return "Annulled: void from the beginning";
-  return `${standing.charAt(0).toUpperCase()}${standing.slice(1)} since ${time(sinceMs)}`;
-}
-
-/** What an authorization of each type is for. */
-export const TYPES = { AEOC: "customs simplifications", AEOS: "security and safety" };
-
-/** What happened to an authorization. */
-export const ACTIONS: Record<Action, string> = {
-  certify: "Issued",
-  amend: "Amended",
-  suspend: "Suspended",
-  reinstate: "Reinstated",
-  revoke: "Revoked",
-  withdraw: "Withdrawn",
-  annul: "Annulled",
-};
-
-/** What each reason means to somebody who has nothing but the file, and what to do. */
-export const REFUSALS: Record<Reason | "needs-seals", [meaning: string, advice: string]> = {
-  damaged: [
-    "It is not a proof file, or it was modified or truncated in transfer.",
-    "Request the file again, as an attachment or on a storage device, not copied as text.",
-  ],
-  malformed: [
-    "It does not follow the proof format.",
-    "Do not rely on this file. Request the proof from a member administration.",
-  ],
-  trust: ["The trust file cannot be used.", "Choose another trust file."],
-  "other-network": [
-    "It belongs to a different network than your trust file.",
-    "If you trust that other network too, choose its trust file.",
-  ],
-  signatures: [
-    "The administrations you trust did not sign it, or too few of them did.",
-    "Do not rely on this file. Request the proof from a member administration.",
-  ],
-  "needs-seals": [
-    "It is a short proof, and your trust file does not know its signers.",
-    "Obtain the current trust file from an administration, or request the whole proof.",
-  ],
-  outdated: ["It is older than your trust file, or contradicts the trust file.", "Request a new proof."],
-  unproven: [
-    "Its claims do not match what the administrations signed.",
-    "Do not rely on this file. Request the proof from a member administration.",
-  ],
-};

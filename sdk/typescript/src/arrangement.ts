@@ -70,8 +70,12 @@ export function arrangement(
   if (!id) return null;
   return {
     id: String.fromCharCode(...id),
-    found: values(records, "an arrangement", readArrangement)[0] ?? null,
+    found: arrangements(records)[0] ?? null,
   };
+}
+
+export function arrangements(records: StateRecord[]): Arrangement[] {
+  return values(records, "an arrangement", readArrangement);
 }
 
 /** Decodes the listing of one identifier's aliases; null if the listing is of something else. */

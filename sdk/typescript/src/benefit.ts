@@ -3,9 +3,10 @@ import { type Authorization, DAY_MS, type Standing, type Terms } from "./aeo.js"
 import type { Alias, Arrangement } from "./arrangement.js";
 import type { Proven } from "./bundle.js";
 import { hasLeft } from "./former.js";
+import type { ProvenListing } from "./listing.js";
 
 /** From the farthest from eligibility to the closest. */
-const REASONS = [
+export const REASONS = [
   "unknown-mra",
   "member-not-party",
   "partner-not-party",
@@ -88,11 +89,7 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   const knownMs = question.knownMs ?? timeMs;
   const asked = { ...question, removals, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
   const listings = claims.filter((it) => it.kind === "listing");
-  const [histories, aliases] = [new Map<string, Authorization[]>(), new Map<string, Alias[]>()];
-  for (const { authorizations: listed, aliases: declared } of listings) {
-    if (listed?.operator && listed.member === null) histories.set(listed.operator, listed.found);
-    if (declared) aliases.set(declared.tag, declared.found);
-  }
+  const { histories, aliases } = inputsOf(listings);
   if (asked.tag !== undefined && !histories.has(asked.tag)) return [];
   const tags = only(asked.tag, [...(aliases.size > 0 ? aliases : histories).keys()]);
   return listings.flatMap(({ arrangement }) => {
@@ -128,8 +125,21 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   });
 }
 
+/** The listings of all histories of one operator, and of all aliases of one identifier, by lookup tag. */
+export function inputsOf(listings: ProvenListing[]): {
+  histories: Map<string, Authorization[]>;
+  aliases: Map<string, Alias[]>;
+} {
+  const [histories, aliases] = [new Map<string, Authorization[]>(), new Map<string, Alias[]>()];
+  for (const { authorizations: listed, aliases: declared } of listings) {
+    if (listed?.operator && listed.member === null) histories.set(listed.operator, listed.found);
+    if (declared) aliases.set(declared.tag, declared.found);
+  }
+  return { histories, aliases };
+}
+
 /** Whether an alias leads `party`, or any member if that is null, to an authorization. */
-function leads(alias: Alias, party: string | null, to: Authorization, knownMs: bigint): boolean {
+export function leads(alias: Alias, party: string | null, to: Authorization, knownMs: bigint): boolean {
   const period = alias.periods.find(
     (it) => it.fromMs <= knownMs && (it.untilMs === null || knownMs < it.untilMs),
   );
@@ -137,7 +147,7 @@ function leads(alias: Alias, party: string | null, to: Authorization, knownMs: b
   return alias.member === (period.mode === "receiver" ? (party ?? alias.member) : to.member);
 }
 
-function acceptedMs(mra: Arrangement, member: string, { knownMs }: Asked): bigint | undefined {
+export function acceptedMs(mra: Arrangement, member: string, { knownMs }: Asked): bigint | undefined {
   return mra.acceptances.find((it) => it.member === member && it.acceptedMs <= knownMs)?.acceptedMs;
 }
 
@@ -161,7 +171,7 @@ function decide(
   );
 }
 
-function evaluate(
+export function evaluate(
   mra: Arrangement,
   pair: Pair,
   of: Authorization | null,

@@ -67,7 +67,10 @@ interface Bundle {
  * @throws {Refused} with the reason
  */
 export function verify(file: Uint8Array, trust: Trust): Proven {
-  const { seals, head, claims, disclosure } = decode(readFile(file), "the bundle", readBundle);
+  return checkBundle(decode(readFile(file), "the bundle", readBundle), trust);
+}
+
+export function checkBundle({ seals, head, claims, disclosure }: Bundle, trust: Trust): Proven {
   const { signers, root, signedBy, replaced } = checkSigners(head, seals, trust);
   const pin = { version: signers.version, signers: signerSetHash(signers), size: head.size, root };
   const { block } = head;
@@ -136,7 +139,7 @@ export function readFile(file: Uint8Array): Uint8Array {
   );
 }
 
-function readBundle(reader: Reader): Bundle {
+export function readBundle(reader: Reader): Bundle {
   const fields = reader.array(3, 4);
   const seals = reader.list(() => readSeal(reader));
   const head = readHead(reader);

@@ -44,10 +44,12 @@ export {
 } from "./issued.js";
 export type { Movement, Movements } from "./movements.js";
 export type { Role } from "./leaves.js";
+export { isListProof, type ListOptions, MAX_LIST_BYTES, type ProvenList, verifyList } from "./list.js";
 export { describeKey, type LogEntry, type ProvenListing, type StateRecord } from "./listing.js";
 export type { Facts, RecordVersion } from "./notarized.js";
 export { fromQrText, toQrText, toQrTexts, unscanned } from "./qr.js";
 export { BrokenScan, NeedsSeals, type Reason, Refused } from "./refused.js";
+export { type ListQuestion, type ProvenRow, ROW_OUTCOMES, rowOutcome, type RowReason } from "./rows.js";
 export { FIRST_ROOT_SIGNER, type Signer, type SignerSet } from "./signers.js";
 export { type TableHistory, type TableVersion, versionInForce } from "./tables.js";
 export type { ProvenTransaction } from "./transaction.js";

@@ -1,0 +1,174 @@
+/** The result of each row of a checked list, decided from the verified bundle of the row's part. */
+import type { Authorization, Standing, Terms } from "./aeo.js";
+import { arrangements } from "./arrangement.js";
+import { acceptedMs, type BenefitReason, evaluate, inputsOf, leads, REASONS } from "./benefit.js";
+import type { Proven } from "./bundle.js";
+import { compare, equal, utf8 } from "./bytes.js";
+import { isNumber, spells } from "./spelling.js";
+import { stateKey } from "./state.js";
+
+/** What a list was checked for. No member signed these values. */
+export interface ListQuestion {
+  /** The member that would grant the benefits. */
+  party: string;
+  effectiveMs: bigint;
+  knownMs: bigint;
+  /** Null stands for any. */
+  type: Terms["types"][number] | null;
+  role: Terms["roles"][number] | null;
+}
+
+type Identifier = [scheme: string, identifier: string];
+
+export interface Row {
+  entry: string;
+  match: string;
+  subjects: { tag: string; identifier: Identifier | null }[];
+  only: [issuer: string, number: string] | null;
+}
+
+/** "due" means eligible. "not-identified" and "unproven" mean neither eligible nor ineligible. */
+export type RowReason =
+  | BenefitReason
+  | "not-identified"
+  | "unproven"
+  | "no-authorization"
+  | "own-authorization"
+  | "no-arrangement";
+
+export interface ProvenRow {
+  /** The officer's text. No member signed it: only `tie` connects it with the result. */
+  entry: string;
+  /** The node's claim about how the entry matched. It is not proven. */
+  match: string;
+  proven: boolean;
+  reason: RowReason;
+  /** The authorization that decides the result, with its status after removals. */
+  authorization: { issuer: string; number: string; standing: Standing["standing"] } | null;
+  /** The evidence that the entry names `authorization`; null if the file has none. */
+  tie: "number" | "lookup-key" | "published" | null;
+  /** The identifiers that establish `tie`. */
+  identifiers: Identifier[];
+}
+
+export const ROW_OUTCOMES = ["eligible", "untied", "ineligible", "unproven"] as const;
+
+/** Sorts a row for display. "untied": the authorization is eligible, but nothing proves that the entry names it. */
+export function rowOutcome({ proven, reason, tie }: ProvenRow): (typeof ROW_OUTCOMES)[number] {
+  if (!proven) return "unproven";
+  if (reason !== "due") return "ineligible";
+  return tie ? "eligible" : "untied";
+}
+
+interface Candidate {
+  of: Authorization;
+  stood: Standing;
+  reason: RowReason;
+}
+
+/** -1 for a reason without a rank. */
+const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitReason);
+
+function order(a: Candidate, b: Candidate): number {
+  const keys = ({ reason, stood, of }: Candidate): number[] => [
+    rank(reason) > rank("unknown-operator") ? rank(reason) : -1,
+    Number(stood.standing === "valid"),
+    rank(reason),
+    of.validFrom,
+  ];
+  const other = keys(b);
+  return (
+    keys(a)
+      .map((key, at) => key - (other[at] as number))
+      .find((it) => it !== 0) ??
+    (compare(utf8(a.of.member), utf8(b.of.member)) || compare(utf8(a.of.number), utf8(b.of.number)))
+  );
+}
+
+/**
+ * Returns the function that decides the rows of one part.
+ *
+ * @param aeo the id of contract aeo, if the trust file has it
+ * @param hasKey whether the subjects' identifiers were checked with the lookup key
+ */
+export function rowDecider(
+  { claims, removals, signers }: Proven,
+  { party, effectiveMs, knownMs, type, role }: ListQuestion,
+  aeo: number | undefined,
+  hasKey: boolean,
+): (row: Row) => ProvenRow {
+  const listings = claims.filter((it) => it.kind === "listing");
+  const { histories, aliases } = inputsOf(listings);
+  const prefix = aeo === undefined ? null : stateKey(aeo, "m");
+  const listed = listings.find((it) => prefix && equal(it.prefix, prefix));
+  const ofParty = arrangements(listed?.records ?? []).filter((it) => it.parties.includes(party));
+  const isPartyUnproven =
+    ofParty.length > 0 &&
+    !signers.signers.some((it) => it.member === party) &&
+    !listings.some((it) => it.formerMember?.member === party);
+  const asked = { effectiveMs, knownMs, removals, ...(type && { type }), ...(role && { role }) };
+  const proposed = ofParty.filter((it) => acceptedMs(it, it.proposedBy, asked) !== undefined);
+
+  /** The authorizations to which a tag leads the party; null if the bundle lacks a listing. */
+  function reached(tag: string): Authorization[] | null {
+    const [declared, own] = [aliases.get(tag), histories.get(tag)];
+    if (!declared || !own || declared.some((it) => !histories.has(it.operator))) return null;
+    return own.concat(
+      declared.flatMap((alias) =>
+        (histories.get(alias.operator) ?? []).filter((it) => leads(alias, party, it, knownMs)),
+      ),
+    );
+  }
+
+  function reasonOf(of: Authorization): RowReason {
+    if (of.member === party) return "own-authorization";
+    return proposed
+      .filter((mra) => mra.parties.includes(of.member))
+      .flatMap((mra): RowReason[] | RowReason => evaluate(mra, [party, of.member], of, asked)?.reason ?? [])
+      .reduce((best, it) => (rank(it) > rank(best) ? it : best), "no-arrangement");
+  }
+
+  return (row) => {
+    const { entry, match, subjects, only } = row;
+    const none = { entry, match, authorization: null, tie: null, identifiers: [] };
+    if (subjects.length === 0) return { ...none, proven: false, reason: "not-identified" };
+    const all = subjects.map((it) => reached(it.tag));
+    const candidates = all
+      .flatMap((it) => it ?? [])
+      .filter((it) => !only || (it.member === only[0] && it.number === only[1]))
+      .flatMap((of) => {
+        const stood = of.standing(effectiveMs, knownMs);
+        return stood ? [{ of, stood, reason: reasonOf(of) }] : [];
+      });
+    const isIssuerUnproven = candidates.some((it) => it.of.issuerLeft === "unproven");
+    if (!listed || all.includes(null) || isIssuerUnproven || isPartyUnproven) {
+      return { ...none, proven: false, reason: "unproven" };
+    }
+    const deciding = candidates.sort(order).at(-1);
+    if (!deciding) return { ...none, proven: true, reason: "no-authorization" };
+    const { of, stood, reason } = deciding;
+    const authorization = { issuer: of.member, number: of.number, standing: stood.standing };
+    return { entry, match, proven: true, reason, authorization, ...tieOf(row, deciding, hasKey) };
+  };
+}
+
+function tieOf(
+  { entry, subjects, only }: Row,
+  { of, stood }: Candidate,
+  hasKey: boolean,
+): Pick<ProvenRow, "tie" | "identifiers"> {
+  if (only) return { tie: isNumber(entry, only[1]) ? "number" : null, identifiers: [] };
+  const spelled = subjects.flatMap(({ tag, identifier }) =>
+    identifier && spells(entry, ...identifier) ? [{ tag, identifier }] : [],
+  );
+  if (hasKey && spelled.length === subjects.length) {
+    return { tie: "lookup-key", identifiers: spelled.map((it) => it.identifier) };
+  }
+  const [scheme, value] = stood.terms.identifier ?? [];
+  const published = spelled.find(
+    ({ tag, identifier }) => tag === of.operator && identifier[0] === scheme && identifier[1] === value,
+  );
+  return published
+    ? { tie: "published", identifiers: [published.identifier] }
+    : { tie: null, identifiers: [] };
+}
