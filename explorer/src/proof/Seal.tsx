@@ -1,8 +1,7 @@
 /** The seal: fetches the proof of what a page shows, verifies it in the browser, and offers it for download. */
 import { type QueryKey, useQuery } from "@tanstack/react-query";
-import { type Proven, Refused, shorten, toQrText, verify } from "precinto";
-import { type ReactElement, useMemo, useState } from "react";
-import { encode } from "uqr";
+import { type Proven, Refused, verify } from "precinto";
+import { type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
@@ -12,6 +11,7 @@ import { download } from "../ui/files";
 import { Dialog } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
 import { Member, Status } from "../ui/marks";
+import { Extract, QrCodes } from "./Extract";
 import css from "./proof.module.css";
 import { Ring } from "./Ring";
 import { forgetTrust, pinnedTrust, useTrust } from "./trust";
@@ -34,10 +34,14 @@ interface SealProps {
   name: string;
   /** What this page shows beyond the proof. */
   limits?: string;
+  /** What the proof covers, for the printed page. */
+  covers?: string;
+  /** The time whose state the page shows, if the reader can choose it. */
+  aboutMs?: number;
 }
 
 /** `load` returns the proof as an ArrayBuffer. */
-export function Seal({ queryKey, load, supports, name, limits }: SealProps): ReactElement {
+export function Seal({ queryKey, load, supports, name, limits, covers, aboutMs }: SealProps): ReactElement {
   const [t, c, format, { members }] = [useText("proof"), useText("common"), useFormat(), useSession()];
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
@@ -64,6 +68,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
   });
   const { error } = query;
   const data = error ? undefined : query.data;
+  const file = `${name}.precinto`;
   const signed = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
   const summary = data
     ? t("signed", { count: data.proven.signedBy.length, total: members.length })
@@ -83,10 +88,18 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
           {!query.isPending && <small>{t(data ? "verified" : "why")}</small>}
         </span>
       </button>
-      {data && (
-        <div className={css.printed}>
-          <QrCode proof={data.bytes} />
-        </div>
+      {data && limits && (
+        <p className={css.remark}>
+          <strong>{t("uncovered")}</strong> {limits}
+        </p>
+      )}
+      {data && pinned && (
+        <Extract
+          {...data}
+          {...{ covers, limits, aboutMs, file }}
+          trust={pinned.trust}
+          checkedMs={query.dataUpdatedAt}
+        />
       )}
       {open && (
         <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setOpen(false)}>
@@ -111,7 +124,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
           {data && (
             <details>
               <summary>{t("qr")}</summary>
-              <QrCode proof={data.bytes} />
+              <QrCodes proof={data.bytes} />
             </details>
           )}
           <Actions>
@@ -122,7 +135,7 @@ export function Seal({ queryKey, load, supports, name, limits }: SealProps): Rea
           </Actions>
           <Actions>
             {data && (
-              <Button kind="primary" onClick={() => download(`${name}.precinto`, data.bytes)}>
+              <Button kind="primary" onClick={() => download(file, data.bytes)}>
                 {c("downloadProof")}
               </Button>
             )}
@@ -150,34 +163,5 @@ function Refusal({ error, retry }: { error: Error; retry: () => unknown }): Reac
         </Button>
       )}
     </Note>
-  );
-}
-
-/** Characters in the largest QR code (version 40, level L, alphanumeric mode). */
-const QR_CAPACITY = 4_296;
-
-function QrCode({ proof }: { proof: Uint8Array }): ReactElement {
-  const t = useText("proof");
-  const code = useMemo(() => {
-    const short = toQrText(proof).length > QR_CAPACITY;
-    const text = toQrText(short ? shorten(proof) : proof);
-    if (text.length > QR_CAPACITY) return undefined;
-    // A fixed mask saves trying all eight, which takes long for a code of this size.
-    const { data, size } = encode(text, { ecc: "L", border: 4, maskPattern: 0 });
-    return {
-      short,
-      size,
-      path: data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ""))).join(""),
-    };
-  }, [proof]);
-  if (!code) return <p>{t("qrTooLarge")}</p>;
-  return (
-    <>
-      {" "}
-      <svg className={css.code} viewBox={`0 0 ${code.size} ${code.size}`} role="img" aria-label={t("qr")}>
-        <path d={code.path} />
-      </svg>
-      {code.short && <p>{t("qrShort")}</p>}
-    </>
   );
 }

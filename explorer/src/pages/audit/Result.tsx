@@ -1,5 +1,6 @@
 /** What a file proves, by whom, as of when, and what it does not; or why it is refused. */
 import {
+  BrokenScan,
   type Exported,
   listedVersions,
   NeedsSeals,
@@ -20,12 +21,22 @@ import { Hash, Member, Time, useMembers, Verdict } from "../../ui/marks";
 import css from "./audit.module.css";
 import { Decisions } from "./Benefits";
 import { type Checked, MAX_MEGABYTES } from "./check";
+import { CheckedList } from "./CheckedList";
 import { Claim } from "./Claims";
 
 export function Result({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
   const t = useText("audit");
   const file = <small className={css.value}>{name}</small>;
   if (checked.kind === "verified") return <Genuine {...checked} trust={trust} file={file} />;
+  if (checked.kind === "list") {
+    return (
+      <>
+        <Signatures of={checked.list} file={file} verdict={t("list.genuine")} isResult={false} />
+        <CheckedList list={checked.list} />
+        <Limits timeMs={checked.list.timeMs} more={t.options("list.limit").map(([, text]) => text)} />
+      </>
+    );
+  }
   return (
     <Stack>
       {file}
@@ -51,16 +62,17 @@ export function Result({ name, checked, trust }: { name: string; checked: Checke
 
 function Refusal({ error }: { error: Refused }): ReactElement {
   const [t, p] = [useText("audit"), useText("proof")];
-  const isShort = error instanceof NeedsSeals;
-  const reason = isShort ? "needs-seals" : error.reason;
+  // In these two cases the proof may be genuine.
+  const lacks = error instanceof NeedsSeals ? "needs-seals" : error instanceof BrokenScan && "scan";
+  const reason = lacks || error.reason;
   return (
     <>
-      <Verdict tone="ended" then={!isShort && t("provesNothing")}>
-        {isShort ? `${p("notVerified")}.` : t("refused")}
+      <Verdict tone="ended" then={!lacks && t("provesNothing")}>
+        {lacks ? `${p("notVerified")}.` : t("refused")}
       </Verdict>
       <Note tone="ended">
         <p>
-          {reason === "other-network" ? t("otherNetwork") : `${p(`refused.${reason}`)} ${isShort ? "" : t("advice")}`}
+          {reason === "other-network" ? t("otherNetwork") : `${p(`refused.${reason}`)} ${lacks ? "" : t("advice")}`}
         </p>
         <p lang="en" className={css.value}>
           <small>{error.message}</small>
@@ -70,30 +82,28 @@ function Refusal({ error }: { error: Refused }): ReactElement {
   );
 }
 
-function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; file: ReactNode }): ReactElement {
-  const { proven, exported, trust } = props;
-  const { claims, disclosed } = proven;
+interface SignaturesProps {
+  of: Omit<Proven, "claims" | "disclosed">;
+  file: ReactNode;
+  verdict: string;
+  /** Whether genuineness is the result. In a proof of a benefit or a list, only eligibility is green. */
+  isResult: boolean;
+}
+
+function Signatures({ of: proven, file, verdict, isResult }: SignaturesProps): ReactElement {
   const [t, p, format, members] = [useText("audit"), useText("proof"), useFormat(), useMembers()];
   const signers = proven.signedBy.map((it) => it.member);
   const all = [...new Set(proven.signers.signers.map((it) => it.member))];
   const time = format.time(Number(proven.timeMs));
-  const ofBenefit = claims.some((it) => it.kind === "listing" && it.arrangement);
-  // In a proof of a benefit, only eligibility is green. A proof that needs a warning is not green either.
-  const tone = ofBenefit || proven.signersReplaced || proven.removals.size > 0 ? "neutral" : "valid";
-  const content =
-    exported ??
-    (disclosed && {
-      type: disclosed.disclosure.recordType,
-      version: disclosed.version,
-      fields: disclosed.disclosure.fields,
-    });
+  // A proof that needs a warning is not green.
+  const tone = !isResult || proven.signersReplaced || proven.removals.size > 0 ? "neutral" : "valid";
   return (
     <>
       <div className={css.signed} data-tone={tone}>
         <Ring arcs={all.map((it) => signers.includes(it))} size={56} />
         <div>
-          {props.file}
-          <Verdict tone={tone}>{t("genuine")}</Verdict>
+          {file}
+          <Verdict tone={tone}>{verdict}</Verdict>
           <p>{t("signedBy", { members: format.list(signers.map(members.name)), time })}</p>
         </div>
       </div>
@@ -110,6 +120,39 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
             : t("memberLeft", { member: members.name(id), time: format.time(Number(removal)) })}
         </Note>
       ))}
+    </>
+  );
+}
+
+function Limits({ timeMs, more }: { timeMs: bigint; more: string[] }): ReactElement {
+  const [t, format] = [useText("audit"), useFormat()];
+  const texts = [t("limit.later", { time: format.time(Number(timeMs)) }), t("limit.true"), ...more];
+  return (
+    <Section title={t("limits")}>
+      <ul>
+        {texts.map((it) => (
+          <li key={it}>{it}</li>
+        ))}
+      </ul>
+    </Section>
+  );
+}
+
+function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; file: ReactNode }): ReactElement {
+  const { proven, exported, trust } = props;
+  const { claims, disclosed } = proven;
+  const t = useText("audit");
+  const ofBenefit = claims.some((it) => it.kind === "listing" && it.arrangement);
+  const content =
+    exported ??
+    (disclosed && {
+      type: disclosed.disclosure.recordType,
+      version: disclosed.version,
+      fields: disclosed.disclosure.fields,
+    });
+  return (
+    <>
+      <Signatures of={proven} file={props.file} verdict={t("genuine")} isResult={!ofBenefit} />
       {ofBenefit && <Decisions proven={proven} />}
       {content && (
         <Content {...content} whole={Boolean(exported)} listed={listedVersions(proven, content.type, trust)} />
@@ -118,13 +161,10 @@ function Genuine(props: { proven: Proven; exported?: Exported; trust: Trust; fil
       {claims.map((claim, at) => (
         <Claim key={at} claim={claim} timeMs={proven.timeMs} trust={trust} ofBenefit={ofBenefit} />
       ))}
-      <Section title={t("limits")}>
-        <ul>
-          <li>{t("limit.later", { time })}</li>
-          <li>{t("limit.true")}</li>
-          {claims.some((it) => it.kind === "listing" && it.authorizations) && <li>{t("limit.tag")}</li>}
-        </ul>
-      </Section>
+      <Limits
+        timeMs={proven.timeMs}
+        more={claims.some((it) => it.kind === "listing" && it.authorizations) ? [t("limit.tag")] : []}
+      />
     </>
   );
 }

@@ -5,7 +5,7 @@ import { type ReactElement, useEffect, useId, useMemo, useRef, useState } from "
 import { pinnedTrust, useTrust } from "../../proof/trust";
 import { DownloadTrust, useFingerprints } from "../../proof/TrustFile";
 import { useFormat, useText } from "../../text";
-import { Loaded, Note } from "../../ui/feedback";
+import { Loaded, Note, Progress } from "../../ui/feedback";
 import { Button, TextArea } from "../../ui/fields";
 import { Form } from "../../ui/forms";
 import { Columns, Facts, Stack } from "../../ui/layout";
@@ -129,17 +129,25 @@ export function Verify(): ReactElement {
 
 /** Verifies one file against one trust file, and takes the focus so that the result is seen and read out. */
 function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: boolean }): ReactElement {
+  const t = useText("audit");
+  const [progress, setProgress] = useState<{ done: number; total: number }>();
+  const onProgress = (done: number, total: number): void => setProgress({ done, total });
   const query = useQuery({
     queryKey: ["check", useId()],
     // The signers may have changed since the page was opened.
-    queryFn: async () => check(file, isPinned ? (await pinnedTrust()).trust : trust),
+    queryFn: async ({ signal }) => check(file, isPinned ? (await pinnedTrust()).trust : trust, { onProgress, signal }),
+    structuralSharing: false,
     gcTime: 0,
   });
   const frame = useRef<HTMLDivElement>(null);
   useEffect(() => frame.current?.focus(), []);
   return (
     <div ref={frame} className={css.result} tabIndex={-1}>
-      <Loaded query={query}>{(checked) => <Result name={file.name} checked={checked} trust={trust} />}</Loaded>
+      {query.isPending && progress ? (
+        <Progress label={t("list.progress")} {...progress} />
+      ) : (
+        <Loaded query={query}>{(checked) => <Result name={file.name} checked={checked} trust={trust} />}</Loaded>
+      )}
     </div>
   );
 }

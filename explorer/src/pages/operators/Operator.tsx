@@ -258,6 +258,8 @@ function Provenance({ state }: { state: State }): ReactElement {
         queryKey={[member, number, last?.transaction, state.day, state.authorization.issuer_left_ms]}
         name={`${member}-${number}`}
         limits={t("proofLimits")}
+        covers={t("proofCovers")}
+        aboutMs={state.asOf.effective_ms}
         load={() =>
           ok(
             api.GET("/v1/aeo/numbers/{member}/{number}", {

@@ -1,0 +1,130 @@
+/** The printed form of a seal: what was checked and when, how to verify it, and the proof as QR codes. */
+import { sha256 } from "@noble/hashes/sha2";
+import { type Proven, shorten, toHex, toQrText, toQrTexts, type Trust } from "precinto";
+import { type ReactElement, useEffect, useMemo } from "react";
+import { createPortal } from "react-dom";
+import { encode } from "uqr";
+import { useFormat, useText } from "../text";
+import { download } from "../ui/files";
+import { Facts } from "../ui/layout";
+import { Day, Hash, Time, useMembers } from "../ui/marks";
+import css from "./proof.module.css";
+
+/** Characters in the largest QR code (version 40, level L, alphanumeric mode). */
+const CAPACITY = 4_296;
+/** Characters in each of several codes (version 30). Two in a row on A4 have modules of 0.5 mm. */
+const PART_CAPACITY = 2_520;
+const MAX_CODES = 12;
+
+const split = (proof: Uint8Array): string[] =>
+  toQrTexts(proof, toQrText(proof).length <= CAPACITY ? CAPACITY : PART_CAPACITY);
+
+/** The texts of the fewest codes that hold the proof, whole or short; none if it needs more than `MAX_CODES`. */
+function codesOf(proof: Uint8Array): { texts: string[]; isShort: boolean } {
+  const [whole, short] = [split(proof), split(shorten(proof))];
+  if (short.length > MAX_CODES) return { texts: [], isShort: false };
+  return short.length < whole.length ? { texts: short, isShort: true } : { texts: whole, isShort: false };
+}
+
+function QrCode({ text, label }: { text: string; label: string }): ReactElement {
+  const { size, path } = useMemo(() => {
+    // A fixed mask saves trying all eight, which takes long for a code of this size.
+    const { data, size } = encode(text, { ecc: "L", border: 4, maskPattern: 0 });
+    return { size, path: data.flatMap((row, y) => row.map((dark, x) => (dark ? `M${x} ${y}h1v1h-1z` : ""))).join("") };
+  }, [text]);
+  return (
+    <figure>
+      <figcaption>{label}</figcaption>
+      <svg viewBox={`0 0 ${size} ${size}`} role="img" aria-label={label}>
+        <path d={path} />
+      </svg>
+    </figure>
+  );
+}
+
+export function QrCodes({ proof }: { proof: Uint8Array }): ReactElement {
+  const t = useText("proof");
+  const { texts, isShort } = useMemo(() => codesOf(proof), [proof]);
+  if (texts.length === 0) return <p>{t("qrTooLarge", { count: MAX_CODES })}</p>;
+  return (
+    <>
+      {isShort && <p>{t("qrShort", { count: texts.length })}</p>}
+      <div className={css.codes}>
+        {texts.map((text, at) => (
+          <QrCode key={at} text={text} label={t("qrNumber", { number: at + 1, count: texts.length })} />
+        ))}
+      </div>
+    </>
+  );
+}
+
+interface ExtractProps {
+  bytes: Uint8Array<ArrayBuffer>;
+  proven: Proven;
+  trust: Trust;
+  /** When this browser verified the proof. */
+  checkedMs: number;
+  /** Name of the proof's download. */
+  file: string;
+  covers?: string;
+  limits?: string;
+  aboutMs?: number;
+}
+
+/** Prints the facts of the check below the seal, and the proof at the end of the page. */
+export function Extract(props: ExtractProps): ReactElement {
+  const { bytes, proven, trust, checkedMs, file, covers, limits, aboutMs } = props;
+  const [t, c, format, members] = [useText("proof"), useText("common"), useFormat(), useMembers()];
+  const count = useMemo(() => codesOf(bytes).texts.length, [bytes]);
+  useEffect(() => {
+    if (count > 0) return undefined;
+    // A later download would be a newer proof, with another digest than the printed one.
+    const save = (): void => download(file, bytes);
+    addEventListener("beforeprint", save);
+    return () => removeEventListener("beforeprint", save);
+  }, [count, file, bytes]);
+  const time = format.time(Number(proven.timeMs));
+  const page = document.querySelector("main");
+  const instructions = (
+    <section className={css.extract}>
+      <h2>{t("howTo")}</h2>
+      <p>{t("proofOf", { file, time })}</p>
+      <ol>
+        <li>{t("step.trust")}</li>
+        <li>{count > 0 ? t("step.scan", { count }) : t("step.file")}</li>
+        <li>{t("step.verify")}</li>
+        <li>{t("step.compare")}</li>
+      </ol>
+      {count > 0 ? (
+        <QrCodes proof={bytes} />
+      ) : (
+        <Facts
+          items={[
+            [c("file"), file],
+            [c("digest"), <Hash value={toHex(sha256(bytes))} whole />],
+          ]}
+        />
+      )}
+    </section>
+  );
+  return (
+    <>
+      {count === 0 && <p className={css.remark}>{t("qrTooLarge", { count: MAX_CODES })}</p>}
+      <div className={css.printed}>
+        <Facts
+          items={[
+            [t("proven"), covers],
+            [t("notProven"), `${limits ?? ""} ${t("printedLimits")}`],
+            [t("about"), aboutMs !== undefined && <Day at={aboutMs} />],
+            [t("checkedAt"), <Time at={checkedMs} />],
+            [t("provenAt"), time],
+            [t("signers"), format.list(proven.signedBy.map((it) => members.name(it.member)))],
+            [t("fingerprint"), <Hash value={toHex(trust.channel)} whole />],
+          ]}
+        />
+        {proven.epoch > 0n && <p>{t("recovered", { epoch: Number(proven.epoch) })}</p>}
+      </div>
+      {page && createPortal(instructions, page)}
+    </>
+  );
+}
