@@ -47,7 +47,7 @@ export interface ProvenRow {
   authorization: { issuer: string; number: string; standing: Standing["standing"] } | null;
   /** The evidence that the entry names `authorization`; null if the file has none. */
   tie: "number" | "lookup-key" | "published" | null;
-  /** The identifiers that establish `tie`. */
+  /** The identifiers for which the result is proven. Without the lookup key, only a published one can be. */
   identifiers: Identifier[];
 }
 
@@ -145,10 +145,12 @@ export function rowDecider(
       return { ...none, proven: false, reason: "unproven" };
     }
     const deciding = candidates.sort(order).at(-1);
-    if (!deciding) return { ...none, proven: true, reason: "no-authorization" };
+    const keyed = hasKey &&
+      !only && { identifiers: subjects.map((it) => it.identifier).filter((it) => it !== null) };
+    if (!deciding) return { ...none, proven: true, reason: "no-authorization", ...keyed };
     const { of, stood, reason } = deciding;
     const authorization = { issuer: of.member, number: of.number, standing: stood.standing };
-    return { entry, match, proven: true, reason, authorization, ...tieOf(row, deciding, hasKey) };
+    return { entry, match, proven: true, reason, authorization, ...tieOf(row, deciding, hasKey), ...keyed };
   };
 }
 
@@ -161,9 +163,7 @@ function tieOf(
   const spelled = subjects.flatMap(({ tag, identifier }) =>
     identifier && spells(entry, ...identifier) ? [{ tag, identifier }] : [],
   );
-  if (hasKey && spelled.length === subjects.length) {
-    return { tie: "lookup-key", identifiers: spelled.map((it) => it.identifier) };
-  }
+  if (hasKey && spelled.length === subjects.length) return { tie: "lookup-key", identifiers: [] };
   const [scheme, value] = stood.terms.identifier ?? [];
   const published = spelled.find(
     ({ tag, identifier }) => tag === of.operator && identifier[0] === scheme && identifier[1] === value,

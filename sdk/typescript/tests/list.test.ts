@@ -28,6 +28,7 @@ test("each row has the result and the tie of the vectors, with and without the l
       })),
     });
     for (const list of [keyed, plain]) assert.deepEqual({ name, ...summary(list) }, { name, ...expected });
+    for (const row of keyed.rows) assert.ok(row.tie !== "lookup-key" || row.identifiers.length > 0);
     for (const row of plain.rows) {
       assert.equal(rowOutcome(row) === "eligible", row.reason === "due" && row.tie !== null);
       assert.equal(row.identifiers.length, row.tie === "published" ? 1 : 0);
@@ -38,7 +39,11 @@ test("each row has the result and the tie of the vectors, with and without the l
 test("the refused vectors are refused", async () => {
   for (const it of lists.refused) {
     await assert.rejects(verifyList(fileOf(it), trust, { lookupKey }), Refused, it.why);
-    if (it.needs_key) await verifyList(fileOf(it), trust);
+    if (it.needs_key)
+      assert.ok(
+        (await verifyList(fileOf(it), trust)).rows.every((row) => !row.tie),
+        it.why,
+      );
     else await assert.rejects(verifyList(fileOf(it), trust), Refused, it.why);
   }
 });
