@@ -75,7 +75,7 @@ story("an extract and a checked list can be filed, and verified later", async ({
   });
 
   await step("printing a very long history saves the proof whose digest is on the sheet", async () => {
-    while (year < 2190) await amendTenTimes();
+    while (year < 2200) await amendTenTimes();
     await page.reload();
     await see(page, "Printing the page also downloads the proof file");
     await see(page, "Signed by 4 of 4");

@@ -13,7 +13,7 @@ import css from "./audit.module.css";
 const PAGE = 100;
 /** An entry is the officer's text, of any length. */
 const LONGEST_ENTRY = 300;
-const TONES = { eligible: "valid", untied: "suspended", ineligible: "ended", unproven: "neutral" } as const;
+const TONES = { eligible: "valid", untied: "neutral", ineligible: "ended", unproven: "neutral" } as const;
 
 export function CheckedList({ list }: { list: ProvenList }): ReactElement {
   const [t, o, c] = [useText("audit"), useText("operators"), useText("common")];
