@@ -51,7 +51,7 @@ story("an extract and a checked list can be filed, and verified later", async ({
   });
 
   await step("a list proof shows each row, and which entries are not tied to their result", async () => {
-    const entries = [number, `DUNS ${duns}`, MARKUP, ...Array<string>(100).fill(number)];
+    const entries = [number, `DUNS ${duns}`, "RUT 217770250015", MARKUP, ...Array<string>(99).fill(number)];
     const response = await page.request.post("/v1/aeo/check?proof=bundle", {
       data: { entries },
       headers: headers("br-rfb"),
@@ -63,12 +63,13 @@ story("an extract and a checked list can be filed, and verified later", async ({
     const rows = uruguay.getByRole("group", { name: "Checked list" }).locator("tbody tr");
     assert.match(await rows.nth(0).innerText(), /Eligible\s.*Uruguay, Valid.*Proven: authorization number/s);
     assert.match(await rows.nth(1).innerText(), /link to the entry not proven.*Not proven/s);
-    for (const text of [MARKUP, "No proven result"]) await see(rows.nth(2), text);
+    await see(rows.nth(2), "No proven result");
+    await see(rows.nth(3), MARKUP);
     await press(uruguay, "Next rows");
     await see(uruguay, "Rows 101 to 103 of 103");
     await inspect(uruguay, "audit-list");
-    await uruguay.getByLabel("Rows to show").selectOption("unproven");
-    await see(uruguay, "Rows 1 to 1 of 1");
+    await uruguay.getByLabel("Rows to show").selectOption("eligible");
+    await see(uruguay, "Rows 1 to 100 of 100");
     buffer[buffer.length >> 1] ^= 1;
     await input.setInputFiles({ name: "changed.precinto", mimeType: "application/octet-stream", buffer });
     await see(uruguay, "This file proves nothing.");
