@@ -67,7 +67,10 @@ interface Bundle {
  * @throws {Refused} with the reason
  */
 export function verify(file: Uint8Array, trust: Trust): Proven {
-  const { seals, head, claims, disclosure } = decode(readFile(file), "the bundle", readBundle);
+  return checkBundle(decode(readFile(file), "the bundle", readBundle), trust);
+}
+
+export function checkBundle({ seals, head, claims, disclosure }: Bundle, trust: Trust): Proven {
   const { signers, root, signedBy, replaced } = checkSigners(head, seals, trust);
   const pin = { version: signers.version, signers: signerSetHash(signers), size: head.size, root };
   const { block } = head;
@@ -121,7 +124,7 @@ function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"])
 }
 
 /** The body of an undamaged file. */
-function readFile(file: Uint8Array): Uint8Array {
+export function readFile(file: Uint8Array): Uint8Array {
   if (file.length > LARGEST) throw new Refused("malformed", `the file is larger than ${LARGEST} bytes`);
   return decode(
     file,
@@ -136,7 +139,7 @@ function readFile(file: Uint8Array): Uint8Array {
   );
 }
 
-function readBundle(reader: Reader): Bundle {
+export function readBundle(reader: Reader): Bundle {
   const fields = reader.array(3, 4);
   const seals = reader.list(() => readSeal(reader));
   const head = readHead(reader);
