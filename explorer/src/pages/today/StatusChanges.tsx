@@ -16,23 +16,16 @@ import css from "./today.module.css";
 
 /** Each shown name is a reported read, so the list starts short. The API returns at most 1,000 changes. */
 const LIMITS = [10, 100, 1000];
-const [MAX_REREADS, REREAD_MS] = [5, 2_000];
+const REREAD_MS = 2_000;
 
 export function StatusChanges(): ReactElement {
   const [t, top] = [useText("watch", "operators", "common"), useRef<HTMLDivElement>(null)];
   const [limit, setLimit] = useState(LIMITS[0] ?? 0);
-  const [options, unnamedReads] = [statusChanges(limit), useRef(0)];
   const query = useQuery({
-    ...options,
+    ...statusChanges(limit),
     placeholderData: keepPreviousData,
-    async queryFn() {
-      const answer = await options.queryFn();
-      const isUnnamed = answer.total > 0 && answer.changes.every((it) => !it.authorization.name);
-      unnamedReads.current = isUnnamed ? unnamedReads.current + 1 : 0;
-      return answer;
-    },
     // A node that is updating its index responds without names. Such a response is not reported as a read.
-    refetchInterval: () => unnamedReads.current > 0 && unnamedReads.current <= MAX_REREADS && REREAD_MS,
+    refetchInterval: ({ state }) => !!state.data?.indexing && REREAD_MS,
   });
   const { mutate, isPending, error } = useMutation({
     async mutationFn(body: Schemas["DismissForm"]) {
