@@ -8,7 +8,6 @@ import { cli, inspect, login, MARKUP, press, see, story, unique } from "./browse
 
 story("proofs and records are verified in the browser, and an auditor reads the trails", async ({ open, step }) => {
   const { url, name } = login("pe-sunat", "officer");
-  const since = Date.now();
   const page = await open("pe-sunat", "officer", "/audit");
   const number = `PE-A-${unique().toUpperCase()}`;
   const duns = String(Date.now()).slice(-9);
@@ -141,15 +140,6 @@ story("proofs and records are verified in the browser, and an auditor reads the 
 
   await step("an auditor sees the officer's read and login", async () => {
     const auditor = await open("pe-sunat", "auditor", "/audit");
-    // Other stories fill today's trail, whose oldest entries come first.
-    await auditor.route(/\/v1\/audit\//, (route) =>
-      route.continue({
-        url: route
-          .request()
-          .url()
-          .replace(/from_ms=\d+/, `from_ms=${since}`),
-      }),
-    );
     await auditor.getByRole("link", { name: "Read trail" }).click();
     await auditor.getByLabel("Account", { exact: true }).selectOption(name);
     await see(auditor.getByRole("row", { name }), number);

@@ -53,7 +53,7 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     await officer.reload();
     await see(officer, "Nothing awaits your decision.");
     await see(officer.getByRole("region", { name: "expire within 30 days" }), number);
-    await see(officer.getByRole("region", { name: "Latest changes" }), "Peru certifies an operator");
+    await see(officer.getByRole("region", { name: "Latest changes" }), `Peru certifies ${number}`);
     await inspect(officer, "today-officer");
   });
 

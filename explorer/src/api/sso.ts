@@ -30,11 +30,16 @@ export class ProviderError extends Error {
 
 export const currentPath = (): string => location.pathname + location.search + location.hash;
 
-/** Returns the node's identity provider, or null without single sign-on. */
-export async function loadProvider(): Promise<Provider | null> {
-  const { enabled, name, public_url } = await ok(api.GET("/v1/sso", node));
-  return enabled && name && public_url ? { name, origin: new URL(public_url).origin } : null;
-}
+/** What the login page shows: the node's member, and its identity provider, which is null without single sign-on. */
+export const ENTRANCE = {
+  queryKey: ["sso"],
+  async queryFn() {
+    const { enabled, name, public_url, ...others } = await ok(api.GET("/v1/sso", node));
+    const provider: Provider | null =
+      enabled && name && public_url ? { name, origin: new URL(public_url).origin } : null;
+    return { ...others, provider };
+  },
+};
 
 /** Leaves for the identity provider. */
 export async function startLogin(): Promise<void> {

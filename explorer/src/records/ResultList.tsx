@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../api/client";
 import { useText } from "../text";
-import { Day, Member, Status } from "../ui/marks";
+import { Day, Member, Status, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
 import css from "./records.module.css";
 import { factsOf, pathOf, type Result, toneOf, type } from "./results";
@@ -25,6 +25,7 @@ export function ResultList({
   narrow?: boolean;
 }): ReactElement {
   const [t, c, words] = [useText("controls", "resultFields", "codes"), useText("common"), useWords()];
+  const members = useMembers();
   const finding = (it: Result): string => (it.withdrawn ? c("withdrawn") : t.code("finding", factsOf(it).finding));
   const categories = (it: Result): string =>
     factsOf(it)
@@ -36,15 +37,24 @@ export function ResultList({
       queryKey={["controls", "list", query]}
       exportAs="control-results"
       empty={empty}
-      load={async (cursor, forExport) => {
+      initialSort="-date"
+      nodeSorts={["date"]}
+      count={async () => {
+        const params = { path: { type }, query: { ...query, limit: 1, outline: true, total: true } };
+        const { total } = await ok(api.GET("/v1/records/{type}", { params }));
+        return total ?? { count: 0, exact: false };
+      }}
+      load={async (cursor, forExport, order) => {
+        const oldest_first = order?.descending === false || undefined;
         const limit = forExport ? MAX_PAGE : (query.limit ?? PAGE);
-        const params = { path: { type }, query: { ...query, limit, cursor, outline: true } };
+        const params = { path: { type }, query: { ...query, limit, cursor, outline: true, oldest_first } };
         const page = await ok(api.GET("/v1/records/{type}", { params }));
         return { rows: page.records, next: page.next };
       }}
       columns={[
         {
           title: t("field.reference"),
+          sort: "reference",
           text: (it) => it.reference ?? it.id,
           cell: (it) => (
             <Link className={css.reference} href={pathOf(it)}>
@@ -52,9 +62,16 @@ export function ResultList({
             </Link>
           ),
         },
-        { title: c("date"), text: (it) => it.happened, cell: (it) => it.happened && <Day at={it.happened} /> },
+        {
+          title: c("date"),
+          sort: "date",
+          text: (it) => it.happened,
+          cell: (it) => it.happened && <Day at={it.happened} />,
+        },
         {
           title: c("administration"),
+          sort: "administration",
+          rank: (it) => members.name(it.member),
           text: (it) => it.member,
           cell: (it) => (
             <>
@@ -63,10 +80,16 @@ export function ResultList({
             </>
           ),
         },
-        { title: t("finding"), text: finding, cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status> },
-        { title: t("category"), text: categories },
+        {
+          title: t("finding"),
+          sort: "finding",
+          text: finding,
+          cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status>,
+        },
+        { title: t("category"), sort: "category", text: categories },
         {
           title: t("hsChapter"),
+          sort: "chapter",
           text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
           cell: (it) =>
             factsOf(it).chapter > 0 &&

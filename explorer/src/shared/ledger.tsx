@@ -3,11 +3,15 @@ import { useMutation } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../api/client";
+import { type Session, useSession } from "../api/session";
+import { recordPath } from "../records/paths";
 import { type Key, useFormat, useText } from "../text";
 import { ErrorNote } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { download } from "../ui/files";
-import { Member, Status } from "../ui/marks";
+import { Member, Status, useMembers } from "../ui/marks";
+import { proposalPath } from "./governance";
+import { operatorPath } from "./operators";
 
 export type Listed = Schemas["ListedTransaction"];
 type Call = { contract: string; method: string };
@@ -21,11 +25,55 @@ export function usePredicate(): (call: Call) => string {
   };
 }
 
-/** A transaction as a sentence that links to its page. */
+type Subject = NonNullable<Listed["subject"]>;
+
+/** Returns the page of a transaction's subject, if the account may open one. */
+function subjectPath(session: Session, { kind, id, member, number, type }: Subject): string | undefined {
+  if (member && number) return operatorPath({ member, number });
+  if (member && type) return recordPath(session, { type, member, id });
+  const paths: Record<string, string> = {
+    arrangement: "/operators/arrangements",
+    agreement: `/sharing/agreements/${encodeURIComponent(id)}`,
+    table: `/tables/${encodeURIComponent(member ?? "common")}/${encodeURIComponent(id)}`,
+    document: `/documents/${id}`,
+    proposal: proposalPath(Number(id)),
+  };
+  return paths[kind];
+}
+
+const SUBJECT = "\uFFFC";
+
+/** Returns a predicate as the words before its subject, the subject, and the words after it. */
+function useParts(): (of: Listed) => [before: string, subject: string, after: string] {
+  const [t, predicate] = [useText("subjects"), usePredicate()];
+  return (of) => {
+    if (!of.subject) return [predicate(of), "", ""];
+    const [{ kind, id, number, name }, call] = [of.subject, `${of.contract}/${of.method}`];
+    const key = t.has(call) ? (call as Key<"subjects">) : "other";
+    const [before = "", after = ""] = t(key, { predicate: predicate(of), subject: SUBJECT }).split(SUBJECT);
+    const isHash = kind === "record" || kind === "document";
+    return [before, name ?? number ?? (isHash ? `${id.slice(0, 8)}…` : id), after];
+  };
+}
+
+/** Returns a transaction as a sentence, such as "Uruguay suspends Lanas del Este S.A." */
+export function useSentence(): (of: Listed) => string {
+  const [members, parts] = [useMembers(), useParts()];
+  return (of) => `${members.name(of.member)} ${parts(of).join("")}`;
+}
+
+/** A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. */
 export function Sentence({ of }: { of: Listed }): ReactElement {
+  const [[before, subject, after], session] = [useParts()(of), useSession()];
+  const href = of.subject && subjectPath(session, of.subject);
+  const [, verb = "", gap] = /^(.*?)([\s(]*)$/s.exec(before) ?? [];
+  const text = <b dir="auto">{subject}</b>;
   return (
     <>
-      <Member id={of.member} /> <Link href={`/ledger/transactions/${of.id}`}>{usePredicate()(of)}</Link>
+      <Member id={of.member} /> <Link href={`/ledger/transactions/${of.id}`}>{verb}</Link>
+      {gap}
+      {href ? <Link href={href}>{text}</Link> : subject && text}
+      {after}
     </>
   );
 }

@@ -1,10 +1,10 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok } from "../api/client";
-import { currentPath, loadProvider, type Provider, startLogin } from "../api/sso";
+import { currentPath, ENTRANCE, type Provider, startLogin } from "../api/sso";
 import { Ring } from "../proof/Ring";
-import { useText } from "../text";
-import { ErrorNote, Loading } from "../ui/feedback";
+import { useFormat, useText } from "../text";
+import { ErrorNote, Loading, Note } from "../ui/feedback";
 import { Input } from "../ui/fields";
 import { Form } from "../ui/forms";
 import { Row } from "../ui/layout";
@@ -13,7 +13,9 @@ import css from "./shell.module.css";
 
 /** The page around the login form. */
 export function Entrance({ children }: { children: ReactNode }): ReactElement {
-  const t = useText("shell");
+  const [t, format] = [useText("shell"), useFormat()];
+  // The login form below starts the query.
+  const member = useQuery({ ...ENTRANCE, enabled: false }).data?.member;
   return (
     <div className={css.entrance}>
       <header>
@@ -22,7 +24,14 @@ export function Entrance({ children }: { children: ReactNode }): ReactElement {
         <p>{t("tagline")}</p>
       </header>
       <main>
-        <h2>{t("logIn")}</h2>
+        <div>
+          <h2>{t("logIn")}</h2>
+          {member && (
+            <p>
+              {member.name} · {format.country(member.country)}
+            </p>
+          )}
+        </div>
         {children}
         <footer>
           <Row>
@@ -45,11 +54,13 @@ interface LoginProps {
 /** The ways to log in: the identity provider, if the node has one, and always a local account. */
 export function Login(props: LoginProps): ReactElement {
   const t = useText("shell");
-  const { data: provider, error, isFetched, refetch } = useQuery({ queryKey: ["sso"], queryFn: loadProvider });
+  const { data, error, isFetched, refetch } = useQuery(ENTRANCE);
+  const provider = data?.provider;
   if (!isFetched) return <Loading />;
   return (
     <>
       {error && <ErrorNote error={error} retry={() => refetch()} />}
+      {data?.needs_first_login && <FirstLogin member={data.member?.id} />}
       {provider && (
         <>
           <div className={css.provider}>
@@ -60,6 +71,20 @@ export function Login(props: LoginProps): ReactElement {
       )}
       <PasswordLogin {...props} secondary={Boolean(provider)} />
     </>
+  );
+}
+
+function FirstLogin({ member }: { member?: string }): ReactElement {
+  const t = useText("shell");
+  const at = member ? `--at ${member} ` : "";
+  return (
+    <Note tone="suspended">
+      <p>{t("firstLogin")}</p>
+      <code className={css.command}>
+        precinto {at}--account admin user add ana.perez --roles admin,supervisor,officer
+      </code>
+      <small>{t("firstLoginWhere")}</small>
+    </Note>
   );
 }
 

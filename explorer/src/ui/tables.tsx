@@ -1,5 +1,5 @@
 /** Tables, and lists that follow the API's cursors. */
-import { hashKey, type QueryKey, useInfiniteQuery } from "@tanstack/react-query";
+import { hashKey, type QueryKey, useInfiniteQuery, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useReducer, useState } from "react";
 import { useText } from "../text";
 import { Export } from "./Export";
@@ -117,11 +117,22 @@ const SORT = { rows: 10_000, step: 50 };
 /** The number of rows that a list in the browser's order showed last, for Back. */
 const shownRows = new WeakMap<object, number>();
 
+/** Why the browser reads all rows of a list. */
+type Purpose = "count" | "sort" | "export";
+
+/** A number of rows; a lower bound unless it is `exact`. */
+interface Count {
+  count: number;
+  exact: boolean;
+}
+
 interface ListProps<T> extends TableProps<T> {
   /** Includes the filters. Start it with a contract's name only if the rows may change under the reader. */
   queryKey: QueryKey;
   /** `limit` is the page size when all rows are read. `order` is the initial order, or one of `nodeSorts`. */
-  load: (cursor: string | undefined, limit?: number, order?: Order) => Promise<Rows<T>>;
+  load: (cursor: string | undefined, limit?: number, order?: Order, purpose?: Purpose) => Promise<Rows<T>>;
+  /** Has the node count the rows. Without this or a page's `total`, the browser counts them on request. */
+  count?: () => Promise<Count>;
   /** The node's order without a choice, such as `name` or `-recorded`. */
   initialSort?: string;
   /** The columns by which the node sorts; `true` for all. For another column, the browser reads and sorts all rows. */
@@ -133,35 +144,24 @@ interface ListProps<T> extends TableProps<T> {
 }
 
 export function List<T>(props: ListProps<T>): ReactElement {
-  const { queryKey, load, initialSort, nodeSorts = [], exportAs, exportHint, ...table } = props;
+  const { queryKey, load, count, initialSort, nodeSorts = [], exportAs, exportHint, ...table } = props;
   const [c, sorting] = [useText("common"), useSorting(table.columns, initialSort)];
   const [hasSorted, setSorted] = useState(false);
   const inBrowser = sorting.isChosen && nodeSorts !== true && !nodeSorts.includes(sorting.order?.sort ?? "");
   const order = inBrowser ? undefined : sorting.order;
   const key = [...queryKey, inBrowser ? "all" : order];
 
-  /** Reads all matching rows, and throws `tooLong` if there are more than `max`. */
-  async function readAll(max: number, tooLong: string, signal: AbortSignal, onProgress?: (count: number) => void) {
-    const limits = { maxPages: EXPORT.pages, tooLong: c("exportTooSparse", EXPORT), signal };
-    const all: T[] = [];
-    async function page(cursor: string | undefined): Promise<Rows<T>> {
-      const page = await load(cursor, EXPORT.pageSize, order);
-      if (Math.max(page.total ?? 0, all.length + page.rows.length) > max) throw new Error(tooLong);
-      return page;
-    }
-    onProgress?.(0);
-    for await (const rows of pagesOf(page, limits)) {
-      all.push(...rows);
-      onProgress?.(all.length);
-    }
-    return all;
-  }
+  const tooSparse = c("exportTooSparse", EXPORT);
+  const loadFor = (purpose: Purpose) => (cursor: string | undefined) => load(cursor, EXPORT.pageSize, order, purpose);
   const query = useInfiniteQuery({
     ...useListQuery(key),
     initialPageParam: undefined as string | undefined,
     getNextPageParam: (page: Rows<T>) => page.next,
     async queryFn(context): Promise<Rows<T>> {
-      if (inBrowser) return { rows: await readAll(SORT.rows, c("sortTooLong", SORT), context.signal) };
+      if (inBrowser) {
+        const limits = { max: SORT.rows, tooLong: c("sortTooLong", SORT), tooSparse, signal: context.signal };
+        return { rows: await readAll(loadFor("sort"), limits) };
+      }
       let page = await load(context.pageParam, undefined, order);
       for (let skipped = 0; page.rows.length === 0 && page.next && skipped < MAX_EMPTY_PAGES; skipped++)
         page = { total: page.total, ...(await load(page.next, undefined, order)) };
@@ -179,12 +179,6 @@ export function List<T>(props: ListProps<T>): ReactElement {
     if (query.data) shownRows.set(query.data, limit + SORT.step);
     render();
   }
-  async function cells(signal: AbortSignal, onProgress: (count: number) => void): Promise<Cell[][]> {
-    const columns = table.columns.filter((it) => it !== false).filter((it) => it.text);
-    const all = await readAll(EXPORT.rows, c("exportTooLong", EXPORT), signal, onProgress);
-    const ordered = inBrowser ? sorting.apply(all) : all;
-    return [columns.map((it) => it.title), ...ordered.map((row) => columns.map((it) => it.text?.(row)))];
-  }
   const canExport = exportAs && (rows.length > 0 || hasMore);
   // The headings stay while the rows load in another order, so that their button keeps the focus.
   const isSorting = !query.data && (hasSorted || sorting.isChosen);
@@ -197,7 +191,16 @@ export function List<T>(props: ListProps<T>): ReactElement {
       <Outdated list={key} />
       {exportAs && (rows.length > 0 || isSorting) && (
         <Actions>
-          <small role="status">{query.data && <Total shown={rows.length} total={total} />}</small>
+          {query.data && (
+            <Total
+              key={hashKey(key)}
+              shown={rows.length}
+              total={total}
+              queryKey={[...key, "total"]}
+              automatic={Boolean(count)}
+              count={count ?? ((signal) => countAll(loadFor("count"), tooSparse, signal))}
+            />
+          )}
           {sorting.isChosen && (
             <Button kind="link" onClick={sorting.reset}>
               <small>{c("resetSort")}</small>
@@ -214,7 +217,13 @@ export function List<T>(props: ListProps<T>): ReactElement {
         {hasMore && <Button onClick={more}>{c(query.isFetchingNextPage ? "loading" : "more")}</Button>}
         {/* A change of the filters or of the order cancels a running export. */}
         {canExport && (
-          <Export key={hashKey([key, sorting.order])} label={c("exportAll")} name={exportAs} rows={cells} />
+          <ExportAll
+            key={hashKey([key, sorting.order])}
+            name={exportAs}
+            load={loadFor("export")}
+            columns={table.columns}
+            arrange={inBrowser ? sorting.apply : undefined}
+          />
         )}
       </Actions>
       {canExport && hasMore && <small>{[c("exportLimit", EXPORT), exportHint].join(" ")}</small>}
@@ -222,18 +231,105 @@ export function List<T>(props: ListProps<T>): ReactElement {
   );
 }
 
-/** The number of matching rows. Without `total`, the text claims nothing about the rows that are not shown. */
-function Total({ shown, total }: { shown: number; total?: number | null }): string {
+interface TotalProps {
+  shown: number;
+  /** The total, if the list already has it. */
+  total?: number | null;
+  queryKey: QueryKey;
+  count: (signal: AbortSignal) => Promise<Count>;
+  /** Whether counting starts without a click. */
+  automatic: boolean;
+}
+
+/** The number of matching rows. Until that is known, the text claims nothing about the rows that are not shown. */
+function Total({ shown, total, queryKey, count, automatic }: TotalProps): ReactElement {
+  const [c, [isAsked, setAsked]] = [useText("common"), useState(automatic)];
+  const isGiven = typeof total === "number";
+  const query = useQuery({
+    ...useListQuery(queryKey),
+    queryFn: ({ signal }) => count(signal),
+    enabled: isAsked && !isGiven,
+  });
+  const known = isGiven ? { count: total, exact: true } : query.data;
+  function text(): string {
+    // Rows may have entered the list since they were counted.
+    if (!known || known.count < shown) return c("firstRows", { shown });
+    const counts = { shown, total: known.count };
+    return c(!known.exact ? "leastRows" : known.count === shown ? "allRows" : "someRows", counts);
+  }
+  return (
+    <>
+      <small role="status">{text()}</small>
+      {!known && (
+        <Button kind="link" onClick={() => (isAsked ? query.refetch({ cancelRefetch: false }) : setAsked(true))}>
+          <small>{c(query.isFetching ? "working" : query.error ? "countAgain" : "countRows")}</small>
+        </Button>
+      )}
+    </>
+  );
+}
+
+type Load<T> = (cursor: string | undefined) => Promise<Rows<T>>;
+
+/** Reads all matching rows, and throws `tooLong` if there are more than `max`. */
+async function readAll<T>(
+  load: Load<T>,
+  limits: { max: number; tooLong: string; tooSparse: string; signal: AbortSignal },
+  onProgress?: (count: number) => void,
+): Promise<T[]> {
+  const all: T[] = [];
+  async function page(cursor: string | undefined): Promise<Rows<T>> {
+    const page = await load(cursor);
+    if (Math.max(page.total ?? 0, all.length + page.rows.length) > limits.max) throw new Error(limits.tooLong);
+    return page;
+  }
+  onProgress?.(0);
+  for await (const rows of pagesOf(page, {
+    maxPages: EXPORT.pages,
+    tooLong: limits.tooSparse,
+    signal: limits.signal,
+  })) {
+    all.push(...rows);
+    onProgress?.(all.length);
+  }
+  return all;
+}
+
+/** Counts rows by reading them, for a list that the node cannot count. */
+async function countAll<T>(load: Load<T>, tooLong: string, signal: AbortSignal): Promise<Count> {
+  let count = 0;
+  for await (const rows of pagesOf(load, { maxPages: EXPORT.pages, tooLong, signal })) {
+    count += rows.length;
+    if (count > SORT.rows) return { count, exact: false };
+  }
+  return { count, exact: true };
+}
+
+interface ExportProps<T> {
+  /** Name of the file, without its extension. */
+  name: string;
+  load: Load<T>;
+  columns: (Column<T> | false)[];
+  /** Sorts all rows. */
+  arrange?: (rows: T[]) => readonly T[];
+}
+
+/** The buttons that export all rows of a list, which they read from the node. */
+export function ExportAll<T>({ name, load, columns, arrange = (it) => it }: ExportProps<T>): ReactElement {
   const c = useText("common");
-  // Rows may have entered the list since the node counted it.
-  if (total === undefined || total === null || total < shown) return c("firstRows", { shown });
-  return total === shown ? c("allRows", { total }) : c("someRows", { shown, total });
+  async function cells(signal: AbortSignal, onProgress: (count: number) => void): Promise<Cell[][]> {
+    const exported = columns.filter((it) => it !== false).filter((it) => it.text);
+    const texts = { tooLong: c("exportTooLong", EXPORT), tooSparse: c("exportTooSparse", EXPORT) };
+    const all = arrange(await readAll(load, { max: EXPORT.rows, ...texts, signal }, onProgress));
+    return [exported.map((it) => it.title), ...all.map((row) => exported.map((it) => it.text?.(row)))];
+  }
+  return <Export label={c("exportAll")} name={name} rows={cells} />;
 }
 
 const MAX_PAGES = 100;
 
 /** Reads a list that is short by nature to its end. */
-export async function allPages<T>(load: (cursor: string | undefined) => Promise<Rows<T>>): Promise<T[]> {
+export async function allPages<T>(load: Load<T>): Promise<T[]> {
   const tooLong = `The list has more than ${MAX_PAGES} pages. Use the command line.`;
   const all: T[] = [];
   for await (const rows of pagesOf(load, { maxPages: MAX_PAGES, tooLong })) all.push(...rows);

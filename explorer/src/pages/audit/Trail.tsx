@@ -3,9 +3,9 @@ import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { startOf } from "../../shared/ledger";
-import { DAY_MS, isoDay, useText } from "../../text";
-import { DayInput, Select } from "../../ui/fields";
-import { Row } from "../../ui/layout";
+import { DAY_MS, useText } from "../../text";
+import { DayInput, Select, TextFilter } from "../../ui/fields";
+import { FilterBar } from "../../ui/layout";
 import { Hash, Status, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
@@ -49,13 +49,12 @@ const ACTS = Object.entries({
 
 export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   const [t, l, c, title] = [useText("auditTrail"), useText("ledger"), useText("common"), useText("audit")(kind)];
-  const filters = useFilters("account", "from", "until");
+  const filters = useFilters("account", "subject", "from", "until");
   const [head, setHead] = useState<{ seq: number; hash: string }>();
   const accounts = useQuery({ queryKey: ["trail-accounts"], queryFn: () => ok(api.GET("/v1/pseudonyms")) }).data;
-  // The API lists the oldest entry first, so the list starts today unless the auditor chooses a day.
-  const { account, until, from = until && until < isoDay() ? until : isoDay() } = filters.value;
+  const { from, until, ...others } = filters.value;
   const lastDay = startOf(until);
-  const query = { account, from_ms: startOf(from), to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS };
+  const query = { ...others, from_ms: startOf(from), to_ms: lastDay === undefined ? undefined : lastDay + DAY_MS };
   function action({ route, asked }: Entry): string {
     // A single sign-on can also create the account or change its roles.
     if (route.endsWith("/sso/finish") && asked.change)
@@ -66,36 +65,47 @@ export function Trail({ kind }: { kind: "reads" | "accounts" }): ReactElement {
   return (
     <>
       <p>{t(`lead.${kind}`)}</p>
-      <Row>
+      <FilterBar of={filters.value}>
         <Select
           label={c("account")}
           blank={c("all")}
           options={accounts?.accounts.map(({ name }) => [name, name] as const) ?? []}
           {...filters.bind("account")}
         />
-        <DayInput label={l("from")} {...filters.bind("from")} value={from} />
+        {kind === "reads" && <TextFilter label={t("subject")} placeholder="uy-dna/UY-1" {...filters.bind("subject")} />}
+        <DayInput label={l("from")} {...filters.bind("from")} />
         <DayInput label={l("until")} {...filters.bind("until")} />
-      </Row>
+      </FilterBar>
+      {others.subject && <small>{t("subjectHint")}</small>}
       <List<Entry>
         label={title}
         queryKey={["trail", kind, query]}
         exportAs={`audit-${kind}`}
         empty={t("empty")}
-        load={async (after, limit) => {
-          const page = await ok(api.GET(`/v1/audit/${kind}`, { params: { query: { ...query, after, limit } } }));
+        initialSort="-time"
+        nodeSorts={["time"]}
+        load={async (after, limit, order) => {
+          const params = { query: { ...query, after, limit, newest_first: order?.descending ?? true } };
+          const page = await ok(api.GET(`/v1/audit/${kind}`, { params }));
           setHead({ seq: page.head_seq, hash: page.head_hash });
           return { rows: page.entries, next: page.next };
         }}
         columns={[
           {
             title: t("time"),
+            sort: "time",
             text: (it) => new Date(it.time_ms).toISOString(),
             cell: (it) => <Time at={it.time_ms} />,
           },
-          { title: c("account"), text: (it) => it.account || t("unknownAccount") },
-          { title: t(`what.${kind}`), text: action, cell: (it) => <span title={it.route}>{action(it)}</span> },
+          { title: c("account"), sort: "account", text: (it) => it.account || t("unknownAccount") },
+          {
+            title: t(`what.${kind}`),
+            sort: "action",
+            text: action,
+            cell: (it) => <span title={it.route}>{action(it)}</span>,
+          },
           { title: c("details"), text: (it) => JSON.stringify(it.asked), cell: (it) => <Details asked={it.asked} /> },
-          kind === "reads" && { title: t("results"), numeric: true, text: (it) => it.results },
+          kind === "reads" && { title: t("results"), sort: "results", numeric: true, text: (it) => it.results },
           { title: t("seq"), numeric: true, text: (it) => it.seq },
         ]}
       />

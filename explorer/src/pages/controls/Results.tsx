@@ -8,7 +8,7 @@ import { SCHEMES } from "../../shared/operators";
 import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Button, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
-import { Actions } from "../../ui/layout";
+import { Actions, FilterBar } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import css from "./controls.module.css";
@@ -48,31 +48,33 @@ export function Results(): ReactElement {
 
   return (
     <>
-      <div className={css.filters} role="search" aria-label={t("title")}>
-        <TextFilter label={t("words")} {...filters.bind("text")} />
-        <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
-        <TextFilter label={l("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
-        <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
-        <Select
-          label={c("administration")}
-          blank={c("all")}
-          options={members.filterOptions}
-          {...filters.bind("member")}
-        />
-        <Select
-          label={t("finding")}
-          blank={c("all")}
-          options={options("finding", FINDINGS)}
-          {...filters.bind("finding")}
-        />
-        <Select
-          label={t("category")}
-          blank={c("all")}
-          options={options("category", CATEGORIES)}
-          {...filters.bind("category")}
-        />
-        <DayInput label={t("from")} {...filters.bind("from")} />
-        <DayInput label={t("until")} {...filters.bind("until")} />
+      <div role="search" aria-label={t("title")}>
+        <FilterBar of={filters.value} className={css.filters}>
+          <TextFilter label={t("words")} {...filters.bind("text")} />
+          <TextFilter label={t("identifier")} {...filters.bind("identifier")} />
+          <TextFilter label={l("operator")} placeholder="eori NL555000111" {...filters.bind("operator")} />
+          <TextFilter label={t("field.hs")} {...filters.bind("hs")} />
+          <Select
+            label={c("administration")}
+            blank={c("all")}
+            options={members.filterOptions}
+            {...filters.bind("member")}
+          />
+          <Select
+            label={t("finding")}
+            blank={c("all")}
+            options={options("finding", FINDINGS)}
+            {...filters.bind("finding")}
+          />
+          <Select
+            label={t("category")}
+            blank={c("all")}
+            options={options("category", CATEGORIES)}
+            {...filters.bind("category")}
+          />
+          <DayInput label={t("from")} {...filters.bind("from")} />
+          <DayInput label={t("until")} {...filters.bind("until")} />
+        </FilterBar>
       </div>
       {filtered && (
         <Actions>

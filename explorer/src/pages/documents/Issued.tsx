@@ -5,7 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { Button, DayInput, Input, Select } from "../../ui/fields";
-import { Row, Stack } from "../../ui/layout";
+import { FilterBar, Stack } from "../../ui/layout";
 import { Day, Hash, Issuer, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
@@ -22,7 +22,7 @@ export function Issued(): ReactElement {
   return (
     <Stack>
       {can("officer", "supervisor", "analyst", "auditor") && <Words {...filters.bind("text")} />}
-      <Row>
+      <FilterBar of={filters.value}>
         <Select
           label={t("issuer")}
           blank={text ? c("all") : false}
@@ -34,12 +34,13 @@ export function Issued(): ReactElement {
         <Select label={c("status")} blank={c("all")} options={t.options("standing")} {...filters.bind("standing")} />
         <DayInput label={t("issuedFrom")} {...filters.bind("from")} />
         <DayInput label={t("issuedUntil")} {...filters.bind("until")} />
-      </Row>
+      </FilterBar>
       {text && <small>{t("wordsNote")}</small>}
       <List<Schemas["DocumentView"]>
         label={c("document")}
         queryKey={["issued-documents", query]}
         exportAs="documents"
+        initialSort={text ? undefined : "recorded"}
         empty={t("none")}
         load={async (cursor, limit) => {
           const page = await ok(api.GET("/v1/documents", { params: { query: { ...query, cursor, limit } } }));
@@ -48,22 +49,33 @@ export function Issued(): ReactElement {
         columns={[
           {
             title: c("document"),
+            sort: "kind",
             text: (it) => t.code("kind", it.kind),
             cell: (it) => <Link href={`/documents/${it.document}`}>{t.code("kind", it.kind)}</Link>,
           },
           {
             title: c("status"),
+            sort: "status",
             text: (it) => [t.code("standing", it.standing), members.left(it.issuer)].filter(Boolean).join(". "),
             cell: (it) => <Standing standing={it.standing} />,
           },
-          { title: t("issuer"), text: (it) => it.issuer, cell: (it) => <Issuer id={it.issuer} /> },
+          {
+            title: t("issuer"),
+            sort: "issuer",
+            rank: (it) => members.name(it.issuer),
+            text: (it) => it.issuer,
+            cell: (it) => <Issuer id={it.issuer} />,
+          },
           {
             title: c("recorded"),
+            sort: "recorded",
+            rank: (it) => it.issued_ms,
             text: (it) => new Date(it.issued_ms).toISOString(),
             cell: (it) => <Time at={it.issued_ms} />,
           },
           {
             title: t("validUntil"),
+            sort: "valid-until",
             text: (it) => it.valid_until,
             cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : c("noEnd")),
           },

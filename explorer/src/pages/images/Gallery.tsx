@@ -6,14 +6,16 @@ import { api, ok, type Schemas } from "../../api/client";
 import { useFormat, useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { type Options, Select, TextFilter } from "../../ui/fields";
-import { Actions, Stack } from "../../ui/layout";
+import { isReturning, useListQuery } from "../../ui/history";
+import { Actions, FilterBar, Stack } from "../../ui/layout";
 import { Member, Status, useMembers } from "../../ui/marks";
 import { Outdated } from "../../ui/Outdated";
 import { useFilters } from "../../ui/state";
+import { ExportAll } from "../../ui/tables";
 import css from "./images.module.css";
 import { FILTERS, galleryPath, loadReport, scanPath, type Selection, toneOf, whileIndexing } from "./library";
 import { Preview } from "./Preview";
-import { listedPath } from "./queue";
+import { listedPath, scansOf } from "./queue";
 
 const PAGE = 50;
 const PREVIEW_WIDTH = 320;
@@ -24,15 +26,13 @@ export function Gallery(): ReactElement {
   const { cursor, ...selection } = filters.value;
   const queryKey = ["library", "scans", filters.value];
   const query = useQuery({
-    queryKey,
-    meta: { list: true },
+    ...useListQuery(queryKey),
     // The node checks the values, which come from the address.
     queryFn: () =>
       ok(api.GET("/v1/library/scans", { params: { query: { ...(filters.value as object), limit: PAGE } } })),
     refetchInterval: whileIndexing,
-    gcTime: 0,
   });
-  useEffect(() => void scrollTo(0, 0), [cursor]);
+  useEffect(() => void (isReturning() || scrollTo(0, 0)), [cursor]);
   const filtered = Object.keys(selection).length > 0;
   return (
     <Stack>
@@ -70,7 +70,33 @@ export function Gallery(): ReactElement {
         )}
       </Loaded>
       <Pages selection={selection} cursor={cursor} next={query.data?.next} />
+      {Boolean(query.data?.total) && <ExportScans key={galleryPath(selection)} selection={selection} />}
     </Stack>
+  );
+}
+
+/** Exports the facts of the list, without images. */
+function ExportScans({ selection }: { selection: Selection }): ReactElement {
+  const [t, c] = [useText("images", "codes"), useText("common")];
+  return (
+    <Actions>
+      <ExportAll<Schemas["ScanOutline"]>
+        name="scans"
+        load={(cursor) => scansOf({ ...selection, cursor })}
+        columns={[
+          { title: c("reference"), text: (it) => it.reference },
+          { title: c("date"), text: (it) => it.captured },
+          { title: c("administration"), text: (it) => it.member },
+          { title: c("threats"), text: (it) => it.threats.map((code) => t.code("category", code)).join(", ") },
+          { title: c("labels"), text: (it) => it.labels.join(", ") },
+          { title: t("scanner"), text: (it) => it.scanner },
+          { title: t("nature"), text: (it) => t.code("nature", it.nature) },
+          { title: t("review"), text: (it) => t.code("review", it.review) },
+          { title: c("images"), text: (it) => it.images },
+          { title: c("id"), text: (it) => it.id },
+        ]}
+      />
+    </Actions>
   );
 }
 
@@ -105,18 +131,20 @@ function Filters({
     );
   }
   return (
-    <div className={css.grid} role="search" aria-label={t("title")}>
-      <TextFilter
-        label={c("reference")}
-        value={selection.reference ?? ""}
-        onChange={(reference) => onChange({ reference })}
-      />
-      {select("member", c("administration"), members.filterOptions)}
-      {select("threat", c("threat"), t.options("category"))}
-      {select("label", c("label"), plain(labels?.tables.flatMap((it) => it.labels)))}
-      {select("scanner", t("scanner"), plain(report?.scanners.map((it) => it.name)))}
-      {select("nature", t("nature"), t.options("nature"))}
-      {select("review", t("review"), t.options("review"))}
+    <div role="search" aria-label={t("title")}>
+      <FilterBar of={selection} className={css.grid}>
+        <TextFilter
+          label={c("reference")}
+          value={selection.reference ?? ""}
+          onChange={(reference) => onChange({ reference })}
+        />
+        {select("member", c("administration"), members.filterOptions)}
+        {select("threat", c("threat"), t.options("category"))}
+        {select("label", c("label"), plain(labels?.tables.flatMap((it) => it.labels)))}
+        {select("scanner", t("scanner"), plain(report?.scanners.map((it) => it.name)))}
+        {select("nature", t("nature"), t.options("nature"))}
+        {select("review", t("review"), t.options("review"))}
+      </FilterBar>
     </div>
   );
 }

@@ -94,7 +94,7 @@ function Content({ of: { height, time_ms } }: { of: Summary }): ReactElement {
       empty={t("noTransactions")}
       columns={useColumns()}
       load={async (cursor) => {
-        const query = { from_ms: time_ms, until_ms: time_ms, cursor };
+        const query = { from_ms: time_ms, until_ms: time_ms, cursor, names: true };
         const page = await ok(api.GET("/v1/transactions", { params: { query } }));
         return { rows: page.transactions.filter((it) => it.height === height), next: page.next };
       }}

@@ -1,11 +1,11 @@
 /** The list of transactions, newest first. */
 import { type ReactElement, useState } from "react";
 import { api, ok } from "../../api/client";
-import { BlockLink, type Listed, Outcome, Sentence, startOf, usePredicate } from "../../shared/ledger";
+import { BlockLink, type Listed, Outcome, Sentence, startOf, useSentence } from "../../shared/ledger";
 import { DAY_MS, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { DayInput, Select } from "../../ui/fields";
-import { Row } from "../../ui/layout";
+import { FilterBar } from "../../ui/layout";
 import { Hash, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, List } from "../../ui/tables";
@@ -13,11 +13,11 @@ import { useContracts } from "./Contracts";
 
 /** The columns that the ledger's list and a block's list share. */
 export function useColumns(): Column<Listed>[] {
-  const [t, c, members, predicate] = [useText("ledger"), useText("common"), useMembers(), usePredicate()];
+  const [t, c, sentence] = [useText("ledger"), useText("common"), useSentence()];
   return [
     {
       title: c("transaction"),
-      text: (it) => `${members.name(it.member)} ${predicate(it)}`,
+      text: sentence,
       cell: (it) => <Sentence of={it} />,
     },
     { title: t("outcome"), text: (it) => t.code("status", it.status), cell: (it) => <Outcome status={it.status} /> },
@@ -40,7 +40,7 @@ export function Transactions(): ReactElement {
   };
   return (
     <>
-      <Row>
+      <FilterBar of={filters.value}>
         <Select
           label={c("administration")}
           blank={c("all")}
@@ -51,15 +51,19 @@ export function Transactions(): ReactElement {
         <Select label={t("outcome")} blank={c("all")} options={statuses} {...filters.bind("status")} />
         <DayInput label={t("from")} {...filters.bind("from")} />
         <DayInput label={t("until")} {...filters.bind("until")} />
-      </Row>
+      </FilterBar>
       {heldFrom > 0 && <Note tone="suspended">{t("history.partial", { height: heldFrom })}</Note>}
       <List<Listed>
         label={t("transactions")}
         queryKey={["transactions", query]}
         exportAs="transactions"
         empty={t("noTransactions")}
-        load={async (cursor, limit) => {
-          const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor, limit } } }));
+        exportHint={useText("operators")("namesReported")}
+        initialSort="-recorded"
+        load={async (cursor, limit, _, purpose) => {
+          // Reads of names are reported, so the rows that are read only to be counted or sorted have none.
+          const names = !purpose || purpose === "export";
+          const page = await ok(api.GET("/v1/transactions", { params: { query: { ...query, cursor, limit, names } } }));
           setHeldFrom(page.history_from ?? 0);
           return { rows: page.transactions, next: page.next };
         }}
@@ -67,6 +71,9 @@ export function Transactions(): ReactElement {
           ...columns,
           {
             title: c("recorded"),
+            sort: "recorded",
+            // The transactions of a block have one time.
+            rank: (it) => `${it.height} ${it.index}`,
             text: (it) => new Date(it.time_ms).toISOString(),
             cell: (it) => <Time at={it.time_ms} />,
           },

@@ -6,7 +6,7 @@ import { AGREEMENTS, partyOf, stateOf, STATES, TONES } from "../../shared/agreem
 import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Select } from "../../ui/fields";
-import { Row } from "../../ui/layout";
+import { FilterBar } from "../../ui/layout";
 import { Member, Status, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
@@ -21,10 +21,10 @@ export function Agreements(): ReactElement {
   const states = STATES.map((it) => [it, t(`state.${it}`)] as const);
   return (
     <>
-      <Row>
+      <FilterBar of={filters.value}>
         <Select label={t("party")} blank={c("all")} options={members.filterOptions} {...filters.bind("party")} />
         <Select label={c("status")} blank={c("all")} options={states} {...filters.bind("status")} />
-      </Row>
+      </FilterBar>
       <Loaded query={query}>
         {(all) => (
           <Table

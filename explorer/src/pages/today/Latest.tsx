@@ -31,7 +31,17 @@ async function load(): Promise<Rows<Change>> {
     if (!page.next) break;
     cursor = page.next;
   }
-  return { rows: [...changes.values()].slice(0, ROWS) };
+  return { rows: await Promise.all([...changes.values()].slice(0, ROWS).map(named)) };
+}
+
+/** Adds the operator's name. Reads of names are reported to their owners, so only the shown rows get one. */
+async function named(change: Change): Promise<Change> {
+  const { member, number } = change.subject ?? {};
+  if (!change.subject || !member || !number) return change;
+  const params = { path: { member, number }, query: { names: true } };
+  // Without a name, the row shows the number.
+  const found = await ok(api.GET("/v1/aeo/numbers/{member}/{number}", { params })).catch(() => undefined);
+  return { ...change, subject: { ...change.subject, name: found?.authorization.details?.name } };
 }
 
 export function Latest(): ReactElement {

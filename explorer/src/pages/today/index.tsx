@@ -6,6 +6,7 @@ import { OutstandingErasures } from "../../shared/Erasures";
 import { useFormat, useText } from "../../text";
 import { Page, Section } from "../../ui/layout";
 import { Awaiting } from "./Awaiting";
+import { FirstSteps } from "./FirstSteps";
 import { Latest } from "./Latest";
 import { SOON_DAYS } from "./queries";
 
@@ -15,6 +16,7 @@ export default function Today(): ReactElement {
     <Page title={t("title")} lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}>
       <Awaiting />
       <OutstandingErasures />
+      <FirstSteps />
       {can("officer", "supervisor") && (
         <Section title={t("expiring", { days: SOON_DAYS })}>
           <AuthorizationList
