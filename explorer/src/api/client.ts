@@ -19,6 +19,8 @@ export class ApiError extends Error {
     detail = "",
     readonly hint = "",
     readonly retryable = false,
+    /** The field or parameter at fault, and the name of its mistake. */
+    readonly mistake: { field?: string | null; cause?: string | null } = {},
   ) {
     super(detail);
   }
@@ -62,7 +64,7 @@ export async function ok<T>(request: Promise<{ data?: T; error?: unknown; respon
   // A reverse proxy's error page is not a problem document.
   if (!problem?.code) throw new ApiError("unreachable", `HTTP ${response.status}`);
   if (problem.code === "unauthorized") dispatchEvent(new Event("precinto:unauthorized"));
-  throw new ApiError(problem.code, problem.detail, problem.hint, problem.retryable);
+  throw new ApiError(problem.code, problem.detail, problem.hint, problem.retryable, problem);
 }
 
 export type Head = { height: number; time_ms: number };
@@ -84,11 +86,22 @@ export function committed(transaction: Schemas["TransactionAnswer"]): Schemas["T
   throw new ApiError(transaction.code ?? "still-pending", transaction.message ?? transaction.id);
 }
 
+/** Validation errors of records that have another name as the cause of a field's error. */
+const FAULT_CAUSES: Record<string, string> = { missing: "required", "check-digit": "wrong-check-digit" };
+
 /** Returns the result of filing one record, and throws if the node refused the record. */
 export function filed(result: Schemas["FilingAnswer"] | undefined): Schemas["FilingAnswer"] {
   if (!result) throw new ApiError("internal");
   const faults = result.faults?.map((it) => `${it.pointer} ${it.hint}`).join("; ");
-  if (result.error) throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint);
+  const [fault] = result.faults ?? [];
+  // A form names its fields by the last step of a pointer, except that an identifier is a `value`.
+  const field = fault?.pointer
+    .replace(/^\/identifiers\/\d+\/value$/, "identifier")
+    .split("/")
+    .at(-1);
+  const mistake = { field, cause: fault && (FAULT_CAUSES[fault.code] ?? fault.code) };
+  if (result.error)
+    throw new ApiError(result.error.code, faults || result.error.detail, result.error.hint, false, mistake);
   if (result.transaction) committed(result.transaction);
   return result;
 }

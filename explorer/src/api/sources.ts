@@ -70,7 +70,7 @@ const SOURCES: Record<string, Source> = {
 
 /** Queries that poll, or whose results never change or are not on the ledger. */
 const UNRELATED = new Set([
-  ...["connection", "exchange", "nodes", "training", "webhooks"],
+  ...["connection", "exchange", "mappings", "nodes", "training", "webhooks"],
   ...["block", "check", "chosen-trust", "pixels", "preview", "proof", "table-preview", "transaction"],
   ...["channels", "pseudonyms", "record-proposals", "session", "sso", "trail", "trail-accounts", "users"],
   ...["controls/has-proposals", "library/has-proposals", "library/choices"],

@@ -4,6 +4,7 @@ import { useText } from "../text";
 import { Button, type Options, Select } from "../ui/fields";
 import { Row } from "../ui/layout";
 import { Table } from "../ui/tables";
+import { errorsOf, useCause } from "./causes";
 import { CodeInput, Conversion } from "./Conversion";
 import { useFieldWords } from "./fields";
 import css from "./import.module.css";
@@ -38,6 +39,7 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
   const [t, words] = [useText("import", "common"), useFieldWords(kind)];
   const [added, setAdded] = useState<string[]>([]);
   const [converting, setConverting] = useState<string>();
+  const [cause, errors] = [useCause(), errorsOf(reading)];
   const named = columnNames(reading.columns);
   const headings = named.map(([name]) => name);
   const inFile = (heading: string): string | undefined =>
@@ -73,8 +75,24 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
   /** Returns the samples, and the values that the node refused. */
   function values(field: string): string[] {
     const column = columnOf(field);
-    const errors = reading.rows.flatMap((row) => row.errors).filter((it) => it.field === column);
-    return [...new Set([...samples(field), ...errors.map((it) => it.value)])].slice(0, MAX_UNTRANSLATED);
+    const refused = errors.filter((it) => it.field === column).map((it) => it.value);
+    return [...new Set([...samples(field), ...refused.filter(Boolean)])].slice(0, MAX_UNTRANSLATED);
+  }
+
+  /** Shows the first error of the field's column, until the user changes how the field or the file is read. */
+  function refusal(field: string): ReactElement | undefined {
+    const inputs = (it: Mapping): string => JSON.stringify([ruleOf(it, field), { ...it, fields: undefined }]);
+    const found = inputs(mapping) === inputs(readWith) ? errors.filter((it) => it.field === columnOf(field)) : [];
+    const [first] = found;
+    return (
+      first && (
+        <p className={css.refusal}>
+          {t("line")} {first.line}: {first.value && <q>{first.value}</q>}{" "}
+          {cause(first) ?? <span lang="en">{first.reason}</span>}{" "}
+          {found.length > 1 && `(${t("moreErrors", { count: found.length - 1 })})`}
+        </p>
+      )
+    );
   }
 
   function source(field: string): ReactElement {
@@ -150,7 +168,15 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
             ),
           },
           { title: t("source"), cell: source },
-          { title: t("values"), cell: content },
+          {
+            title: t("values"),
+            cell: (it) => (
+              <>
+                {content(it)}
+                {refusal(it)}
+              </>
+            ),
+          },
           { title: t("conversion"), cell: conversion },
         ]}
       />

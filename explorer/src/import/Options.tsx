@@ -1,15 +1,16 @@
 /** The options with which a file is read, and the mapping file that stores them. */
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useRef } from "react";
-import { useText } from "../text";
+import { type Key, useText } from "../text";
 import { announce, ErrorNote } from "../ui/feedback";
 import { Button, Checks, Input, Select } from "../ui/fields";
 import { download } from "../ui/files";
 import { Actions, Stack } from "../ui/layout";
+import { optionFor } from "./causes";
 import css from "./import.module.css";
 import { columnNames, fold, fromToml, type Mapping, toToml } from "./mapping";
 import { Problem } from "./parts";
-import type { MappedKind, Reading } from "./reading";
+import type { MappedKind, Reading, RowError } from "./reading";
 
 interface Props {
   mapping: Mapping;
@@ -21,18 +22,23 @@ const ENCODINGS = [
   ...["macintosh", "cp437", "cp850", "cp852", "euc-kr", "gb18030", "shift_jis"],
 ];
 
-/** Each option shows its flag, because the node's hints name the flags. */
+/** `errors` are those of the last reading. An option that settles some of them says so until it has a value. */
 export function Options({
   columns,
   kind,
+  errors,
   mapping,
   onChange,
   children,
-}: Props & { columns: Reading["columns"]; kind: MappedKind; children: ReactNode }): ReactElement {
-  const t = useText("import");
+}: Props & { columns: Reading["columns"]; kind: MappedKind; errors: RowError[]; children: ReactNode }): ReactElement {
+  const [t, causes] = [useText("import"), useText("rowErrors")];
+  function errorOf(name: keyof Mapping): string | undefined {
+    const first = mapping[name] === undefined ? errors.find((it) => optionFor(it) === name) : undefined;
+    return first && `${t("line")} ${first.line}: ${causes(first.code as Key<"rowErrors">)}`;
+  }
   const bind = (name: Exclude<keyof Mapping, "fields" | "ignore" | "empty">) => ({
     label: t(`option.${name}`),
-    hint: `--${name.replace("_", "-")}`,
+    error: errorOf(name),
     value: String(mapping[name] ?? ""),
     onChange: (it: string) =>
       onChange({ ...mapping, [name]: it === "" ? undefined : name === "heading_row" ? Number(it) : it }),
@@ -48,7 +54,7 @@ export function Options({
         <Select blank={t("unambiguous")} options={t.options("days")} {...bind("days")} />
         <Select blank={t("unambiguous")} options={t.options("decimal")} {...bind("decimal")} />
         <Input list="import-zones" {...bind("zone")} />
-        <Input {...bind("date_format")} />
+        <Input hint={t("dateFormatHint")} {...bind("date_format")} />
         <Input placeholder={t("automatic")} {...bind("sheet")} />
         <Input placeholder={t("automatic")} list="import-encodings" {...bind("encoding")} />
         <Input placeholder={t("automatic")} {...bind("separator")} />
@@ -60,7 +66,7 @@ export function Options({
         )}
         <Input
           label={t("option.empty")}
-          hint="--empty"
+          error={errorOf("empty")}
           value={mapping.empty?.join(";") ?? ""}
           onChange={(it) => onChange({ ...mapping, empty: it ? it.split(/; */) : undefined })}
         />

@@ -4,38 +4,52 @@ import { Changes } from "../records/Changes";
 import { get, type JsonObject, listAt, textAt } from "../records/json";
 import { fieldsOf } from "../records/schema";
 import { useWords } from "../records/words";
-import { useFormat, useText } from "../text";
+import { type Key, useFormat, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Button, Check } from "../ui/fields";
 import { Dialog, Form } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
 import { Day, Status, type Tone, Verdict } from "../ui/marks";
+import { optionFor } from "./causes";
 import css from "./import.module.css";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
+import { CHANGE_CODES, StatusPreview, statusTone } from "./Statuses";
 import { isEarlier, isOpen, plan } from "./writing";
 
 interface Props {
   kind: RowKind;
   reading: Reading;
+  /** The reason with which the statuses of the list apply. */
+  statuses?: string;
   onBack: () => void;
   onImport: (restore: boolean) => void;
 }
 
 function changeOf(row: ReadRow): string {
   if (isEarlier(row)) return "earlier";
+  const status = row.status_change;
+  if (status && (status.request || row.verdict === "status")) return status.code;
   // A row whose authorization is unchanged may still bring a name.
   return row.verdict === "unchanged" && row.document ? "name" : (row.verdict ?? row.comparison?.verdict ?? "record");
 }
 
-/** Kinds of rows that need a reading option. Their errors have no code, but the hints name the option's flag. */
-const DECISIONS = ["hidden", "struck", "equal"] as const;
+/** The kinds of rows that the summary counts, in its order. */
+const COUNTED = [
+  ...CHANGE_CODES,
+  ...["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"],
+  ...["proposal-pending", "already-recorded", "expired", "not-granted"],
+];
+
+/** The number or reference of the example in a template. */
+const EXAMPLE = "EXAMPLE-1";
 
 const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
 
 export function Preview({
   kind,
   reading: { rows, unread, unknown = [], notices = [] },
+  statuses,
   onBack,
   onImport,
 }: Props): ReactElement {
@@ -51,12 +65,14 @@ export function Preview({
   const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
   const { bad, good, total, changes } = useMemo(() => {
     const [bad, good] = [rows.filter(isBad), rows.filter((it) => !isBad(it))];
-    const changes = (["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"] as const)
-      .map((name) => [name, good.filter((it) => changeOf(it) === name).length] as const)
-      .filter(([, count]) => count > 0);
+    const changes = COUNTED.map((name) => [name, good.filter((it) => changeOf(it) === name).length] as const).filter(
+      ([, count]) => count > 0,
+    );
     return { bad, good: countRows(good), total: countRows(rows), changes };
   }, [rows]);
-  const list = changes.map(([name, count]) => t(`count.${name}`, { count })).join(", ");
+  const list = changes.map(([name, count]) => t(`count.${name}` as Key<"import">, { count })).join(", ");
+  const undecided = new Set(bad.flatMap((row) => row.errors.flatMap((it) => optionFor(it) ?? [])));
+  const hasExample = rows.some((it) => (it.understood?.number ?? textAt(documentOf(it), "/reference")) === EXAMPLE);
   const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
   const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns() }[kind];
   return (
@@ -64,16 +80,16 @@ export function Preview({
       <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
         {good === 0 ? t("noneGood") : t("summary", { good: good - omitted, total, list })}
       </Verdict>
+      {statuses && <StatusPreview rows={rows} reason={statuses} />}
+      {hasExample && <Note tone="suspended">{t("hasExample", { example: EXAMPLE })}</Note>}
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
       <Notices notices={notices} />
-      {DECISIONS.filter((name) => bad.some((row) => row.errors.some((it) => it.hint.includes(`--${name}-rows`)))).map(
-        (name) => (
-          <Note key={name} tone="suspended">
-            {t("decideRows", { back: t("back"), section: t("options"), option: t(`option.${name}_rows`) })}
-          </Note>
-        ),
-      )}
+      {[...undecided].map((name) => (
+        <Note key={name} tone="suspended">
+          {t("decideRows", { back: t("back"), section: t("options"), option: t(`option.${name}`) })}
+        </Note>
+      ))}
       {[...warnings].map((it) => (
         <Note key={it} tone="suspended">
           {t("warning")} <span lang="en">{it}</span>
@@ -126,13 +142,19 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
   const [t, c] = [useText("import"), useText("common")];
   const [onlyBad, setOnlyBad] = useState(false);
   const [onlyChanged, setOnlyChanged] = useState(false);
-  const changed = props.rows.filter((it) => ["amend", "correction", "earlier", "withdrawn"].includes(changeOf(it)));
+  const changed = props.rows.filter(
+    (it) => ["amend", "correction", "earlier", "withdrawn"].includes(changeOf(it)) || it.status_change,
+  );
   const filtered = [...(onlyBad ? props.bad : []), ...(onlyChanged ? changed : [])];
   const status = (row: ReadRow): ReactElement =>
     isBad(row) ? (
       <Status tone="ended">{t(row.verdict === "conflict" ? "row.conflict" : "row.bad")}</Status>
     ) : (
-      <Status tone={TONES[changeOf(row)] ?? "valid"}>{t.code("row", changeOf(row))}</Status>
+      <Status
+        tone={TONES[changeOf(row)] ?? (changeOf(row) === row.status_change?.code ? statusTone(changeOf(row)) : "valid")}
+      >
+        {t.code("row", changeOf(row))}
+      </Status>
     );
   return (
     <>
@@ -160,7 +182,8 @@ function useAuthorizationColumns(): Understood[] {
   const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
   const answer = (field: "consent" | "publish"): Understood => ({
     title: t(`short.${field}`),
-    cell: (row) => c(text(row, field) === "yes" ? "yes" : "no"),
+    // XML has neither field.
+    cell: (row) => (text(row, field) ? c(text(row, field) === "yes" ? "yes" : "no") : t("unstated")),
   });
   return [
     {

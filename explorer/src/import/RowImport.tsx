@@ -7,18 +7,23 @@ import { ErrorNote, Loading } from "../ui/feedback";
 import { Button, Check } from "../ui/fields";
 import { Actions, Page, Section, Stack } from "../ui/layout";
 import { useDraft } from "../ui/state";
+import { errorsOf } from "./causes";
 import { Columns } from "./Columns";
-import type { Mapping } from "./mapping";
+import { forAnyFile, type Mapping, zoned } from "./mapping";
 import { MappingFile, Options } from "./Options";
 import { FileField, HowRead, Problem, type Step, Steps } from "./parts";
 import { Preview } from "./Preview";
 import { read, type Reading, type RowKind, type Upload } from "./reading";
 import { Run } from "./Run";
+import { SavedMappings, Template } from "./Saved";
+import { StatusOption } from "./Statuses";
 
 /** A reading, with the file and the mapping from which the node made it. */
 interface Read {
   file: Upload;
   mapping: Mapping;
+  /** The reason with which the statuses of the list apply. */
+  statuses?: string;
   reading: Reading;
 }
 
@@ -27,36 +32,47 @@ const reveal = (element: HTMLElement | null): void => void element?.scrollIntoVi
 export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
   const [t, c] = [useText("import"), useText("common")];
   const draft = useDraft(`import:${kind}`, { mapping: {} as Mapping });
-  const { mapping } = draft.value;
+  // The days of authorizations are UTC.
+  const proposed = (it: Mapping): Mapping => (kind === "authorizations" ? it : zoned(it));
+  const mapping = proposed(draft.value.mapping);
+  // This option changes statuses, so the user chooses it again for each file.
+  const [statuses, setStatuses] = useState<string>();
+  const [lacksReason, setLacksReason] = useState(false);
   // This option turns a check off, so it does not carry over to another file.
   const [irregular, setIrregular] = useState(false);
   const [restore, setRestore] = useState(false);
   const [file, setFile] = useState<Upload>();
   const [last, setLast] = useState<Read>();
   const [step, setStep] = useState<Step>("file");
-  const settings = { mapping, accept_irregular_rfc: irregular || undefined };
+  const settings = { mapping, accept_irregular_rfc: irregular || undefined, statuses: statuses || undefined };
 
   // Only the callback of the latest call runs, so a slow reading of an earlier file is dropped.
   const reader = useMutation({
     gcTime: 0,
-    mutationFn: async ({ file, mapping, accept_irregular_rfc }: { file: Upload } & typeof settings): Promise<Read> => ({
-      ...{ file, mapping },
-      reading: await read(kind, file, { mapping, accept_irregular_rfc }),
+    mutationFn: async ({
+      file,
+      ...options
+    }: { file: Upload; mapping: Mapping } & Partial<typeof settings>): Promise<Read> => ({
+      file,
+      ...options,
+      reading: await read(kind, file, options),
     }),
   });
   function choose(chosen: Upload | undefined): void {
     setFile(chosen);
     setLast(undefined);
     setIrregular(false);
+    setStatuses(undefined);
+    setLacksReason(false);
     setStep(chosen ? "columns" : "file");
     reader.reset();
-    // A decision about the rows of one file does not hold for another.
-    const kept = { ...mapping, hidden_rows: undefined, struck_rows: undefined, equal_rows: undefined };
+    const kept = forAnyFile(mapping);
     draft.set({ mapping: kept });
-    if (chosen) reader.mutate({ file: chosen, mapping: kept, accept_irregular_rfc: undefined }, { onSuccess: setLast });
+    if (chosen) reader.mutate({ file: chosen, mapping: kept }, { onSuccess: setLast });
   }
   function preview(): void {
-    if (!file || reader.isPending) return;
+    setLacksReason(statuses === "");
+    if (!file || reader.isPending || statuses === "") return;
     const onSuccess = (result: Read): void => {
       setLast(result);
       if (!result.reading.problem) setStep("preview");
@@ -66,15 +82,18 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
   function load(loaded: Mapping): void {
     draft.set({ mapping: loaded });
     // The loaded options may change the headings.
-    if (file) reader.mutate({ file, ...settings, mapping: loaded }, { onSuccess: setLast });
+    if (file) reader.mutate({ file, ...settings, mapping: proposed(loaded) }, { onSuccess: setLast });
   }
 
   const problem = !reader.isPending && !reader.error && last?.reading.problem;
   return (
     <Page title={t(`title.${kind}`)} lead={t(`lead.${kind}`)}>
       <Steps steps={["file", "columns", "preview", "write"]} current={step} />
-      {(step === "file" || step === "columns") && <FileField value={file} onChange={choose} />}
-      {last && <HowRead {...last} />}
+      {(step === "file" || step === "columns") && (
+        <FileField value={file} hint={kind === "authorizations" ? t("xmlHint") : undefined} onChange={choose} />
+      )}
+      {step === "file" && <Template kind={kind} />}
+      {last && <HowRead {...last} zone={last.mapping.zone} />}
       {step === "columns" && (
         <>
           {reader.error && (
@@ -97,6 +116,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
             <fieldset disabled={reader.isPending}>
               <Stack>
                 <Section title={t("step.columns")}>
+                  <SavedMappings kind={kind} mapping={mapping} onChange={load} />
                   <MappingFile name={`${kind}.toml`} mapping={mapping} onChange={load} />
                   {last && (
                     <Columns
@@ -112,6 +132,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                   <Options
                     kind={kind}
                     columns={last?.reading.columns ?? []}
+                    errors={errorsOf(last?.reading)}
                     mapping={mapping}
                     onChange={(mapping) => draft.set({ mapping })}
                   >
@@ -120,6 +141,9 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                     )}
                   </Options>
                 </Section>
+                {kind === "authorizations" && (
+                  <StatusOption value={statuses} onChange={setStatuses} isRefused={lacksReason} />
+                )}
               </Stack>
             </fieldset>
           )}
@@ -134,6 +158,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
         <Preview
           kind={kind}
           reading={last.reading}
+          statuses={last.statuses}
           onBack={() => setStep("columns")}
           onImport={(restore) => {
             setRestore(restore);

@@ -8,6 +8,7 @@ import { Actions, Section } from "../ui/layout";
 import { Status, Verdict } from "../ui/marks";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { countRows, type Reading, type RowKind } from "./reading";
+import { StatusResult } from "./Statuses";
 import { compare, isOpen, plan, type Task, write } from "./writing";
 
 interface Props {
@@ -49,7 +50,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
         setState({ open: countRows(tasks.filter(isOpen)), running, error });
       try {
         report(true);
-        if (compareFirst && tasks.some((it) => it.request)) compare(tasks, await compareFirst());
+        if (compareFirst && tasks.some((it) => it.request ?? it.status?.request)) compare(tasks, await compareFirst());
         await write(kind, tasks, signal, () => report(true));
         report(false);
       } catch (error) {
@@ -73,6 +74,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
     return (
       <>
         {!running && <Verdict tone="suspended">{t("interrupted", { count: open })}</Verdict>}
+        {!running && <StatusResult tasks={tasks} />}
         <Progress label={t("progress", { done, total })} done={done} total={total} />
         {error &&
           (isUnconfirmed(error) ? <Note tone="suspended">{t("noConfirmation")}</Note> : <ErrorNote error={error} />)}
@@ -101,6 +103,7 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
       >
         {t("result.imported", { count: count("imported") })}
       </Verdict>
+      <StatusResult tasks={tasks} />
       {nameless > 0 && <Note tone="suspended">{t("nameless", { count: nameless })}</Note>}
       <Notices notices={reading.notices?.filter((it) => ["skipped-rows", "equal-rows", "notes"].includes(it.code))} />
       <Actions>

@@ -81,6 +81,20 @@ export function withRule(mapping: Mapping, field: string, rule: Rule | undefined
   return { ...mapping, fields: entries.length > 0 ? Object.fromEntries(entries) : undefined };
 }
 
+/** Removes the decisions about the rows of one file, which do not hold for another. */
+export const forAnyFile = (mapping: Mapping): Mapping => ({
+  ...mapping,
+  hidden_rows: undefined,
+  struck_rows: undefined,
+  equal_rows: undefined,
+});
+
+/** Proposes the browser's zone for times without an offset, unless the mapping names another. */
+export const zoned = (mapping: Mapping): Mapping => ({
+  zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+  ...mapping,
+});
+
 export async function toToml(mapping: Mapping): Promise<string> {
   return (await import("smol-toml")).stringify(mapping);
 }
@@ -119,7 +133,11 @@ const MAX_MAPPING_BYTES = 1 << 20;
 export async function fromToml(file: File): Promise<Mapping> {
   if (file.size > MAX_MAPPING_BYTES) throw new Error("the file is larger than 1 MiB");
   const text = new TextDecoder("utf-8", { fatal: true }).decode(await file.arrayBuffer());
-  const mapping: Mapping = (await import("smol-toml")).parse(text);
+  return checked((await import("smol-toml")).parse(text));
+}
+
+/** Returns a mapping from a file or from the node, and throws if it has an unknown key or an invalid value. */
+export function checked(mapping: Mapping): Mapping {
   check(mapping, MAPPING, "");
   for (const [name, source] of Object.entries(mapping.fields ?? {})) {
     if (!isText(source)) check(source, RULE, `fields.${name}`);

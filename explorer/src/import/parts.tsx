@@ -1,6 +1,6 @@
 /** The parts that all imports show: the steps, the file, and the rows with their errors. */
 import { type ReactElement, type ReactNode, useEffect, useRef, useState } from "react";
-import { useFormat, useText } from "../text";
+import { type Key, useFormat, useText } from "../text";
 import { Export } from "../ui/Export";
 import { Note } from "../ui/feedback";
 import { Button, Field } from "../ui/fields";
@@ -8,6 +8,7 @@ import { FileDrop } from "../ui/FileDrop";
 import type { Cell } from "../ui/files";
 import { Actions, Facts } from "../ui/layout";
 import { type Column, type Span, Table } from "../ui/tables";
+import { optionFor, useCause } from "./causes";
 import css from "./import.module.css";
 import { MAX_FILE_MIB, type Reading, type ReadRow, type RowError, type Upload } from "./reading";
 
@@ -30,7 +31,11 @@ export function Steps({ steps, current }: { steps: Step[]; current: Step }): Rea
   );
 }
 
-export function FileField(props: { value?: Upload; onChange: (file: Upload | undefined) => void }): ReactElement {
+export function FileField(props: {
+  value?: Upload;
+  hint?: string;
+  onChange: (file: Upload | undefined) => void;
+}): ReactElement {
   const t = useText("import", "common");
   const [problem, setProblem] = useState<"tooLarge" | "unreadable">();
   async function take(file: File | undefined): Promise<void> {
@@ -43,7 +48,11 @@ export function FileField(props: { value?: Upload; onChange: (file: Upload | und
   }
   const limit = { size: MAX_FILE_MIB };
   return (
-    <Field label={t("file")} hint={t("fileHint", limit)} error={problem && t(problem, limit)}>
+    <Field
+      label={t("file")}
+      hint={[t("fileHint", limit), props.hint].join(" ").trim()}
+      error={problem && t(problem, limit)}
+    >
       {(control) => (
         <FileDrop {...control} onFile={take} ref={(it) => it?.setCustomValidity(props.value ? "" : t("chooseFile"))}>
           <p role="status">{props.value && <strong>{props.value.name}</strong>}</p>
@@ -55,7 +64,7 @@ export function FileField(props: { value?: Upload; onChange: (file: Upload | und
 }
 
 /** Says how the node read the file. */
-export function HowRead({ file, reading }: { file: Upload; reading: Reading }): ReactElement {
+export function HowRead({ file, reading, zone }: { file: Upload; reading: Reading; zone?: string }): ReactElement {
   const t = useText("import", "common");
   const { format, encoding, sheet, heading_line } = reading;
   return (
@@ -66,7 +75,8 @@ export function HowRead({ file, reading }: { file: Upload; reading: Reading }): 
           [t("format"), t.code("format", format)],
           [t("option.encoding"), encoding],
           [t("option.sheet"), sheet],
-          [t("option.heading_row"), !format.startsWith("JSON") && heading_line],
+          [t("option.heading_row"), !/^(JSON|XML)/.test(format) && heading_line],
+          [t("zoneOfTimes"), zone],
         ]}
       />
     </div>
@@ -91,10 +101,14 @@ export function Notices({ notices = [] }: Pick<Reading, "notices">): ReactElemen
   const t = useText("import");
   return (
     <>
-      {notices.map(({ code, detail }) => (
+      {notices.map(({ code, detail, cause, value, line }) => (
         <Note key={detail} tone="suspended">
           <p>{t.code("notice", code)}</p>
-          <small lang="en">{detail}</small>
+          {cause && t.has(`spelling.${cause}`) ? (
+            <small>{t(`spelling.${cause}` as Key<"import">, { value: value ?? "", line: String(line) })}</small>
+          ) : (
+            <small lang="en">{detail}</small>
+          )}
         </Note>
       ))}
     </>
@@ -105,15 +119,16 @@ const MAX_ERRORS_SHOWN = 5;
 
 /** The errors of a row: the column, the value and the cause, and the line if the record has several. */
 export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
-  const t = useText("import");
+  const [t, causeOf] = [useText("import"), useCause()];
+  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it), option: optionFor(it) }));
   return (
     <ul className={css.errors}>
-      {errors.slice(0, MAX_ERRORS_SHOWN).map(({ line, position, field, value, reason, hint }, at) => (
+      {shown.map(({ line, position, field, value, reason, hint, cause, option }, at) => (
         <li key={at}>
           {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
           {field && <strong>{field} </strong>}
-          {value && <q>{value}</q>} <span lang="en">{reason}</span>
-          <small lang="en">{hint}</small>
+          {value && <q>{value}</q>} {cause ?? <span lang="en">{reason}</span>}
+          {!option && <small lang="en">{[cause && reason, hint].filter(Boolean).join("; ")}</small>}
         </li>
       ))}
       {errors.length > MAX_ERRORS_SHOWN && <li>{t("moreErrors", { count: errors.length - MAX_ERRORS_SHOWN })}</li>}
@@ -122,10 +137,19 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
 }
 
 export function DownloadErrors({ rows }: { rows: readonly Pick<ReadRow, "errors" | "reference">[] }): ReactElement {
-  const t = useText("import");
+  const [t, cause] = [useText("import"), useCause()];
   function cells(): Cell[][] {
-    const errors = rows.flatMap(({ errors, reference }) => errors.map((it) => ({ ...it, reference })));
-    const names: (keyof RowError | "reference")[] = ["line", "field", "value", "reason", "hint"];
+    const errors = rows.flatMap(({ errors, reference }) =>
+      errors.map((it) => ({ ...it, reference, explanation: cause(it) })),
+    );
+    const names: (keyof RowError | "reference" | "explanation")[] = [
+      "line",
+      "field",
+      "value",
+      "reason",
+      "hint",
+      "explanation",
+    ];
     if (errors[0]?.position) names.push("position");
     if (errors.some((it) => it.reference)) names.unshift("reference");
     return [names, ...errors.map((it) => names.map((name) => it[name] ?? ""))];

@@ -4,13 +4,24 @@ import { isBad, type Reading, type ReadRow, type RowError, type RowKind } from "
 
 export type Outcome = "imported" | "proposed" | "unchanged" | "refused" | "skipped";
 
+/** The change of status that the preview showed for a row. Its `request` is removed when its outcome is known. */
+interface StatusChange extends Pick<Schemas["ImportStatusAnswer"], "code" | "request"> {
+  number: string;
+  /** Whether the request was sent, and the node has not refused it. */
+  isSent?: boolean;
+  isMade?: boolean;
+  /** Whether the row's own request was committed before the row was refused. */
+  isGranted?: boolean;
+}
+
 /** One authorization or record. Its `request` and its `document` are removed when their outcome is known. */
 export interface Task extends Pick<ReadRow, "lines" | "position" | "errors" | "request" | "document"> {
   outcome: Outcome;
   /** The version of the record with which the preview compared `document`. */
   follows?: number;
   /** The reason why a valid row is left out, in whole or in part. */
-  omitted?: "earlier" | "withdrawn";
+  omitted?: "earlier" | "withdrawn" | "not-granted";
+  status?: StatusChange;
   /** Whether the request was sent without a final result, so that the ledger may have the change. */
   doubtful?: boolean;
 }
@@ -24,7 +35,7 @@ const PAUSE_MS = 1_000;
 /** An earlier attempt may have made the change. */
 const PERHAPS_DONE = ["number-taken", "nothing-to-amend", "duplicate"];
 
-export const isOpen = (task: Pick<Task, "request" | "document">): boolean => Boolean(task.request ?? task.document);
+export const isOpen = (task: Task): boolean => Boolean(task.request ?? task.status?.request ?? task.document);
 
 /** Whether the row would undo a later change. */
 export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === "earlier";
@@ -32,8 +43,9 @@ export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === 
 /** `restore` is the user's consent to rows that repeat an earlier version. */
 export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
   rows.map((row) => {
-    const { lines, position, errors, request, comparison } = row;
+    const { lines, position, errors, request, comparison, status_change: change } = row;
     if (isBad(row)) return { lines, position, errors, outcome: "skipped" };
+    if (change?.code === "not-granted") return { lines, position, errors, outcome: "skipped", omitted: "not-granted" };
     const verdict = comparison?.verdict;
     const omitted = verdict === "withdrawn" || (verdict === "earlier" && !restore) ? verdict : undefined;
     const document = omitted || verdict === "unchanged" ? undefined : row.document;
@@ -45,7 +57,10 @@ export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
       document,
       follows: comparison?.newest,
       omitted,
-      outcome: omitted ? "skipped" : "unchanged",
+      status: change?.request
+        ? { code: change.code, request: change.request, number: row.understood?.number ?? "" }
+        : undefined,
+      outcome: omitted ? "skipped" : change?.code === "proposal-pending" ? "proposed" : "unchanged",
     };
   });
 
@@ -55,22 +70,38 @@ export function compare(tasks: Task[], { rows, problem }: Reading): void {
   for (const [at, task] of tasks.entries()) {
     // The same file gives the same rows in the same order. Lines do not identify rows: JSON may be one line.
     const row = rows[at];
-    if (!task.request || !row) continue;
-    if (isBad(row)) refuse(task, row.errors);
-    else {
-      if (task.doubtful && !row.request) task.outcome = "imported";
-      Object.assign(task, { request: row.request && task.request, doubtful: false });
+    if (!(task.request ?? task.status?.request) || !row) continue;
+    if (isBad(row)) {
+      // The grant that precedes a suspension may be on the ledger.
+      if (task.status && task.request && task.doubtful) task.outcome = "imported";
+      refuse(task, row.errors);
+      continue;
+    }
+    if (task.request && task.doubtful && !row.request) task.outcome = "imported";
+    Object.assign(task, { request: row.request && task.request, doubtful: false });
+    if (task.status?.request && !row.status_change?.request) {
+      if (task.status.isSent) confirmStatus(task);
+      // A colleague has made the change.
+      else task.status = undefined;
     }
   }
 }
 
+function confirmStatus(task: Task): void {
+  Object.assign(task.status ?? {}, { request: undefined, isMade: true });
+  task.outcome = task.status?.code === "revoke" ? "proposed" : "imported";
+}
+
 /** If only the name of an imported authorization is refused, the row stays imported and has an error. */
 function refuse(task: Task, errors: RowError[]): void {
-  const outcome = task.outcome === "imported" ? "imported" : "refused";
+  const isImported = task.outcome === "imported";
+  const outcome = isImported && !task.status?.request ? "imported" : "refused";
+  if (task.status?.request) Object.assign(task.status, { request: undefined, isGranted: isImported });
   Object.assign(task, { outcome, errors, request: undefined, document: undefined });
 }
 
-const errorAt = (task: Task, field: string, reason: string, hint = ""): RowError => ({
+const errorAt = (task: Task, code: string, field: string, reason: string, hint = ""): RowError => ({
+  code,
   line: task.lines[0] ?? 0,
   position: task.position,
   field,
@@ -80,13 +111,34 @@ const errorAt = (task: Task, field: string, reason: string, hint = ""): RowError
 });
 
 const refuseWith = (task: Task, { code, detail, hint }: Schemas["Problem"]): void =>
-  refuse(task, [errorAt(task, "", `${detail} [${code}]`, hint)]);
+  refuse(task, [errorAt(task, code, "", `${detail} [${code}]`, hint)]);
+
+async function sendBatch(
+  tasks: Task[],
+  requestOf: (task: Task) => unknown,
+): Promise<Schemas["BatchAnswer"]["results"]> {
+  if (tasks.length === 0) return [];
+  for (const task of tasks) task.doubtful = true;
+  const body = { mode: "skip-bad" as const, rows: tasks.map((it) => requestOf(it) as never) };
+  return (await ok(api.POST("/v1/aeo/authorizations/batch", { params: WAIT, body }))).results;
+}
+
+/** Sends each change as the preview showed it. Its `follows` makes the node refuse it after a colleague's change. */
+async function sendStatuses(tasks: Task[]): Promise<void> {
+  for (const { status } of tasks) if (status) status.isSent = true;
+  const results = await sendBatch(tasks, (it) => it.status?.request);
+  tasks.forEach((task, at) => {
+    const result = results[at];
+    if (!result || !task.status) return;
+    if (!("error" in result)) {
+      if (result.status === "committed") confirmStatus(task);
+    } else if (result.error.retryable) task.doubtful = task.status.isSent = false;
+    else if (!PERHAPS_DONE.includes(result.error.code)) refuseWith(task, result.error);
+  });
+}
 
 async function sendRequests(tasks: Task[]): Promise<void> {
-  if (tasks.length === 0) return;
-  for (const task of tasks) task.doubtful = true;
-  const body = { mode: "skip-bad" as const, rows: tasks.map((it) => it.request as never) };
-  const { results } = await ok(api.POST("/v1/aeo/authorizations/batch", { params: WAIT, body }));
+  const results = await sendBatch(tasks, (it) => it.request);
   tasks.forEach((task, at) => {
     const result = results[at];
     if (!result) return;
@@ -113,7 +165,7 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
     if (faults.length > 0)
       refuse(
         task,
-        faults.map((it) => errorAt(task, it.pointer.slice(1), it.hint)),
+        faults.map((it) => errorAt(task, it.code, it.pointer.slice(1), it.hint)),
       );
     else if (error?.retryable) task.doubtful = false;
     else if (error) refuseWith(task, error);
@@ -126,7 +178,7 @@ async function sendDocuments(kind: RowKind, tasks: Task[]): Promise<void> {
 function* batches(tasks: Task[]): Generator<Task[]> {
   let [batch, size] = [[] as Task[], 0];
   for (const task of tasks) {
-    const length = JSON.stringify([task.request, task.document]).length;
+    const length = JSON.stringify([task.request, task.status, task.document]).length;
     if (batch.length === BATCH_ROWS || (batch.length > 0 && size + length > BATCH_CHARACTERS)) {
       yield batch;
       [batch, size] = [[], 0];
@@ -137,18 +189,21 @@ function* batches(tasks: Task[]): Generator<Task[]> {
   if (batch.length > 0) yield batch;
 }
 
-/** Writes the open tasks until `signal` stops it. Throws at the first batch that is not confirmed. */
+/** Writes the open tasks, those that change a status first, until `signal` stops it. Throws at an unconfirmed batch. */
 export async function write(kind: RowKind, tasks: Task[], signal: AbortSignal, onProgress: () => void): Promise<void> {
-  for (const batch of batches(tasks.filter(isOpen))) {
+  const open = tasks.filter(isOpen).toSorted((a, b) => Number(!a.status) - Number(!b.status));
+  for (const batch of batches(open)) {
     for (let attempt = 1; batch.some(isOpen); attempt++) {
       if (signal.aborted) return;
       if (attempt > ATTEMPTS) throw new ApiError("overloaded");
       if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
       await sendRequests(batch.filter((it) => it.request));
+      // A change of status follows the row's grant or amendment, which must be committed first.
+      await sendStatuses(batch.filter((it) => it.status?.request && !it.request));
       // The node files a name only for an authorization that is on the ledger.
       await sendDocuments(
         kind,
-        batch.filter((it) => it.document && !it.request),
+        batch.filter((it) => it.document && !it.request && !it.status?.request),
       );
       onProgress();
       if (batch.some((it) => isOpen(it) && it.doubtful)) throw new ApiError("still-pending");

@@ -1,7 +1,7 @@
 /** Loading, empty, error and success states. */
 import { type ReactElement, type ReactNode, useEffect, useState } from "react";
 import { ApiError } from "../api/client";
-import { useText } from "../text";
+import { type Key, useText } from "../text";
 import type { Tone } from "./marks";
 import css from "./ui.module.css";
 
@@ -33,18 +33,28 @@ export function Progress({ label, done, total }: { label: string; done?: number;
   );
 }
 
+/** Returns the translated cause of an invalid field or parameter, if the node names a common one. */
+export function useMistake(error: Error | null | undefined): string | undefined {
+  const t = useText("causes");
+  const cause = error instanceof ApiError ? error.mistake.cause : undefined;
+  return cause && t.has(cause) ? t(cause as Key<"causes">) : undefined;
+}
+
 /** Says what happened and what to do. The node's own detail, which is in English, follows with the code. */
 export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknown }): ReactElement {
   const [t, c] = [useText("errors"), useText("common")];
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
   const known = t.has(`error.${code}`);
+  const mistake = useMistake(error);
+  // The translation replaces a detail that gives advice for the command line.
+  const detail = mistake && /\s--[a-z]/.test(error.message) ? "" : error.message;
   return (
     <div className={css.note} data-tone="ended" role="alert">
-      <p>{known ? t.code("error", code) : error.message}</p>
+      <p>{mistake ?? (known ? t.code("error", code) : error.message)}</p>
       {code && (
         <p lang="en">
           <small>
-            {known ? error.message : hint} <code>[{code}]</code>
+            {known || mistake ? detail : hint} <code>[{code}]</code>
           </small>
         </p>
       )}

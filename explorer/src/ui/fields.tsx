@@ -1,8 +1,10 @@
 /** Buttons and form fields. They are native controls, so that keyboards and screen readers work as users expect. */
 import {
   type ComponentProps,
+  createContext,
   type ReactElement,
   type ReactNode,
+  useContext,
   useId,
   useLayoutEffect,
   useRef,
@@ -36,22 +38,29 @@ interface FieldProps {
   error?: string;
   /** Marks the field as optional. Set `required` on the others. */
   optional?: boolean;
+  /** The field's name in the API. The field shows the node's error for that name. */
+  "data-field"?: string;
 }
+
+/** The node's error for one field of the surrounding form. */
+export const FieldError = createContext<{ field: string; text: string } | undefined>(undefined);
+
 type Value = { value: string; onChange: (value: string) => void };
 type Props<Tag extends "input" | "select" | "textarea"> = FieldProps & Value & Omit<ComponentProps<Tag>, keyof Value>;
 type Control = { id: string; "aria-describedby": string; "aria-invalid": boolean };
 
 /** The label, hint and error around any control. */
 export function Field(props: FieldProps & { children: (control: Control) => ReactNode }): ReactElement {
-  const [id, c] = [useId(), useText("common")];
+  const [id, c, refused] = [useId(), useText("common"), useContext(FieldError)];
+  const error = props.error || (refused && refused.field === props["data-field"] ? refused.text : undefined);
   return (
     <div className={css.field}>
       <label htmlFor={id}>
         {props.label} {props.optional && <small>({c("optional")})</small>}
       </label>
-      {props.children({ id, "aria-describedby": `${id}-error ${id}-hint`, "aria-invalid": Boolean(props.error) })}
-      <strong id={`${id}-error`} hidden={!props.error}>
-        {props.error}
+      {props.children({ id, "aria-describedby": `${id}-error ${id}-hint`, "aria-invalid": Boolean(error) })}
+      <strong id={`${id}-error`} hidden={!error}>
+        {error}
       </strong>
       <small id={`${id}-hint`} hidden={!props.hint}>
         {props.hint}
@@ -128,7 +137,7 @@ function NumberInput({ value, onChange, min = 0, max = Infinity, step, ...props 
 
 function TextInput({ label, hint, error, optional, onChange, ...props }: Props<"input">): ReactElement {
   return (
-    <Field {...{ label, hint, error, optional }}>
+    <Field {...{ label, hint, error, optional }} data-field={props["data-field"]}>
       {(control) => <input autoComplete="off" {...control} {...props} onChange={(it) => onChange(it.target.value)} />}
     </Field>
   );
@@ -194,7 +203,7 @@ export function TextFilter(props: {
 
 export function TextArea({ label, hint, error, optional, onChange, ...props }: Props<"textarea">): ReactElement {
   return (
-    <Field {...{ label, hint, error, optional }}>
+    <Field {...{ label, hint, error, optional }} data-field={props["data-field"]}>
       {(control) => <textarea {...control} {...props} onChange={(it) => onChange(it.target.value)} />}
     </Field>
   );
@@ -205,7 +214,7 @@ export function Select(all: Props<"select"> & { options: Options; blank?: string
   const c = useText("common");
   const { label, hint, error, optional, onChange, options, blank = c("choose"), ...props } = all;
   return (
-    <Field {...{ label, hint, error, optional }}>
+    <Field {...{ label, hint, error, optional }} data-field={props["data-field"]}>
       {(control) => (
         <select {...control} {...props} onChange={(it) => onChange(it.target.value)}>
           {blank !== false && <option value="">{blank}</option>}

@@ -1,9 +1,10 @@
 /** Forms and dialogs. */
 import { useMutation } from "@tanstack/react-query";
-import { type ReactElement, type ReactNode, type Ref, useEffect, useId, useRef } from "react";
+import { type ReactElement, type ReactNode, type Ref, useEffect, useId, useRef, useState } from "react";
+import { ApiError } from "../api/client";
 import { useText } from "../text";
-import { ErrorNote, Note } from "./feedback";
-import { Button } from "./fields";
+import { ErrorNote, Note, useMistake } from "./feedback";
+import { Button, FieldError } from "./fields";
 import { Actions } from "./layout";
 import type { Draft } from "./state";
 import css from "./ui.module.css";
@@ -77,9 +78,18 @@ export function Form({
   const { mutate, isPending, error, variables } = useMutation({
     mutationFn: (isOther: boolean) => (other && isOther ? other.onSubmit() : onSubmit()),
   });
+  const [form, text] = [useRef<HTMLFormElement>(null), useMistake(error)];
+  // The error of a field that the user has edited since.
+  const [edited, setEdited] = useState<Error | null>(null);
+  const field = (error instanceof ApiError && error.mistake.field) || undefined;
+  useEffect(() => {
+    if (field && text) form.current?.querySelector<HTMLElement>(`[data-field="${CSS.escape(field)}"]`)?.focus();
+  }, [error, field, text, form]);
   return (
     <form
+      ref={form}
       className={css.stack}
+      onChange={({ target }) => (target as HTMLElement).dataset.field === field && setEdited(error)}
       onSubmit={(event) => {
         event.preventDefault();
         event.stopPropagation();
@@ -87,7 +97,7 @@ export function Form({
       }}
     >
       {draft?.isRestored && <Note>{c("restored")}</Note>}
-      {children}
+      <FieldError value={field && text && edited !== error ? { field, text } : undefined}>{children}</FieldError>
       {error && (
         <div ref={reveal}>
           <ErrorNote error={error} />

@@ -6,8 +6,8 @@ import { useSession } from "../api/session";
 export interface Draft<T> {
   value: T;
   set: (changes: Partial<T>) => void;
-  /** The `value` and `onChange` of one field. */
-  bind: <K extends keyof T>(name: K) => { value: T[K]; onChange: (value: T[K]) => void };
+  /** The `value` and `onChange` of one field, and the name under which it shows the node's errors. */
+  bind: <K extends keyof T>(name: K) => { value: T[K]; onChange: (value: T[K]) => void; "data-field": string };
   /** Forgets the draft, after it was submitted or cancelled. */
   clear: () => void;
   /** Whether the input comes from an earlier visit to the form. */
@@ -35,7 +35,11 @@ export function useDraft<T extends object>(name: string, initial: T, pinned?: ke
     value,
     set,
     isRestored,
-    bind: (field) => ({ value: value[field], onChange: (it) => set({ [field]: it } as unknown as Partial<T>) }),
+    bind: (field) => ({
+      value: value[field],
+      onChange: (it) => set({ [field]: it } as unknown as Partial<T>),
+      "data-field": String(field),
+    }),
     clear() {
       sessionStorage.removeItem(key);
       setChanged({});

@@ -2,8 +2,9 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useRef, useState } from "react";
 import { ApiError } from "../../api/client";
-import type { Mapping } from "../../import/mapping";
+import { forAnyFile, zoned } from "../../import/mapping";
 import { MAX_FILE_MIB, read, type Reading, type Upload } from "../../import/reading";
+import { Template } from "../../import/Saved";
 import type { Json } from "../../records/json";
 import { type Text, useText } from "../../text";
 import { ErrorNote, Loading } from "../../ui/feedback";
@@ -42,9 +43,6 @@ function parse(text: string, t: Text<"analytics" | "common">): Json[] {
   }
 }
 
-/** The browser's zone applies to times without an offset, unless the mapping names another. */
-const zoned = (mapping: Mapping): Mapping => ({ zone: Intl.DateTimeFormat().resolvedOptions().timeZone, ...mapping });
-
 export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactElement {
   const [t, i] = [useText("analytics", "common"), useText("import", "common")];
   const draft = useDraft<Settings & { text: string }>("declarations", { text: "", mapping: {}, defaults: {} });
@@ -75,8 +73,7 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
     setFile(chosen);
     setLast(undefined);
     setProblem(undefined);
-    // A decision about the rows of one file does not hold for another.
-    const mapping = { ...settings.mapping, hidden_rows: undefined, struck_rows: undefined, equal_rows: undefined };
+    const mapping = forAnyFile(settings.mapping);
     draft.set({ mapping });
     if (chosen && !isJson(chosen)) reader.mutate({ file: chosen, mapping, defaults });
   }
@@ -131,6 +128,7 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
               </FileDrop>
             )}
           </Field>
+          {!file && <Template kind="declarations" />}
           {file ? (
             <div>
               <Button kind="link" onClick={() => choose(undefined)}>

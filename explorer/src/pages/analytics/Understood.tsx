@@ -1,11 +1,13 @@
 /** How the node understood a table of declarations, with the means to change that. */
 import type { ReactElement } from "react";
+import { errorsOf } from "../../import/causes";
 import { Columns } from "../../import/Columns";
 import { useDeclarationWords } from "../../import/declarations";
 import { columnsOf, fold, type Mapping, ruleOf } from "../../import/mapping";
 import { MappingFile, Options } from "../../import/Options";
 import { HowRead, Notices, Problem } from "../../import/parts";
 import type { Reading, Upload } from "../../import/reading";
+import { SavedMappings } from "../../import/Saved";
 import { useFormat, useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Input, Select } from "../../ui/fields";
@@ -91,7 +93,8 @@ export function Understood({ last, settings: { mapping, defaults }, onChange, on
       {mapping.zone && <small>{t("zoneIs", { zone: mapping.zone })}</small>}
       <details open={!last || (Boolean(problem) && missing.length === 0)}>
         <summary>{t("readingOptions")}</summary>
-        <Options {...props} columns={columns}>
+        <Options {...props} columns={columns} errors={isStale ? [] : errorsOf(last?.reading)}>
+          <SavedMappings {...props} onChange={onLoad} />
           <MappingFile name="declarations.toml" mapping={mapping} onChange={onLoad} />
         </Options>
       </details>

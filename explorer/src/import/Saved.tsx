@@ -1,0 +1,143 @@
+/** The mappings that the accounts of a node share, and the template of an import. */
+import { useMutation, useQuery } from "@tanstack/react-query";
+import { type ReactElement, useState } from "react";
+import { api, ApiError, ok, queries, type Schemas } from "../api/client";
+import { useFormat, useLanguage, useText } from "../text";
+import { Export } from "../ui/Export";
+import { announce, ErrorNote, Note } from "../ui/feedback";
+import { Button, Input, Select } from "../ui/fields";
+import { FormDialog } from "../ui/forms";
+import { Actions, Row } from "../ui/layout";
+import { checked, forAnyFile, type Mapping } from "./mapping";
+import { Problem } from "./parts";
+import type { MappedKind } from "./reading";
+
+type Saved = Schemas["SavedMapping"];
+
+export function Template({ kind }: { kind: MappedKind }): ReactElement {
+  const t = useText("import");
+  async function rows(): Promise<string[][]> {
+    const { headings, example } = await ok(api.GET("/v1/imports/{kind}/template", { params: { path: { kind } } }));
+    return [headings, example];
+  }
+  return (
+    <Actions>
+      <Export label={t("template")} name={`${kind}-template`} rows={rows} />
+      <small>{t("templateHint")}</small>
+    </Actions>
+  );
+}
+
+interface Props {
+  kind: MappedKind;
+  mapping: Mapping;
+  onChange: (mapping: Mapping) => void;
+}
+
+export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement {
+  const [t, format, { locale }] = [useText("mappings"), useFormat(), useLanguage()];
+  const [queryKey, params] = [["mappings", kind], { path: { kind } }];
+  const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });
+  const all = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
+  const [choice, setChoice] = useState("");
+  const [dialog, setDialog] = useState<"save" | Saved>();
+  const [name, setName] = useState("");
+  /** The saved version from which the page's mapping comes. Replacing any other version needs a confirmation. */
+  const [base, setBase] = useState<Saved>();
+  /** The version that the last attempt found under the name. The next attempt replaces or deletes it. */
+  const [conflict, setConflict] = useState<Saved>();
+  const chosen = all.find((it) => it.name === choice);
+  const origin = (it: Saved): string => t("savedBy", { account: it.saved_by, time: format.time(it.saved_ms) });
+  const use = useMutation({
+    async mutationFn(saved: Saved): Promise<void> {
+      onChange(forAnyFile(checked(saved.mapping)));
+      setBase(saved);
+      announce(t("loaded", { name: saved.name }));
+    },
+  });
+  function open(next: typeof dialog): void {
+    setName(base?.name ?? "");
+    setConflict(undefined);
+    setDialog(next);
+  }
+
+  /** Returns the new list. If the name has another version, shows that version and throws. */
+  async function send(name: string, request: Promise<Schemas["MappingsAnswer"]>): Promise<Saved[] | undefined> {
+    try {
+      const list = await request;
+      queries.setQueryData(queryKey, list);
+      return list.mappings;
+    } catch (error) {
+      if (error instanceof ApiError && error.code === "too-many-items") throw new Error(t("tooMany"));
+      if (!(error instanceof ApiError && error.code === "not-newest")) throw error;
+      const present = (await query.refetch({ throwOnError: true })).data?.mappings.find((it) => it.name === name);
+      setConflict(present);
+      if (present) throw new Error(t("unchanged"));
+      // A colleague has deleted the mapping.
+      return undefined;
+    }
+  }
+  const found = conflict?.name === name.trim() ? conflict : undefined;
+  async function save(): Promise<void> {
+    const body = { name: name.trim(), mapping: forAnyFile(mapping) as never };
+    const post = (follows?: number) =>
+      send(body.name, ok(api.POST("/v1/mappings/{kind}", { params, body: { ...body, follows } })));
+    const follows = (found ?? (base?.name === body.name ? base : undefined))?.version;
+    const list = (await post(follows)) ?? (await post());
+    if (!list) throw new Error(t("unchanged"));
+    setBase(list.find((it) => it.name === body.name));
+    setChoice(body.name);
+    announce(t("saved", { name: body.name }));
+  }
+  async function remove({ name, version }: Saved): Promise<void> {
+    await send(name, ok(api.POST("/v1/mappings/{kind}/delete", { params, body: { name, follows: version } })));
+    announce(t("deleted", { name }));
+  }
+  const close = (): void => setDialog(undefined);
+  return (
+    <>
+      <Row>
+        {all.length > 0 && (
+          <Select
+            label={t("choose")}
+            options={all.map((it) => [it.name, it.name])}
+            value={chosen?.name ?? ""}
+            onChange={setChoice}
+          />
+        )}
+        {chosen && <Button onClick={() => use.mutate(chosen)}>{t("use")}</Button>}
+        {chosen && <Button onClick={() => open(chosen)}>{t("delete")}</Button>}
+        <Button onClick={() => open("save")}>{t("saveAs")}</Button>
+      </Row>
+      {chosen && <small>{origin(chosen)}</small>}
+      {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
+      {use.error && <Problem detail={use.error.message}>{t("unusable")}</Problem>}
+      {dialog === "save" && (
+        <FormDialog title={t("saveAs")} submit={t(found ? "replace" : "save")} onSubmit={save} onClose={close}>
+          <Input
+            label={t("name")}
+            hint={t("shared")}
+            required
+            maxLength={80}
+            data-field="name"
+            value={name}
+            onChange={setName}
+          />
+          {found && <Note tone="suspended">{`${t("taken")} ${origin(found)}`}</Note>}
+        </FormDialog>
+      )}
+      {typeof dialog === "object" && (
+        <FormDialog
+          title={t("deleteTitle", { name: dialog.name })}
+          submit={t("delete")}
+          danger
+          onSubmit={() => remove(conflict ?? dialog)}
+          onClose={close}
+        >
+          <p>{t("deleteHint")}</p>
+          {conflict && <Note tone="suspended">{`${t("changed")} ${origin(conflict)}`}</Note>}
+        </FormDialog>
+      )}
+    </>
+  );
+}

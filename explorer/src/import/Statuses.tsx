@@ -1,0 +1,120 @@
+/** The option that makes the national list the master of statuses, and the changes that it causes. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { useFormat, useText } from "../text";
+import { Note } from "../ui/feedback";
+import { Check, Select } from "../ui/fields";
+import { Row, Section } from "../ui/layout";
+import { Status, type Tone } from "../ui/marks";
+import { Rows } from "./parts";
+import type { ReadRow } from "./reading";
+import type { Task } from "./writing";
+
+/** The codes of the changes that an import makes, in the order of the preview. */
+const CHANGES: Record<string, Tone> = {
+  suspend: "suspended",
+  reinstate: "valid",
+  revoke: "ended",
+  "grant-suspended": "suspended",
+};
+export const CHANGE_CODES = Object.keys(CHANGES);
+
+export const statusTone = (code: string): Tone => CHANGES[code] ?? "neutral";
+
+interface OptionProps {
+  /** The class of the reason; empty until the user chooses one, and undefined if the option is off. */
+  value: string | undefined;
+  onChange: (value: string | undefined) => void;
+  /** Whether the user has asked for the preview without a reason. */
+  isRefused: boolean;
+}
+
+export function StatusOption({ value, onChange, isRefused }: OptionProps): ReactElement {
+  const [t, o] = [useText("importStatuses"), useText("operators")];
+  return (
+    <Section title={t("title")}>
+      <Check label={t("apply")} checked={value !== undefined} onChange={(it) => onChange(it ? "" : undefined)} />
+      <small>{t("applyHint")}</small>
+      {value !== undefined && (
+        <Row>
+          <Select
+            label={t("reason")}
+            hint={t("reasonHint")}
+            error={isRefused && !value ? t("needsReason") : undefined}
+            options={o.options("class")}
+            required
+            value={value}
+            onChange={onChange}
+          />
+        </Row>
+      )}
+    </Section>
+  );
+}
+
+/** The suspensions, reinstatements and proposed revocations of a preview. */
+export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: string }): ReactElement {
+  const [t, c, i, o] = [useText("importStatuses"), useText("common"), useText("import"), useText("operators")];
+  const format = useFormat();
+  const changes = rows.flatMap((row) => (row.status_change?.request ? [{ ...row, ...row.status_change }] : []));
+  changes.sort((a, b) => CHANGE_CODES.indexOf(a.code) - CHANGE_CODES.indexOf(b.code));
+  if (changes.length === 0) return <Note>{t("none")}</Note>;
+  return (
+    <Section title={t("changes")}>
+      <p>
+        {t("effect", { reason: o.code("class", reason) })}{" "}
+        {changes.some((it) => it.code === "revoke") && t("secondPerson")}
+      </p>
+      <Rows
+        label={t("changeRows")}
+        rows={changes}
+        columns={[
+          { title: c("change"), cell: ({ code }) => <Status tone={statusTone(code)}>{i.code("row", code)}</Status> },
+          { title: c("operator"), text: (it) => it.understood?.name || it.understood?.identifier },
+          { title: i("field.number"), cell: (it) => <code>{it.understood?.number}</code> },
+          changes.some((it) => it.undoes) && {
+            title: t("check"),
+            cell: ({ code, undoes }) =>
+              undoes && (
+                <b>
+                  {t(code === "reinstate" ? "undoesSuspension" : "undoesReinstatement", { day: format.day(undoes) })}
+                </b>
+              ),
+          },
+        ]}
+      />
+    </Section>
+  );
+}
+
+/** Counts the changes of status that are on the ledger, and warns of grants that lack their suspension. */
+export function StatusResult({ tasks }: { tasks: Task[] }): ReactElement {
+  const [t, format] = [useText("importStatuses"), useFormat()];
+  const count = (...codes: string[]): number =>
+    tasks.filter(({ status }) => status?.isMade && codes.includes(status.code)).length;
+  const counts = { suspended: count("suspend", "grant-suspended"), reinstated: count("reinstate") };
+  const proposed = count("revoke");
+  // A grant without a confirmation may be on the ledger too.
+  const exposed = tasks.flatMap(({ status, request, doubtful, outcome }) => {
+    const mayBeGranted = request ? doubtful : status?.isGranted || outcome === "imported";
+    return status?.code === "grant-suspended" && !status.isMade && mayBeGranted ? [status.number] : [];
+  });
+  return (
+    <>
+      {exposed.length > 0 && (
+        <div role="alert">
+          <Note tone="ended">
+            <strong>{t("notSuspended", { list: format.list(exposed) })}</strong>
+          </Note>
+        </div>
+      )}
+      {counts.suspended + counts.reinstated > 0 && <p>{t("made", counts)}</p>}
+      {proposed > 0 && (
+        <Note tone="suspended">
+          <p>{t("proposed", { count: proposed })}</p>
+          <Link href="/operators/approvals">{t("toApprovals")}</Link>
+        </Note>
+      )}
+    </>
+  );
+}

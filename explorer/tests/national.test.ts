@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import type { Page } from "playwright-core";
+import { cli, inspect, login, press, see, story, unique } from "./browser";
+
+const id = unique().toUpperCase();
+const number = (at: number): string => `PE-N${id}-${at}`;
+const duns = (at: number): string => String(1e8 + (parseInt(id, 36) % 8e6) * 100 + 90 + at);
+const pe = (line: string) => cli("--at", "pe-sunat", ...line.split(" "));
+
+const choose = (page: Page, name: string, text: string): Promise<void> =>
+  page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "text/plain", buffer: Buffer.from(text) });
+
+const list = (statuses: string[], day = "2026-01-01"): string =>
+  [
+    "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish,name,status",
+    ...statuses.map((it, at) => `duns,${duns(at)},${number(at)},AEOS,exporter,${day},,yes,no,Lanas ${id} ${at},${it}`),
+  ].join("\n");
+
+story("the national list is imported with its statuses", async ({ open, step }) => {
+  const page = await open("pe-sunat", "officer", "/operators/import", { timezoneId: "America/Lima" });
+  const headers = { Origin: login("pe-sunat", "officer").url };
+  const standing = async (at: number): Promise<string | undefined> =>
+    (await (await page.request.get(`/v1/aeo/numbers/pe-sunat/${number(at)}`)).json()).authorization?.standing;
+
+  await step("the template fits, and an error appears at its column and at its option", async () => {
+    const [file] = await Promise.all([page.waitForEvent("download"), press(page, "Download a template (CSV)")]);
+    await choose(page, "template.csv", readFileSync(await file.path(), "utf8"));
+    await see(page, "EXAMPLE-1");
+    await press(page, "Show the preview");
+    await see(page, "1 of 1 row can be imported");
+    await see(page, "still has the template’s example row");
+    await press(page, "Back");
+    await choose(page, "list.csv", list(["valid", "valid", "valid"], "04/03/2026"));
+    await see(page.getByRole("row", { name: "Valid from" }), "Set the reading option “Order in dates”.");
+    assert.equal(await page.getByLabel("Order in dates").getAttribute("aria-invalid"), "true");
+    assert.doesNotMatch(await page.locator("main").innerText(), /--[a-z]/);
+    await page.getByLabel("Order in dates").selectOption("day-first");
+  });
+
+  await step("a saved mapping replaces a colleague's only after a confirmation", async () => {
+    await page.request.post("/v1/mappings/authorizations", { data: { name: id, mapping: {} }, headers });
+    await press(page, "Save the mapping at the node");
+    await page.getByLabel("Name of the mapping").fill(id);
+    await press(page, "Save");
+    await see(page, "This name has a mapping that you have not loaded.");
+    await inspect(page, "mapping-conflict");
+    await press(page, "Replace that mapping");
+    await see(page, `Mapping “${id}” saved`);
+    await press(page, "Reset the mapping");
+    assert.equal(await page.getByLabel("Order in dates").inputValue(), "");
+    await Promise.all([page.waitForResponse("**/v1/imports/authorizations"), press(page, "Use this mapping")]);
+    assert.equal(await page.getByLabel("Order in dates").inputValue(), "day-first");
+    await press(page, "Delete");
+    await press(page.getByRole("dialog"), "Delete");
+    await see(page, `Mapping “${id}” deleted`);
+    await press(page, "Show the preview");
+    await press(page, "Import 3 rows");
+    await see(page, "3 rows were imported.");
+  });
+
+  await step("statuses apply only on request, as the preview shows them, also after a lost response", async () => {
+    await pe(`aeo suspend ${number(1)} --reason security`);
+    await press(page, "Import another file");
+    await choose(page, "list.csv", list(["suspended", "valid", "revoked", "suspended", "revoked"], "2026-03-04"));
+    await page.getByLabel("Order in dates").waitFor();
+    await press(page, "Show the preview");
+    await see(page, "No row can be imported.");
+    await see(page, "The status differs from the ledger.");
+    await press(page, "Back");
+    await page.getByLabel("Apply the statuses of this list").check();
+    await press(page, "Show the preview");
+    await see(page, "Choose a reason.");
+    await page.getByLabel("Reason for the changes").selectOption("criteria");
+    await press(page, "Show the preview");
+    const changes = page.getByRole("region", { name: "Changes of status" });
+    await see(changes, "Ends the suspension of");
+    assert.deepEqual(await changes.locator("tbody td:nth-child(2)").allInnerTexts(), [
+      "To suspend",
+      "To reinstate",
+      "To propose for revocation",
+      "To grant and suspend",
+    ]);
+    await inspect(page, "import-statuses");
+    // The first request is the grant, and the second has the changes of status.
+    let requests = 0;
+    await page.route("**/v1/aeo/authorizations/batch?*", async (route) => {
+      const response = await route.fetch();
+      await (++requests === 2 ? route.abort() : route.fulfill({ response }));
+    });
+    await press(page, "Import 4 rows");
+    await see(page.getByRole("alert"), `was not confirmed after the grant: ${number(3)}.`);
+    await press(page, "Continue the import");
+    await see(page, "Suspended: 2. Reinstated: 1.");
+    await see(page, "1 revocation awaits a second person.");
+    await inspect(page, "import-statuses-result");
+    assert.equal(requests, 2);
+    const standings = await Promise.all([0, 1, 2, 3, 4].map(standing));
+    assert.deepEqual(standings, ["suspended", "valid", "valid", "suspended", undefined]);
+    await pe(`--account supervisor aeo decline ${number(2)}`);
+  });
+
+  await step("the ledger names the operator", async () => {
+    await page.goto("/ledger?member=pe-sunat&contract=aeo");
+    await page
+      .getByRole("cell", { name: `Peru suspends Lanas ${id} 0` })
+      .getByRole("link", { name: "Lanas" })
+      .click();
+    await page.waitForURL(`**/operators/pe-sunat/${number(0)}`);
+  });
+
+  await step("a form shows the cause at its field, and control results get the browser's zone", async () => {
+    await page.goto("/operators");
+    await press(page, "Certify an operator");
+    const form = page.getByRole("dialog");
+    for (const label of ["Legal name", "City", "Authorization no."]) await form.getByLabel(label).fill(`X${id}`);
+    for (const label of ["Security and safety", "Carrier"]) await form.getByLabel(label).check();
+    await form.getByLabel("Identifier", { exact: true }).fill("20100070971");
+    await press(form, "Certify an operator");
+    await form.locator("[aria-invalid=true]:focus + strong", { hasText: "The check digit does not fit." }).waitFor();
+    await page.keyboard.press("Backspace");
+    await form.locator("[aria-invalid=true]").waitFor({ state: "detached" });
+    await page.goto("/controls/import");
+    await choose(page, "results.csv", "reference,controlled\nA,2026-03-04 09:30");
+    assert.equal(await page.getByLabel("Time zone", { exact: true }).inputValue(), "America/Lima");
+  });
+});
