@@ -19,21 +19,14 @@ story("long lists have totals, an order and a position, and a new member has a s
   const page = await open("uy-dna", "officer", "/controls?member=uy-dna");
 
   await step("the node counts control results, and reverses their order", async () => {
-    const all = await (
-      await page.request.get("/v1/records/control-result?member=uy-dna&outline=true&limit=1000")
-    ).json();
-    // Short pages make the list longer than its first page.
-    await page.route(/limit=50/, (route) =>
-      route.continue({ url: route.request().url().replace("limit=50", "limit=3") }),
-    );
-    await page.reload();
-    await see(page, `3 of ${all.records.length} rows`);
+    const query = "member=uy-dna&outline=true&limit=1&total=true&oldest_first=true";
+    const { total, records } = await (await page.request.get(`/v1/records/control-result?${query}`)).json();
+    await see(page, `50 of ${total.count.toLocaleString("en")} rows`);
     assert.equal(await orderOf(page, "Date"), "descending");
     await press(page, "Date");
-    await see(page.locator("tbody tr").first(), all.records.at(-1).reference);
+    await see(page.locator("tbody tr").first(), records[0].reference);
     assert.equal(await orderOf(page, "Date"), "ascending");
     assert.match(page.url(), /sort=date$/);
-    await page.unrouteAll();
   });
 
   await step("the browser sorts all matching rows or none", async () => {
@@ -53,10 +46,10 @@ story("long lists have totals, an order and a position, and a new member has a s
     await see(page, "The first 50 rows. More may match.");
     await press(page, "Count the rows");
     await see(page, "50 of 120 rows");
-    await press(page, "Valid until");
+    await press(page, "Valid until (UTC)");
     // The earliest day is in the last row of the node's order.
     await see(page.locator("tbody tr").first(), "1 Jan 2081");
-    assert.equal(await page.locator(":focus").innerText(), "Valid until");
+    assert.equal(await page.locator(":focus").innerText(), "Valid until (UTC)");
     await inspect(page, "list-sorted");
     const rows = await exported(page);
     assert.deepEqual([rows.length, rows[0].includes("2081-01-01"), rows[119].includes('-01-01"')], [120, true, false]);

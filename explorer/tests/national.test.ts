@@ -97,7 +97,10 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     assert.equal(requests, 2);
     const standings = await Promise.all([0, 1, 2, 3, 4].map(standing));
     assert.deepEqual(standings, ["suspended", "valid", "valid", "suspended", undefined]);
-    await pe(`--account supervisor aeo decline ${number(2)}`);
+    // Other stories expect no pending proposal.
+    const { pending } = await (await page.request.get("/v1/aeo/pending")).json();
+    const { proposal } = pending.find((it: { number: string }) => it.number === number(2));
+    await pe(`--account supervisor aeo decline ${number(2)} --proposal ${proposal}`);
   });
 
   await step("the ledger names the operator", async () => {

@@ -201,7 +201,7 @@ function useAuthorizationColumns(): Understood[] {
       cell: (row) => (
         <>
           <code>{text(row, "number")}</code>
-          <small>{o.code("standing", text(row, "status"))}</small>
+          <small>{text(row, "status") === "ended" ? t("listedEnded") : o.code("standing", text(row, "status"))}</small>
         </>
       ),
     },

@@ -18,7 +18,7 @@ const OPTIONS: Partial<Record<string, Option>> = {
   "equal-row": "equal_rows",
 };
 
-export const optionFor = ({ code }: RowError): Option | undefined => OPTIONS[code];
+export const optionFor = ({ code = "" }: RowError): Option | undefined => OPTIONS[code];
 
 export const errorsOf = (reading?: Reading): RowError[] => reading?.rows.flatMap((row) => row.errors) ?? [];
 
@@ -26,7 +26,7 @@ export const errorsOf = (reading?: Reading): RowError[] => reading?.rows.flatMap
 export function useCause(): (error: RowError) => string | undefined {
   const [t, i] = [useText("rowErrors"), useText("import")];
   return (error) => {
-    if (!t.has(error.code)) return undefined;
+    if (!t.has(error.code ?? "")) return undefined;
     const [cause, option] = [t(error.code as Key<"rowErrors">), optionFor(error)];
     return option ? `${cause} ${i("setOption", { option: i(`option.${option}`) })}` : cause;
   };
