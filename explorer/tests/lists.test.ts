@@ -35,7 +35,7 @@ story("long lists have totals, an order and a position, and a new member has a s
     await page.route("**/v1/documents?*", (route) => {
       const query = new URL(route.request().url()).searchParams;
       const from = Number(query.get("cursor"));
-      const to = Math.min(size, from + (size > 120 ? 6_000 : Number(query.get("limit") ?? 50)));
+      const to = Math.min(size, from + (!query.has("limit") ? 50 : size > 120 ? 6_000 : 100));
       const documents = Array.from({ length: to - from }, (_, at) => ({
         ...sample,
         valid_until: from + at === 7 ? undefined : `${2200 - ((from + at) % 120)}-01-01`,
