@@ -7,6 +7,7 @@ import { useFormat, useText } from "../../text";
 import { LinkButton } from "../../ui/fields";
 import { Page, Section } from "../../ui/layout";
 import { Awaiting } from "./Awaiting";
+import { FirstSteps } from "./FirstSteps";
 import { Latest } from "./Latest";
 import { SOON_DAYS } from "./queries";
 import { StatusChanges } from "./StatusChanges";
@@ -23,6 +24,7 @@ export default function Today(): ReactElement {
       <Awaiting />
       <StatusChanges />
       <OutstandingErasures />
+      <FirstSteps />
       {can("officer", "supervisor") && (
         <Section title={t("expiring", { days: SOON_DAYS })}>
           <AuthorizationList
