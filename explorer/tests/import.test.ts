@@ -46,7 +46,9 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await see(officer.getByRole("alert"), "PDF");
     await choose(officer, "lista.csv", list);
     for (const text of ["CSV (semicolons)", "windows-1252", "The columns do not fit yet"]) await see(officer, text);
+    await see(officer, /Fields without a column: Kind of identifier/);
     await map(officer, "Kind of identifier", { value: "duns" });
+    await officer.getByText("The columns do not fit yet").waitFor({ state: "detached" });
     await map(officer, "Identifier", { column: "DUNS" });
     await map(officer, "Authorization no.", { column: "Certificado" });
     await map(officer, "Roles in the supply chain", { column: "Actividad" });
@@ -72,6 +74,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
 
     await press(officer, "Show the preview");
     await see(officer, "52 of 53 rows can be imported: 52 new.");
+    await see(officer, "Skipped rows: 1 with errors.");
     for (const text of [name(0), `PE-${id}-0`, "4 Mar 2026", "AEOC+AEOS"]) await see(rowOf(officer, 4), text);
     for (const text of ["Invalid", "Válido desde", "31/02/2026"]) await see(rowOf(officer, 5), text);
     assert.equal(await officer.locator("main img").count(), 0);
@@ -178,7 +181,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await press(inspector, "Apply");
     await inspect(inspector, "import-columns-results");
     await press(inspector, "Show the preview");
-    await see(inspector, "2 of 3 rows can be imported: 1 new.");
+    await see(inspector, "2 of 3 rows can be imported: 2 new.");
     for (const text of ["4 Mar 2026, 14:30 UTC", "0901.11 · Colombia · 24,000 kg", "1801.00 · Ecuador · 310.5 kg"])
       await see(inspector, text);
     for (const text of ["Dictamen", "En trámite", "has no translation"]) await see(rowOf(inspector, 4), text);

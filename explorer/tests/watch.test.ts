@@ -117,6 +117,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     const changes = brazil.getByRole("region", { name: "lost or regained" });
     const first = changes.locator("tbody tr").first().filter({ hasText: names[0] });
     await see(first, "Suspended");
+    await see(first, numberOf(0));
     await inspect(brazil, "today-changes");
     await press(first, /^Dismiss/);
     await count.waitFor({ state: "detached" });

@@ -41,6 +41,13 @@ const COUNTED = [
   ...["proposal-pending", "already-recorded", "expired", "not-granted"],
 ];
 
+type Count = [kind: string, rows: number];
+
+function countChanges(rows: ReadRow[]): Count[] {
+  const counts = COUNTED.map((name): Count => [name, countRows(rows.filter((it) => changeOf(it) === name))]);
+  return counts.filter(([, count]) => count > 0);
+}
+
 /** The number or reference of the example in a template. */
 const EXAMPLE = "EXAMPLE-1";
 
@@ -63,14 +70,16 @@ export function Preview({
   const omitted = countRows(tasks.filter((it) => it.omitted && !isOpen(it)));
   const earlier = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
   const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
-  const { bad, good, total, changes } = useMemo(() => {
+  const { bad, good, total, taken, left } = useMemo(() => {
     const [bad, good] = [rows.filter(isBad), rows.filter((it) => !isBad(it))];
-    const changes = COUNTED.map((name) => [name, good.filter((it) => changeOf(it) === name).length] as const).filter(
-      ([, count]) => count > 0,
-    );
-    return { bad, good: countRows(good), total: countRows(rows), changes };
-  }, [rows]);
-  const list = changes.map(([name, count]) => t(`count.${name}` as Key<"import">, { count })).join(", ");
+    const isLeftOut = tasks.map((it) => Boolean(it.omitted) && !isOpen(it));
+    const taken = countChanges(rows.filter((it, at) => !isBad(it) && !isLeftOut[at]));
+    const left = countChanges(rows.filter((_, at) => isLeftOut[at]));
+    if (bad.length > 0) left.unshift(["bad", countRows(bad)]);
+    return { bad, good: countRows(good), total: countRows(rows), taken, left };
+  }, [rows, tasks]);
+  const list = (counts: Count[]): string =>
+    counts.map(([name, count]) => t(`count.${name}` as Key<"import">, { count })).join(", ");
   const undecided = new Set(bad.flatMap((row) => row.errors.flatMap((it) => optionFor(it) ?? [])));
   const hasExample = rows.some((it) => (it.understood?.number ?? textAt(documentOf(it), "/reference")) === EXAMPLE);
   const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
@@ -78,8 +87,9 @@ export function Preview({
   return (
     <>
       <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
-        {good === 0 ? t("noneGood") : t("summary", { good: good - omitted, total, list })}
+        {good === omitted ? t("noneGood") : t("summary", { good: good - omitted, total, list: list(taken) })}
       </Verdict>
+      {left.length > 0 && <p>{t("summarySkipped", { list: list(left) })}</p>}
       {statuses && <StatusPreview rows={rows} reason={statuses} />}
       {hasExample && <Note tone="suspended">{t("hasExample", { example: EXAMPLE })}</Note>}
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}

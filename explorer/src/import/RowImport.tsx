@@ -2,13 +2,14 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
-import { useText } from "../text";
+import { useFormat, useText } from "../text";
 import { ErrorNote, Loading } from "../ui/feedback";
 import { Button, Check } from "../ui/fields";
 import { Actions, Page, Section, Stack } from "../ui/layout";
 import { useDraft } from "../ui/state";
 import { errorsOf } from "./causes";
 import { Columns } from "./Columns";
+import { useFieldWords } from "./fields";
 import { forAnyFile, type Mapping, zoned } from "./mapping";
 import { MappingFile, Options } from "./Options";
 import { FileField, HowRead, Problem, type Step, Steps } from "./parts";
@@ -28,6 +29,19 @@ interface Read {
 }
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
+
+/** The node names the missing fields only in the English detail. Any other detail is shown as it is. */
+const MISSING = /^missing columns: ([^;]+)(?:; |$)/;
+
+function ColumnProblem({ kind, detail }: { kind: RowKind; detail: string }): ReactElement {
+  const [t, format, words] = [useText("import"), useFormat(), useFieldWords(kind)];
+  const missing = MISSING.exec(detail)?.[1]?.split(", ").map(words.title);
+  return (
+    <Problem detail={detail.replace(MISSING, "")}>
+      {t("badColumns")} {missing && t("missingFields", { list: format.list(missing) })}
+    </Problem>
+  );
+}
 
 export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
   const [t, c] = [useText("import"), useText("common")];
@@ -85,7 +99,9 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     if (file) reader.mutate({ file, ...settings, mapping: proposed(loaded) }, { onSuccess: setLast });
   }
 
-  const problem = !reader.isPending && !reader.error && last?.reading.problem;
+  // A problem applies only to the mapping with which the node read the file.
+  const isCurrent = last && JSON.stringify(proposed(last.mapping)) === JSON.stringify(mapping);
+  const problem = !reader.isPending && !reader.error && isCurrent && last.reading.problem;
   return (
     <Page title={t(`title.${kind}`)} lead={t(`lead.${kind}`)}>
       <Steps steps={["file", "columns", "preview", "write"]} current={step} />
@@ -107,7 +123,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
           )}
           {problem && (
             <div ref={reveal}>
-              <Problem detail={problem.detail}>{t("badColumns")}</Problem>
+              <ColumnProblem kind={kind} detail={problem.detail} />
             </div>
           )}
           {!last && reader.isPending ? (

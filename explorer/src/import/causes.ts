@@ -18,6 +18,10 @@ const OPTIONS: Partial<Record<string, Option>> = {
   "equal-row": "equal_rows",
 };
 
+/** The errors of an identifier or a code that a spreadsheet wrote as, for example, `2.1E+11`. */
+const CODE_ERRORS = ["bad-identifier", "check-digit", "changed-by-spreadsheet"];
+const SCIENTIFIC = /^\s*\d([.,]\d+)?E\+\d+\s*$/i;
+
 export const optionFor = ({ code = "" }: RowError): Option | undefined => OPTIONS[code];
 
 export const errorsOf = (reading?: Reading): RowError[] => reading?.rows.flatMap((row) => row.errors) ?? [];
@@ -26,6 +30,7 @@ export const errorsOf = (reading?: Reading): RowError[] => reading?.rows.flatMap
 export function useCause(): (error: RowError) => string | undefined {
   const [t, i] = [useText("rowErrors"), useText("import")];
   return (error) => {
+    if (CODE_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return i("roundedNumber");
     if (!t.has(error.code ?? "")) return undefined;
     const [cause, option] = [t(error.code as Key<"rowErrors">), optionFor(error)];
     return option ? `${cause} ${i("setOption", { option: i(`option.${option}`) })}` : cause;

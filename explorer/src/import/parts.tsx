@@ -89,9 +89,11 @@ export function Problem({ detail, children }: { detail: string; children: ReactN
     <div role="alert">
       <Note tone="suspended">
         <p>{children}</p>
-        <p lang="en" className={css.detail}>
-          <small>{detail}</small>
-        </p>
+        {detail && (
+          <p lang="en" className={css.detail}>
+            <small>{detail}</small>
+          </p>
+        )}
       </Note>
     </div>
   );

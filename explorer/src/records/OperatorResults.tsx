@@ -6,6 +6,7 @@ import { useText } from "../text";
 import { Empty } from "../ui/feedback";
 import { Section } from "../ui/layout";
 import { recordPath } from "./paths";
+import css from "./records.module.css";
 import { ResultList } from "./ResultList";
 import { type } from "./results";
 
@@ -24,7 +25,10 @@ export function OperatorResults({
           <ResultList narrow query={{ identifier: operator, limit: 10 }} empty={t("noneOfOperator")} />
           <small>
             {t("anyRole")}{" "}
-            <Link href={`/controls?${new URLSearchParams({ operator, finding: "discrepancy" })}`}>
+            <Link
+              className={css.screenOnly}
+              href={`/controls?${new URLSearchParams({ operator, finding: "discrepancy" })}`}
+            >
               {t("discrepancies")}
             </Link>
           </small>

@@ -1,6 +1,6 @@
 /** The operators that lost or regained their status, until the account dismisses them. */
 import { keepPreviousData, useMutation, useQuery } from "@tanstack/react-query";
-import { type ReactElement, useRef, useState } from "react";
+import { type ReactElement, type ReactNode, useRef, useState } from "react";
 import { Link } from "wouter";
 import { api, ok, type Schemas } from "../../api/client";
 import { refresh } from "../../api/live";
@@ -18,7 +18,9 @@ import css from "./today.module.css";
 const LIMITS = [10, 100, 1000];
 const REREAD_MS = 2_000;
 
-export function StatusChanges(): ReactElement {
+/** Changes precede `children`, so that nothing above them reads as "all clear". An empty list follows `children`. */
+export function StatusChanges({ children }: { children: ReactNode }): ReactElement {
+  const check = useText("listCheck");
   const [t, top] = [useText("watch", "operators", "common"), useRef<HTMLDivElement>(null)];
   const [limit, setLimit] = useState(LIMITS[0] ?? 0);
   const query = useQuery({
@@ -41,7 +43,10 @@ export function StatusChanges(): ReactElement {
     onClick: () => isPending || mutate(body),
   });
   const larger = LIMITS.find((it) => it > limit);
-  return (
+  // The section stays first after the last dismissal, because moving it would drop the focus.
+  const [isFirst, setIsFirst] = useState(false);
+  if (!isFirst && query.data?.total) setIsFirst(true);
+  const section = (
     <div ref={top} className={css.changes} tabIndex={-1}>
       <Section title={t("changes")} actions={<Link href="/operators/watched">{t("title")}</Link>}>
         {error && <ErrorNote error={error} />}
@@ -59,10 +64,23 @@ export function StatusChanges(): ReactElement {
                     cell: ({ authorization: it, watched }) => (
                       <>
                         <OperatorLink of={it} name={it.name} /> {watched && <b className={css.tag}>{t("watched")}</b>}
+                        {it.name && <code className={css.detail}>{it.number}</code>}
                       </>
                     ),
                   },
-                  { title: t("change"), text: (it) => t(it.lost ? "lost" : "regained") },
+                  {
+                    title: t("change"),
+                    cell: ({ lost, valid_instead: other }) => (
+                      <>
+                        {t(lost ? "lost" : "regained")}
+                        {other && (
+                          <small className={css.detail}>
+                            {check("validOther")} <OperatorLink of={other} />
+                          </small>
+                        )}
+                      </>
+                    ),
+                  },
                   { title: t("status"), cell: (it) => <Standing standing={it.authorization.standing} /> },
                   { title: t("issuer"), cell: (it) => <Issuer id={it.authorization.member} /> },
                   { title: t("date"), cell: (it) => <Time at={it.changed_ms} /> },
@@ -91,5 +109,12 @@ export function StatusChanges(): ReactElement {
         </Loaded>
       </Section>
     </div>
+  );
+  return (
+    <>
+      {isFirst && section}
+      {children}
+      {!isFirst && section}
+    </>
   );
 }

@@ -21,8 +21,9 @@ export default function Today(): ReactElement {
       lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
       actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}
     >
-      <Awaiting />
-      <StatusChanges />
+      <StatusChanges>
+        <Awaiting />
+      </StatusChanges>
       <OutstandingErasures />
       <FirstSteps />
       {can("officer", "supervisor") && (

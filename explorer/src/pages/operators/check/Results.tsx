@@ -137,7 +137,9 @@ function Summary({ checked }: { checked: Checked }): ReactElement {
           {t(proof.isPending ? "working" : "downloadProof")}
         </Button>
       </Actions>
-      <small>{t("filesHint")}</small>
+      <small>
+        {t("filesHint")} {t("proofOfUnknown")}
+      </small>
       {error && <ErrorNote error={error} />}
     </>
   );
