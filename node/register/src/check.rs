@@ -159,7 +159,25 @@ impl Checker<'_> {
             hits = self.of_records(Match::Name, same.map(|it| it.0), inquiry);
         }
         if !hits.is_empty() {
-            return self.decide(hits, inquiry);
+            let checked = self.decide(hits, inquiry);
+            // The name may be that of an ended authorization, whose holder has a new one under another name.
+            let is_renamed = |(names, query): &(&NameIndex, NameQuery), verdict: &Verdict| {
+                let it = &verdict.authorization.authorization;
+                let is_same = |found: (&OperatorDetails, Grade)| {
+                    found.1 == Grade::Same
+                        && found.0.member == it.member
+                        && found.0.number == it.number
+                };
+                names.details(&it.member, &it.number).is_some()
+                    && !names.with_core(query).any(is_same)
+            };
+            if query.as_ref().zip(checked.verdict.as_ref()).is_some_and(|it| is_renamed(it.0, it.1))
+            {
+                let all =
+                    checked.verdict.map(|it| it.authorization).into_iter().chain(checked.others);
+                return Checked::without_verdict(Match::Similar, all.collect());
+            }
+            return checked;
         }
         let mut candidates = Vec::new();
         // A single word with a digit is a number, and a scan of all names for it would be wasted.
@@ -239,13 +257,30 @@ impl Checker<'_> {
         operators.into_iter().take(MAX_OTHERS).map(hit).collect()
     }
 
-    /// Returns the authorizations of the identifiers that are words of a longer text.
+    /// Returns the authorizations of the identifiers that are words of a longer text, and those of the name beside them.
     fn embedded(&self, entry: &str, inquiry: &Inquiry) -> Vec<StandingAuthorization> {
-        let words = entry.split(|it: char| it.is_whitespace() || ",;()".contains(it));
-        let words = words
-            .filter(|it| it.chars().filter(char::is_ascii_digit).count() >= MIN_EMBEDDED_DIGITS);
-        let hits = words.flat_map(|it| self.on_ledger(&Readings::of(it, &[]), inquiry));
-        hits.flat_map(|it| it.authorizations).collect()
+        let words = entry.split(|it: char| it.is_whitespace() || ",;:()".contains(it));
+        let (identifiers, mut name): (Vec<&str>, Vec<&str>) = words
+            .partition(|it| it.chars().filter(char::is_ascii_digit).count() >= MIN_EMBEDDED_DIGITS);
+        let mut hits: Vec<Hit> = identifiers
+            .iter()
+            .flat_map(|it| self.on_ledger(&Readings::of(it, &[]), inquiry))
+            .collect();
+        if let Some(names) = self.names.filter(|_| !identifiers.is_empty()) {
+            let is_label = |word: &str| {
+                Scheme::ALL
+                    .iter()
+                    .any(|it| it.name().rsplit('-').next() == Some(&word.to_lowercase()))
+            };
+            name.retain(|it| !is_label(it));
+            let query = NameQuery::new(&name.join(" "));
+            hits.extend(self.of_records(
+                Match::Name,
+                names.with_core(&query).map(|it| it.0),
+                inquiry,
+            ));
+        }
+        hits.into_iter().flat_map(|it| it.authorizations).collect()
     }
 
     /// Gives the verdict of the first hit, unless another hit leads to an operator that the first does not.

@@ -42,6 +42,13 @@ impl Modules {
                     own.push(call.mac.parse_body_with(named_enum)?);
                     continue;
                 }
+                // The macro defines statics with the visibility that its body states.
+                Item::Macro(call)
+                    if call.mac.path.segments.last().is_some_and(|it| it.ident == "task_local")
+                        && !call.mac.tokens.to_string().contains("pub") =>
+                {
+                    continue;
+                }
                 Item::Macro(call) if call.ident.is_none() => {
                     let name = call.mac.path.to_token_stream();
                     bail!("cannot list the items that {name}! defines in {}", directory.display());

@@ -58,10 +58,13 @@ fn print_changes(open: &StatusChanges) {
         "NAME",
         "WATCHED",
     ]);
-    for StatusChange { authorization: it, lost, changed_ms, watched, .. } in
+    for StatusChange { authorization: it, lost, changed_ms, watched, valid_instead, .. } in
         open.changes.iter().cloned()
     {
-        let change = String::from(if lost { "lost" } else { "regained" });
+        let change = match valid_instead {
+            Some(other) => format!("lost; {} is valid", other.number),
+            None => String::from(if lost { "lost" } else { "regained" }),
+        };
         let name = output::plain(it.name.as_deref().unwrap_or("-"));
         table.row([
             output::time(changed_ms),

@@ -137,6 +137,23 @@ fn a_renewal_decides_unless_the_entry_is_the_old_number() {
 }
 
 #[test]
+fn a_former_name_or_a_name_beside_another_identifier_gets_no_verdict() {
+    let mut world = World::new();
+    world.grant(UY, "RN-1", (UyRut, RUT), "Frigorífico Peñarol S.R.L.");
+    world.set(UY, "RN-1", AeoStatus::Revoked, None);
+    world.grant(UY, "RN-2", (UyRut, RUT), "Carnes del Yí S.R.L.");
+    world.grant(UY, "A-3", (Duns, "150000013"), "Arrocera S.A.");
+    expect(
+        &world,
+        &[
+            ("Frigorifico Peñarol SRL", "similar similar - RN-2,RN-1"),
+            ("Carnes del Yi SRL", "name due RN-2 RN-1"),
+            ("Arrocera S.A. RUT 217770250014", "similar similar - RN-2,A-3,RN-1"),
+        ],
+    );
+}
+
+#[test]
 fn a_valid_authorization_is_not_eligible_without_an_arrangement_for_its_role() {
     let mut world = World::new();
     world.grant(UY, "UY-1", (Duns, "150000011"), "");

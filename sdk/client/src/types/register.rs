@@ -309,6 +309,9 @@ pub struct StatusChange {
     pub changed_ms: u64,
     /// Whether the operator is on the account's watch list.
     pub watched: bool,
+    /// After a loss: another authorization of the operator that is valid now, such as a renewal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub valid_instead: Option<AuthorizationRow>,
 }
 
 /// An account's watch list.

@@ -214,6 +214,8 @@ class StatusChange:
     lost: bool
     changed: datetime
     watched: bool
+    valid_instead: AuthorizationRow | None = None
+    """After a loss: another authorization of the operator that is valid now, such as a renewal."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

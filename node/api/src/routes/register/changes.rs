@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 
 use axum::{Json, extract::State, http::StatusCode};
-use precinto_protocol::aeo::{DAY_MS, StandingAuthorization};
+use precinto_protocol::aeo::{DAY_MS, Standing, StandingAuthorization};
+use precinto_register::Change;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -67,6 +68,9 @@ struct StatusChange {
     changed_ms: u64,
     /// Whether the operator is on the caller's watch list.
     watched: bool,
+    /// After a loss: another authorization of the operator that is valid now, such as a renewal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    valid_instead: Option<AuthorizationRow>,
 }
 
 /// The changes that the caller has seen. A later change of the same authorization is announced again.
@@ -135,17 +139,24 @@ pub(crate) async fn list(
     let (total, watched) =
         (open.len(), open.iter().filter(|it| is_watched(it.authorization)).count());
     open.sort_by_cached_key(|it| Reverse((is_watched(it.authorization), it.changed_ms)));
+    let (as_of, changes_ms) = (reader.as_of(None).times(), reader.register.next_turn_ms());
+    let valid_instead = |change: &Change<'_>| {
+        let all = reader.register.reach(change.authorization.authorization.operator, &own, as_of);
+        all.into_iter().find(|it| {
+            change.lost && reader.removals.authorization(it, as_of).0 == Standing::Valid.name()
+        })
+    };
     let open: Vec<_> = open
         .into_iter()
         .take(limit)
-        .map(|it| (it.authorization.clone(), it.lost, it.changed_ms))
+        .map(|it| (it.authorization.clone(), it.lost, it.changed_ms, valid_instead(&it)))
         .collect();
-    let (as_of, changes_ms) = (reader.as_of(None).times(), reader.register.next_turn_ms());
     let indexing = limit > 0 && reader.names.is_none() && super::reads_names(&caller);
-    let (names, removals) = reader.finish(open.iter().map(|it| &it.0));
+    let (names, removals) = reader.finish(open.iter().flat_map(|it| it.3.iter().chain([&it.0])));
     reading.record(names.audited(json!({})), height, open.len())?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of };
-    let change = |(standing, lost, changed_ms)| StatusChange {
+    let change = |(standing, lost, changed_ms, valid): (_, _, _, Option<_>)| StatusChange {
+        valid_instead: valid.map(|it| rows.authorization(it)),
         watched: is_watched(&standing),
         authorization: rows.authorization(standing),
         lost,
