@@ -105,6 +105,14 @@ class Node:
                         values.update(role="exporter", type="AEOC", partner="br-rfb")
                     case "lookup_tags":
                         body["identifiers"] = [{it: VALUES[it] for it in ("scheme", "identifier")}]
+                    case "check_list":
+                        body["entries"] = ["probe"]
+                    case "check_declarations":
+                        body["declarations"] = [{}]
+                    case "preview_import":
+                        variants.append(("`entries`", {"kind": "entries"}, body | {"file": "cHJvYmU="}))
+                    case "import_template":
+                        variants = [("", {"kind": "authorizations"}, body)]
                     case "decline_record":
                         body.update(id=HASH[:32], proposal=HASH)
                 for variant in variants:
