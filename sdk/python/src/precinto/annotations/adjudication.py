@@ -110,7 +110,7 @@ def standing(text: str | bytes) -> AnnotationSet:
                 "%s: left out %s: most of %d annotators saw nothing", image, listed, found.annotators
             )
     if contested:
-        # `adjudicate` decides only what the annotators disagree on, and a list may also omit an agreed object.
+        # `adjudicate` decides only disagreements, and a list may also omit an agreed object.
         remedy = "run `adjudicate` to decide them" if disputed else "they are not listed in `consensus`"
         LOG.warning("contested objects left out: %d; %s", contested, remedy)
     if unreviewed and is_record:
