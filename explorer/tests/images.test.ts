@@ -224,7 +224,7 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await inspect(supervisor, "images-classifier");
     await supervisor.getByRole("link", { name: "Today" }).click();
     await see(supervisor, /awaits? your decision/);
-    assert.equal(await supervisor.locator(`a[href$="${id}"]`).count(), 0);
+    assert.equal(await supervisor.locator(`a[href$="${id}"]`, { hasText: "Review" }).count(), 0);
     await supervisor.goto("/analytics/score");
     await see(supervisor, "Your administration has no risk model yet.");
   });

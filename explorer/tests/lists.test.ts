@@ -113,7 +113,7 @@ story("long lists have totals, an order and a position, and a new member has a s
     await inspect(page, "first-steps");
     await page.unrouteAll({ behavior: "wait" });
     await page.reload();
-    await page.waitForFunction(`Object.keys(localStorage).some((it) => it.startsWith("first-steps:"))`);
+    await page.waitForFunction(() => Object.keys(localStorage).some((it) => it.startsWith("first-steps:")));
     assert.equal(await steps.count(), 0);
   });
 });

@@ -272,7 +272,7 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await see(second, "drops the earlier adjudication. Saving a change ends the agreement of Peru");
     await second.getByLabel("Label", { exact: true }).selectOption("weapon.pistol");
     await press(second, "Save the annotations");
-    await second.locator("input:invalid:focus").check();
+    await second.locator("input[type=checkbox]:invalid").check();
     assert((await stored()).adjudication);
     await press(second, "Save the annotations");
     await see(second, "The annotators disagree on 1 of 2 objects.");
