@@ -51,7 +51,10 @@ impl Readings {
                 readings.judge(&schemes, rest, true);
             }
             None => {
-                let is_near = |it: &Scheme| countries.iter().any(|country| is_of(*it, country));
+                // A text that begins with a plus sign is more likely a telephone number.
+                let is_near = |it: &Scheme| {
+                    !text.starts_with('+') && countries.iter().any(|country| is_of(*it, country))
+                };
                 readings.judge(
                     &Scheme::ALL.iter().copied().filter(is_near).collect::<Vec<_>>(),
                     text,

@@ -14,7 +14,7 @@ pub enum Grade {
     Same,
     /// Each typed word begins a word of a legal or trading name.
     Words,
-    /// Another or no legal form, or up to two typing errors.
+    /// Another or no legal form, an abbreviated word, or up to two typing errors.
     Similar,
 }
 

@@ -48,6 +48,17 @@ const LEGAL_FORMS: &[&str] = &[
     "株式会社",
 ];
 
+/// Usual abbreviations, each with its word. A name that differs only in these is similar, and not the same.
+const ABBREVIATIONS: [(&str, &str); 7] = [
+    ("hnos", "hermanos"),
+    ("hnas", "hermanas"),
+    ("cia", "compania"),
+    ("companhia", "compania"),
+    ("cie", "compagnie"),
+    ("bros", "brothers"),
+    ("intl", "international"),
+];
+
 /// Words of the longest spelling of a legal form, such as `S. de R. L. de C. V.`.
 const MAX_FORM_WORDS: usize = 8;
 
@@ -82,9 +93,11 @@ impl Spelling {
         Spelling { core: core.into(), form, folded: folded.into() }
     }
 
-    /// Returns the letters of the core without spaces.
+    /// Returns the letters of the core without spaces, and with abbreviations written out.
     pub(super) fn letters(&self) -> Vec<char> {
-        self.core.chars().filter(|it| *it != ' ').collect()
+        let written_out =
+            |word| ABBREVIATIONS.iter().find(|it| it.0 == word).map_or(word, |it| it.1);
+        self.core.split(' ').map(written_out).flat_map(str::chars).collect()
     }
 }
 

@@ -75,6 +75,7 @@ fn unknown_and_invalid_entries_say_why() {
             // A valid RUT, although it has a wrong check digit as a NIT or a CNPJ.
             ("211000010012", "none not-found -"),
             ("150000011", "none not-found -"),
+            ("+598 2900", "none not-found -"),
             ("UY-OEA-9999", "none not-found -"),
             ("Ruc Hermanos 2", "none not-found -"),
         ],

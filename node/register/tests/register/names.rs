@@ -76,6 +76,8 @@ fn a_name_is_the_same_only_with_its_words_and_its_legal_form() {
         ("Lanas del Este S.A.", "lanaz del este", Some(Similar)),
         ("Lanas del Este S.A.", "Lansa del Estee S.A.", Some(Similar)),
         ("Trans Andina S.A.", "TransAndina S.A.", Some(Similar)),
+        ("Pérez Hermanos S.A.", "Perez Hnos. S.A.", Some(Similar)),
+        ("Cia. Têxtil do Sul Ltda", "Companhia Textil do Sul Ltda", Some(Similar)),
         ("Lanas del Este S.A.", "Lanas del Norte S.A.", None),
         ("Alfa S.A.", "Alba S.A.", None),
         ("上海远洋国际货运代理有限公司", "远洋国际货运", Some(Words)),
