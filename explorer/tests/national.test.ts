@@ -2,14 +2,16 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { cli, inspect, login, press, see, story, unique } from "./browser";
+import { LOCALES } from "./locales";
 
 const id = unique().toUpperCase();
 const number = (at: number): string => `PE-N${id}-${at}`;
 const duns = (at: number): string => String(1e8 + (parseInt(id, 36) % 8e6) * 100 + 90 + at);
 const pe = (line: string) => cli("--at", "pe-sunat", ...line.split(" "));
 
+const file = (name: string, text: string) => ({ name, mimeType: "text/plain", buffer: Buffer.from(text) });
 const choose = (page: Page, name: string, text: string): Promise<void> =>
-  page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "text/plain", buffer: Buffer.from(text) });
+  page.getByLabel("File", { exact: true }).setInputFiles(file(name, text));
 
 const list = (statuses: string[], day = "2026-01-01"): string =>
   [
@@ -24,8 +26,8 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     (await (await page.request.get(`/v1/aeo/numbers/pe-sunat/${number(at)}`)).json()).authorization?.standing;
 
   await step("the template fits, and an error appears at its column and at its option", async () => {
-    const [file] = await Promise.all([page.waitForEvent("download"), press(page, "Download a template (CSV)")]);
-    await choose(page, "template.csv", readFileSync(await file.path(), "utf8"));
+    const [saved] = await Promise.all([page.waitForEvent("download"), press(page, "Download a template (CSV)")]);
+    await choose(page, "template.csv", readFileSync(await saved.path(), "utf8"));
     await see(page, "EXAMPLE-1");
     await press(page, "Show the preview");
     await see(page, "1 of 1 row can be imported");
@@ -69,6 +71,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(page, "The status differs from the ledger.");
     await press(page, "Back");
     await page.getByLabel("Apply the statuses of this list").check();
+    assert.equal(await page.getByText("The status differs from the ledger.").count(), 0);
     await press(page, "Show the preview");
     await see(page, "Choose a reason.");
     await page.getByLabel("Reason for the changes").selectOption("criteria");
@@ -101,6 +104,18 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     const { pending } = await (await page.request.get("/v1/aeo/pending")).json();
     const { proposal } = pending.find((it: { number: string }) => it.number === number(2));
     await pe(`--account supervisor aeo decline ${number(2)} --proposal ${proposal}`);
+  });
+
+  await step("a preview says in the page's language what changes, and why a row is in conflict", async () => {
+    const spanish = await open("pe-sunat", "officer", "/operators/import", { locale: "es-PE" });
+    const [headings, first, second] = list(["suspended", "valid"], "2026-03-04").split("\n");
+    const text = [headings, first.replace(",,yes", ",2040-06-30,no"), second.replace("03-04", "03-05")].join("\n");
+    await spanish.locator("input[type=file]").first().setInputFiles(file("lista.csv", text));
+    await see(spanish, number(0));
+    await press(spanish, LOCALES.es.import.preview);
+    await see(spanish, /: [^→]+ → 30 jun\.? 2040/);
+    await see(spanish, ": Sí → No");
+    await see(spanish, "El primer día de vigencia difiere del registrado");
   });
 
   await step("the ledger names the operator", async () => {

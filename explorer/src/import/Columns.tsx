@@ -27,6 +27,8 @@ interface Props {
   reading: Reading;
   /** The mapping with which the node made the reading. */
   readWith: Mapping;
+  /** A field whose errors no longer apply, because an option outside the mapping has changed. */
+  outdated?: string;
   mapping: Mapping;
   onChange: (mapping: Mapping) => void;
 }
@@ -35,7 +37,7 @@ interface Props {
 const [AUTOMATIC, CONSTANT] = ["", "constant"];
 const MAX_UNTRANSLATED = 50;
 
-export function Columns({ kind, reading, readWith, mapping, onChange }: Props): ReactElement {
+export function Columns({ kind, reading, readWith, outdated, mapping, onChange }: Props): ReactElement {
   const [t, words] = [useText("import", "common"), useFieldWords(kind)];
   const [added, setAdded] = useState<string[]>([]);
   const [converting, setConverting] = useState<string>();
@@ -82,7 +84,10 @@ export function Columns({ kind, reading, readWith, mapping, onChange }: Props): 
   /** Shows the first error of the field's column, until the user changes how the field or the file is read. */
   function refusal(field: string): ReactElement | undefined {
     const inputs = (it: Mapping): string => JSON.stringify([ruleOf(it, field), { ...it, fields: undefined }]);
-    const found = inputs(mapping) === inputs(readWith) ? errors.filter((it) => it.field === columnOf(field)) : [];
+    const found =
+      field !== outdated && inputs(mapping) === inputs(readWith)
+        ? errors.filter((it) => it.field === columnOf(field))
+        : [];
     const [first] = found;
     return (
       first && (

@@ -187,13 +187,23 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
 }
 
 function useAuthorizationColumns(): Understood[] {
-  const [t, c, o] = [useText("import"), useText("common"), useText("operators")];
+  const [t, c, o, format] = [useText("import"), useText("common"), useText("operators"), useFormat()];
+  /** Returns the value of a field, as a list writes it, in the page's language. */
+  function shown(field: string, value: string): string {
+    if (field === "valid_until") return value ? format.day(value) : c("noEnd");
+    if (field === "consent" || field === "publish") return c(value === "yes" ? "yes" : "no");
+    if (field !== "roles") return value;
+    return value
+      .split("+")
+      .map((it) => o.code("role", it))
+      .join(", ");
+  }
   const text = (row: ReadRow, field: string): string => row.understood?.[field] ?? "";
   const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
   const answer = (field: "consent" | "publish"): Understood => ({
     title: t(`short.${field}`),
     // XML has neither field.
-    cell: (row) => (text(row, field) ? c(text(row, field) === "yes" ? "yes" : "no") : t("unstated")),
+    cell: (row) => (text(row, field) ? shown(field, text(row, field)) : t("unstated")),
   });
   return [
     {
@@ -202,7 +212,13 @@ function useAuthorizationColumns(): Understood[] {
         <>
           {text(row, "name")}
           <code>{text(row, "identifier")}</code>
-          {row.change && <small lang="en">{row.change}</small>}
+          {row.differences?.map(({ field, from, to }) => (
+            <small key={field}>
+              {t("difference", { field: t.code("field", field), from: shown(field, from), to: shown(field, to) })}
+            </small>
+          ))}
+          {row.name_status && <small>{t.code("nameStatus", row.name_status)}</small>}
+          {row.name_status === "not-stored" && <small lang="en">{row.change}</small>}
         </>
       ),
     },
@@ -220,12 +236,7 @@ function useAuthorizationColumns(): Understood[] {
       cell: (row) => (
         <>
           {text(row, "types")}
-          <small>
-            {text(row, "roles")
-              .split("+")
-              .map((it) => o.code("role", it))
-              .join(", ")}
-          </small>
+          <small>{shown("roles", text(row, "roles"))}</small>
         </>
       ),
     },

@@ -138,6 +138,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                     <Columns
                       kind={kind}
                       reading={last.reading}
+                      outdated={(statuses !== undefined) !== (last.statuses !== undefined) ? "status" : undefined}
                       readWith={last.mapping}
                       mapping={mapping}
                       onChange={(mapping) => draft.set({ mapping })}

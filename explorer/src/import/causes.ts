@@ -31,8 +31,9 @@ export function useCause(): (error: RowError) => string | undefined {
   const [t, i] = [useText("rowErrors"), useText("import")];
   return (error) => {
     if (CODE_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return i("roundedNumber");
-    if (!t.has(error.code ?? "")) return undefined;
-    const [cause, option] = [t(error.code as Key<"rowErrors">), optionFor(error)];
+    const key = error.cause ? `${error.code}.${error.cause}` : (error.code ?? "");
+    if (!t.has(key)) return undefined;
+    const [cause, option] = [t(key as Key<"rowErrors">), optionFor(error)];
     return option ? `${cause} ${i("setOption", { option: i(`option.${option}`) })}` : cause;
   };
 }

@@ -191,6 +191,7 @@ async fn authorizations_are_compared_with_the_ledger() {
     );
     let twin = listed(&api, "UY-7", "2028-12-31", ("status", "valid")).await;
     assert!(twin["errors"][0]["reason"].as_str().unwrap().contains("UY-007"), "{twin}");
+    assert_eq!(twin["errors"][0]["cause"], "similar-number");
     let new = listed(&api, "UY-1", "2028-12-31", ("status", "valid")).await;
     assert_eq!(new["verdict"], "new", "{new}");
     assert_eq!(new["understood"]["identifier"], "uy-rut 214033020011");
@@ -206,6 +207,10 @@ async fn authorizations_are_compared_with_the_ledger() {
         (&json!("amend"), &json!("amend"))
     );
     assert_eq!(longer["change"], r#"valid_until: "2028-12-31" to "2030-12-31""#);
+    assert_eq!(
+        longer["differences"],
+        json!([{ "field": "valid_until", "from": "2028-12-31", "to": "2030-12-31" }])
+    );
     let suspended = listed(&api, "UY-1", "2030-12-31", ("status", "suspended")).await;
     assert_eq!((&suspended["verdict"], suspended.get("request")), (&json!("conflict"), None));
     assert_eq!(suspended["errors"][0]["field"], "status");
@@ -213,8 +218,18 @@ async fn authorizations_are_compared_with_the_ledger() {
     aeo_changes::record(&api, &[(Action::Amend, 2)]);
     let outdated = listed(&api, "UY-1", "2028-12-31", ("status", "valid")).await;
     assert_eq!((&outdated["verdict"], outdated.get("request")), (&json!("conflict"), None));
+    assert_eq!(outdated["errors"][0]["cause"], "earlier-terms");
     let newer = listed(&api, "UY-1", "2033-12-31", ("status", "valid")).await;
     assert_eq!(newer["request"]["follows"], 2);
+}
+
+#[tokio::test]
+async fn a_list_that_lacks_columns_still_shows_its_status_column() {
+    let form = form("identifier,Estado\n214033020011,vigente\n");
+    let answer = preview(&api(), "authorizations", form).await.json();
+    let status = answer["fields"].as_array().unwrap().iter().find(|it| it["name"] == "status");
+    assert_eq!(answer["problem"]["code"], "bad-columns");
+    assert_eq!(status.unwrap()["column"], "Estado");
 }
 
 #[tokio::test]

@@ -167,7 +167,7 @@ impl Report {
             Verdict::New => self.new.push(row),
             Verdict::Unchanged => self.unchanged += 1,
             Verdict::Amend(changes) => self.to_amend.push(Amendment { row, changes }),
-            Verdict::Conflict { reason, hint } => {
+            Verdict::Conflict { reason, hint, .. } => {
                 self.note_conflict(row.row(), reason, hint.into())
             }
         }

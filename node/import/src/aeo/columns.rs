@@ -116,7 +116,7 @@ pub fn field(heading: &str) -> Option<String> {
 }
 
 /// Like [`field`], but also finds the two columns that must never be overlooked by a word of their heading.
-fn likely_field(heading: &str) -> Option<String> {
+pub fn likely_field(heading: &str) -> Option<String> {
     field(heading).or_else(|| {
         let folded = fold(heading);
         let is_check_digit = words(heading).any(|word| word == "dv")

@@ -78,6 +78,8 @@ pub enum Verdict {
     Amend(Vec<Change>),
     /// Cannot be done: why, and what to do.
     Conflict {
+        /// Stable name of the cause. docs/using/IMPORT.md lists the names.
+        cause: &'static str,
         /// Why.
         reason: String,
         /// What to do.
@@ -97,8 +99,8 @@ pub struct Change {
 }
 
 impl Verdict {
-    fn conflict(reason: impl Into<String>, hint: &'static str) -> Verdict {
-        Verdict::Conflict { reason: reason.into(), hint }
+    fn conflict(cause: &'static str, reason: impl Into<String>, hint: &'static str) -> Verdict {
+        Verdict::Conflict { cause, reason: reason.into(), hint }
     }
 
     /// What a row means, `tag` being the lookup tag of its identifier.
@@ -108,6 +110,7 @@ impl Verdict {
                 let hint =
                     "correct the identifier or the lookup tag, or leave the operator column empty";
                 return Verdict::conflict(
+                    "other-tag",
                     "identifier and lookup tag refer to different operators",
                     hint,
                 );
@@ -120,7 +123,7 @@ impl Verdict {
                     "the operator has the number {twin}, which differs only by leading zeros or a prefix"
                 );
                 let hint = "write the number as the ledger has it, as text; grant a second authorization with `aeo certify`";
-                return Verdict::conflict(reason, hint);
+                return Verdict::conflict("similar-number", reason, hint);
             }
             if let Some((scheme, identifier)) = &row.identifier {
                 // An export may have an irregular RFC, which only a grant must not have unasked.
@@ -130,17 +133,25 @@ impl Verdict {
                 {
                     let hint =
                         "check the RFC; if it was issued like this, use --accept-irregular-rfc";
-                    return Verdict::conflict("the RFC has a wrong check digit", hint);
+                    return Verdict::conflict(
+                        "irregular-rfc",
+                        "the RFC has a wrong check digit",
+                        hint,
+                    );
                 }
                 return Verdict::New;
             }
             let hint =
                 "add scheme and identifier: a lookup tag is not enough to grant an authorization";
-            return Verdict::conflict("the authorization is not on the ledger", hint);
+            return Verdict::conflict(
+                "no-identifier",
+                "the authorization is not on the ledger",
+                hint,
+            );
         };
         if operator != Some(recorded.operator) {
             let hint = "authorization numbers must be unique: choose another number";
-            return Verdict::conflict("another operator has this number", hint);
+            return Verdict::conflict("number-taken", "another operator has this number", hint);
         }
         Self::of_known(row, recorded)
     }
@@ -160,23 +171,28 @@ impl Verdict {
             Standing::Revoked | Standing::Withdrawn | Standing::Annulled => {
                 let hint =
                     "an ended authorization cannot be reinstated: grant one with a new number";
-                Verdict::conflict(format!("the authorization is {}", recorded.standing), hint)
+                Verdict::conflict(
+                    "ended",
+                    format!("the authorization is {}", recorded.standing),
+                    hint,
+                )
             }
             _ if begins_otherwise => {
                 let reason = format!("valid_from on the ledger is {}", recorded.valid_from);
                 let hint = "valid_from cannot be amended: correct the file, or annul the \
                             authorization and grant it under a new number";
-                Verdict::conflict(reason, hint)
+                Verdict::conflict("other-start", reason, hint)
             }
             _ if changes.is_empty() || is_scheduled => Verdict::Unchanged,
             Standing::Expired => {
                 let hint =
                     "an expired authorization cannot be amended: grant one with a new number";
-                Verdict::conflict("the authorization has expired", hint)
+                Verdict::conflict("expired", "the authorization has expired", hint)
             }
             _ if row.identifier.is_none() => {
                 let hint = "add scheme and identifier to amend the authorization";
                 Verdict::conflict(
+                    "no-identifier",
                     format!("the ledger has different values for {}", fields(&changes)),
                     hint,
                 )
@@ -184,7 +200,11 @@ impl Verdict {
             // From now on an amendment would count in its place: a renewal would be lost.
             _ if recorded.later.is_some() => {
                 let hint = "see `aeo history`; correct the file, or use `aeo amend`";
-                Verdict::conflict("an amendment with different terms takes effect later", hint)
+                Verdict::conflict(
+                    "later-amendment",
+                    "an amendment with different terms takes effect later",
+                    hint,
+                )
             }
             _ if !undone.is_empty() => {
                 let reason = format!(
@@ -192,7 +212,7 @@ impl Verdict {
                     fields(&undone)
                 );
                 let hint = "correct the file; to return to these terms, amend the authorization or use --restore";
-                Verdict::conflict(reason, hint)
+                Verdict::conflict("earlier-terms", reason, hint)
             }
             _ => Verdict::Amend(changes),
         }

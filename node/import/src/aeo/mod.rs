@@ -23,7 +23,9 @@ mod vocabulary;
 pub mod wco;
 mod wire;
 
-pub use columns::{COLUMNS, DETAIL_COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH, field, fields};
+pub use columns::{
+    COLUMNS, DETAIL_COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH, field, fields, likely_field,
+};
 pub use details::{Address, Holder};
 pub use difference::{Change, Recorded, Verdict, missing};
 pub use ledger::Ledger;

@@ -2,7 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use precinto_import::{Error, Notice, Place, RowError, aeo::StatusChange, without_flags};
+use precinto_import::{
+    Error, Notice, Place, RowError,
+    aeo::{Change, NameRefusal, StatusChange},
+    without_flags,
+};
 use precinto_tabular::Head;
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use serde_json::value::{RawValue, to_raw_value};
@@ -149,6 +153,14 @@ pub(crate) struct ImportRowAnswer {
     /// For authorizations: the differences from the ledger, for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) change: Option<String>,
+    /// For authorizations: the fields that the import changes, as `change` describes them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(super) differences: Vec<ImportDifferenceAnswer>,
+    /// For authorizations: `proposed` if the row's name already awaits approval, or `not-stored` if the import cannot file
+    /// the name; `change` then ends with the reason.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) name_status: Option<&'static str>,
     /// For authorizations: the row of `POST /v1/aeo/authorizations/batch` that makes the change.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
@@ -169,6 +181,17 @@ pub(crate) struct ImportRowAnswer {
     /// The comparison of `document` with its record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) comparison: Option<ComparisonAnswer>,
+}
+
+/// A field of an authorization that a row changes.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportDifferenceAnswer {
+    /// `types`, `roles`, `valid_until`, `consent`, `publish` or `name`.
+    field: &'static str,
+    /// The present value, as a list writes it.
+    from: String,
+    /// The row's value.
+    to: String,
 }
 
 /// A change of status that a row causes, or the reason why it causes none.
@@ -216,6 +239,9 @@ pub(crate) struct ImportErrorAnswer {
     /// releases have one only for validation errors.
     #[schema(required = false)]
     code: String,
+    /// For the code `conflict`: the kind of conflict, such as `number-taken`; see docs/using/IMPORT.md.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause: Option<&'static str>,
 }
 
 impl ImportPreviewAnswer {
@@ -281,6 +307,33 @@ impl ImportRowAnswer {
         self.status_change = None;
     }
 
+    /// Refuses a row that contradicts the ledger.
+    pub(super) fn conflict(&mut self, cause: &'static str, error: RowError) {
+        self.errors.push(ImportErrorAnswer { cause: Some(cause), ..error.into() });
+    }
+
+    /// Adds a field that the import changes.
+    pub(super) fn add_difference(&mut self, Change { field, from, to }: Change) {
+        self.describe(format!("{field}: {from:?} to {to:?}"));
+        self.differences.push(ImportDifferenceAnswer { field, from, to });
+    }
+
+    /// Notes that the row's name already awaits approval.
+    pub(super) fn name_is_proposed(&mut self) {
+        self.describe("the name awaits a second person's approval".into());
+        self.name_status = Some("proposed");
+    }
+
+    /// Notes why the row's name cannot be filed.
+    pub(super) fn refuse_name(&mut self, NameRefusal { reason, hint }: NameRefusal) {
+        self.describe(format!("the name is not stored: {reason} ({hint})"));
+        self.name_status = Some("not-stored");
+    }
+
+    fn describe(&mut self, change: String) {
+        self.change = self.change.take().into_iter().chain([change]).reduce(|a, b| a + "; " + &b);
+    }
+
     fn bytes(&self) -> usize {
         let documents = self.request.iter().chain(&self.document).map(|it| it.get().len());
         let understood = self.understood.iter().flatten().map(|(name, it)| name.len() + it.len());
@@ -292,6 +345,7 @@ impl ImportRowAnswer {
             .chain(comparison)
             .chain(understood)
             .chain(errors)
+            .chain(self.differences.iter().map(|it| ERROR_FRAME + it.from.len() + it.to.len()))
             .chain(self.change.iter().chain(&self.entry).map(String::len))
             .chain(self.status_change.iter().flat_map(serde_json::to_vec).map(|it| it.len()))
             .sum()
@@ -302,7 +356,7 @@ impl From<RowError> for ImportErrorAnswer {
     fn from(error: RowError) -> ImportErrorAnswer {
         let RowError { line, position, field, value, reason, hint, code } = error;
         let (hint, code) = (without_flags(&hint), code.into_owned());
-        ImportErrorAnswer { line, position, field, value, reason, hint, code }
+        ImportErrorAnswer { line, position, field, value, reason, hint, code, cause: None }
     }
 }
 

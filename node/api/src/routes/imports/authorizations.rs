@@ -108,7 +108,7 @@ pub(super) fn read(
     }
     let list = match List::read(Cursor::new(file), mapping, accept_irregular_rfc) {
         Ok(list) => list,
-        Err(error) => return survey.refused(error, mapping, fields, aeo::field),
+        Err(error) => return survey.refused(error, mapping, fields, aeo::likely_field),
     };
     let mut answer = survey.answer(&list.head);
     answer.total_rows = (list.rows.len() + list.bad()) as u64;
@@ -155,17 +155,13 @@ async fn compare(
     let verdict = match Verdict::of(row, tag, &ledger) {
         Verdict::New => "new",
         Verdict::Amend(changes) => {
-            let changes =
-                changes.iter().map(|it| format!("{}: {:?} to {:?}", it.field, it.from, it.to));
-            answer.change = Some(changes.collect::<Vec<_>>().join("; "));
+            changes.into_iter().for_each(|it| answer.add_difference(it));
             "amend"
         }
         Verdict::Unchanged => "unchanged",
-        Verdict::Conflict { reason, hint } => {
-            return Ok(refused(
-                answer,
-                RowError::of_row(row.place, reason, hint).coded("conflict"),
-            ));
+        Verdict::Conflict { cause, reason, hint } => {
+            answer.conflict(cause, RowError::of_row(row.place, reason, hint).coded("conflict"));
+            return Ok((answer, false));
         }
     };
     let mut change = None;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_import::aeo::{NameRefusal, NamedRecord, Naming, Row};
+use precinto_import::aeo::{Change, NameRefusal, NamedRecord, Naming, Row};
 use precinto_records::{RecordType, Terms};
 use serde_json::Value;
 
@@ -67,27 +67,28 @@ impl<'a> Names<'a> {
         let (document, change) = match Naming::of(row, known) {
             Ok(Naming::Unchanged) => return Ok(()),
             Ok(Naming::Proposed) => {
-                add_change(answer, Some("the name awaits a second person's approval".into()));
+                answer.name_is_proposed();
                 return Ok(());
             }
             Ok(Naming::New(document)) => (document, None),
             Ok(Naming::Renamed { from, document }) => {
-                (document, Some(format!("name: {from:?} to {name:?}")))
+                (document, Some(Change { field: "name", from, to: name.clone() }))
             }
             Err(refusal) => {
-                add_change(answer, Some(not_stored(refusal)));
+                answer.refuse_name(refusal);
                 return Ok(());
             }
         };
-        let change = match self.checked(&document, version).await? {
+        match self.checked(&document, version).await? {
             Ok(comparison) => {
                 answer.comparison = Some(comparison.into());
                 answer.document = Some(raw(&document));
-                change
+                if let Some(change) = change {
+                    answer.add_difference(change);
+                }
             }
-            Err(refusal) => Some(not_stored(refusal)),
-        };
-        add_change(answer, change);
+            Err(refusal) => answer.refuse_name(refusal),
+        }
         Ok(())
     }
 
@@ -138,14 +139,6 @@ impl<'a> Names<'a> {
             },
         }))
     }
-}
-
-fn not_stored(NameRefusal { reason, hint }: NameRefusal) -> String {
-    format!("the name is not stored: {reason} ({hint})")
-}
-
-fn add_change(answer: &mut ImportRowAnswer, change: Option<String>) {
-    answer.change = answer.change.take().into_iter().chain(change).reduce(|a, b| a + "; " + &b);
 }
 
 /// Returns the authorization number of an `aeo` record, and the record.
