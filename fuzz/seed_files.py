@@ -2,11 +2,13 @@
 
 import io
 import json
+import pathlib
 import re
 import struct
 import tarfile
 import zipfile
 
+MESSAGE = pathlib.Path(__file__).parent.parent / "node/import/tests/meaning/message.xml"
 LINKS = "http://schemas.openxmlformats.org/officeDocument/2006/relationships"
 LINK = f'<Relationships><Relationship Id="r" Type="{LINKS}/%s" Target="%s"/></Relationships>'
 XLSX = {
@@ -138,6 +140,7 @@ def tables():
         yield "table", name, book.getvalue()
         yield "workbook", name, parts(files)
     yield "mapping", "authorizations", AUTHORIZATIONS.encode()
+    yield "mapping", "message", b"\f" + MESSAGE.read_bytes()
     yield "mapping", "results", RESULTS.encode()
 
 
