@@ -103,6 +103,7 @@ async fn an_officer_checks_a_list_and_is_told_of_a_suspension() {
     suspend(&network).await;
     check_declarations(&network);
     dismiss(&mut network).await;
+    renew(&network).await;
 
     for node in network.ids() {
         network.kill(node);
@@ -286,6 +287,16 @@ fn check_declarations(network: &Network) {
     let reasons = column(&answer["declarations"][0]["operators"], "/result/reason");
     assert_eq!(reasons, json!(["due", "role-not-recognized", null]));
     assert_eq!(column(&answer["declarations"], "/faults/0/code"), json!([null, "not-json"]));
+}
+
+/// A change names the authorization with which its operator is still valid.
+async fn renew(network: &Network) {
+    let certify = "aeo certify duns 150000011 UY-NS-9 --types AEOS --roles exporter --from 2026-01-01 --consent";
+    printed(network, &certify.split(' ').collect::<Vec<_>>(), 0);
+    network.reached(BRAZIL, network.status(1).await.as_of.height).await;
+    let changes = &cli(network, &at_brazil("aeo changes", &[]))["changes"];
+    assert_eq!(column(changes, "/authorization/number"), json!(["UY-NS-1"]));
+    assert_eq!(column(changes, "/valid_instead/number"), json!(["UY-NS-9"]));
 }
 
 /// Each of two accounts has its own watch list and dismissals, also after a restart and in a backup.
