@@ -76,11 +76,11 @@ const KINDS: [(&str, &str, Option<&str>); 21] = [
     ("exchange status", "exchange", Some("partners")),
 ];
 
-/// Fills a network with `records` named authorizations and as many shared control results, and times the requests.
+/// Fills a network with `records` named authorizations and as many control results, all shared, and times the requests.
 pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
     let bench = Bench::start(None).await?;
     let network = &bench.network;
-    network.pool("control-result", &VOTERS[..2]).await;
+    network.pool_all(&["aeo", "control-result"], &VOTERS[..2]).await;
     let list = network.root().join("list.csv");
     fs::write(&list, lists::csv(records))?;
     lists::seconds(lists::command(network, &["aeo", "import"], Some(&list))).await?;
@@ -89,7 +89,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
     lists::seconds(lists::command(network, &["record", "file", "aeo"], Some(&names))).await?;
     let results = fs::read_to_string(lists::sample(network, records).await?)?;
     exchange::file(&network.client(NODE), &results.lines().collect::<Vec<_>>()).await?;
-    exchange::verified(network, &VOTERS[1..2], records).await;
+    exchange::verified(network, &VOTERS[1..2], 2 * records).await;
 
     let api = Api::new(network)?;
     for path in ["search?q=frigorifico", "records/control-result/summary"] {

@@ -22,10 +22,18 @@ pub fn terms(share: Share) -> SharingTerms {
 impl Network {
     /// Has the members of these nodes agree to give one another all their records of a type.
     pub async fn pool(&self, record_type: &str, nodes: &[u64]) {
+        self.pool_all(&[record_type], nodes).await;
+    }
+
+    /// The same for several types, in one agreement.
+    pub async fn pool_all(&self, record_types: &[&str], nodes: &[u64]) {
+        let share = |it: &&str| Share { record_type: (*it).into(), ..Share::default() };
+        let mut terms = terms(Share::default());
+        terms.shares = record_types.iter().map(share).collect();
         let agreement = NewAgreement {
             id: "pool".into(),
             parties: nodes.iter().map(|node| self.member(*node).to_owned()).collect(),
-            terms: terms(Share { record_type: record_type.into(), ..Share::default() }),
+            terms,
         };
         let chief = |node: &u64| self.node(*node).client("supervisor");
         let (first, others) = nodes.split_first().expect("an agreement has parties");

@@ -8,9 +8,9 @@ use precinto_client::{
     Client,
     types::{ListCheck, NewMra},
 };
-use precinto_cluster_tests::{Network, VOTERS, WAIT};
+use precinto_cluster_tests::{Network, VOTERS, WAIT, eventually};
 
-use super::{NODE, STEP, misspelt, name, timed};
+use super::{INDEXED_WITHIN, NODE, STEP, misspelt, name, timed};
 use crate::lists;
 
 /// Requests of each kind.
@@ -22,7 +22,7 @@ const NAMES: usize = 1_000;
 /// An entry with the match that it must have, and the record that it must find or suggest.
 type Case = (String, &'static str, Option<usize>);
 
-/// Times a list of identifiers and its proof at the partner's node, and a list of names at the node that has them.
+/// Times a list of identifiers, its proof and a list of names. The partner reports each name in a result as a read.
 pub(super) async fn measure(network: &Network, records: usize) -> anyhow::Result<Vec<TimedCheck>> {
     let partner = recognize(network).await?;
     let record = |row: usize| (row * STEP + 13) % records;
@@ -38,7 +38,7 @@ pub(super) async fn measure(network: &Network, records: usize) -> anyhow::Result
     let (identifiers, names): (Vec<_>, Vec<_>) =
         ((0..IDENTIFIERS).map(identifier).collect(), (0..NAMES).map(named).collect());
     let of_identifiers = check(&partner, &identifiers, IDENTIFIERS).await?;
-    let of_names = check(&network.client(NODE), &names, 0).await?;
+    let of_names = check(&partner, &names, NAMES * 7 / 10).await?;
 
     let (list, mut of_proofs, mut proof) =
         (ListCheck::new(identifiers.into_iter().map(|it| it.0)), Vec::new(), Vec::new());
@@ -89,10 +89,13 @@ async fn recognize(network: &Network) -> anyhow::Result<Client> {
     Ok(network.client(VOTERS[1]))
 }
 
-/// Returns the times of checking a list, in milliseconds. The first request waits for the node's indexes, and is not timed.
+/// Returns the times of checking a list, in milliseconds. The wait for the node's indexes is not timed.
 async fn check(client: &Client, cases: &[Case], eligible: usize) -> anyhow::Result<Vec<f64>> {
     let (list, mut times) = (ListCheck::new(cases.iter().map(|it| it.0.clone())), Vec::new());
-    client.aeo_check(&ListCheck::new(["LIST0"])).await?;
+    let has_names = async || {
+        client.aeo_check(&ListCheck::new(["LIST0"])).await.ok().filter(|it| it.unnamed == 0)
+    };
+    eventually("the partner has indexed all names", INDEXED_WITHIN, has_names).await;
     for _ in 0..ROUNDS {
         let began = Instant::now();
         let checked = client.aeo_check(&list).await?;
