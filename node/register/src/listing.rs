@@ -8,7 +8,7 @@ use precinto_protocol::{
     proof::Removals,
 };
 
-use crate::{NameIndex, Register};
+use crate::{NameIndex, Register, names::sort_prefix, register::Entry};
 
 /// The conditions of a list; an absent one holds for all.
 #[derive(Clone, Debug, Default)]
@@ -69,10 +69,11 @@ pub struct Page {
 }
 
 /// An authorization with the value by which it is sorted.
+#[derive(Clone, Copy)]
 struct Row<'a> {
     is_unnamed: bool,
     value: (u64, &'a str),
-    standing: Cow<'a, StandingAuthorization>,
+    entry: &'a Entry,
 }
 
 impl Filter<'_> {
@@ -90,6 +91,44 @@ impl Filter<'_> {
     }
 }
 
+impl Order<'_> {
+    fn row<'a>(
+        &self,
+        (entry, standing): (&'a Entry, &StandingAuthorization),
+        (status, since_ms): (&'static str, u64),
+        names: Option<&'a NameIndex>,
+    ) -> Row<'a> {
+        let (member, number) = entry.key();
+        let last_day = standing.authorization.terms.valid_until;
+        let value = match self.key {
+            SortKey::Name => names.and_then(|it| it.sort_key(member, number)).map(|name| (0, name)),
+            SortKey::Number => Some((0, number)),
+            SortKey::Member => Some((0, member)),
+            SortKey::Standing => Some((0, status)),
+            SortKey::Since => Some((since_ms, "")),
+            SortKey::ValidUntil => Some((last_day.map_or(u64::MAX, Date::end_ms), "")),
+        };
+        Row { is_unnamed: value.is_none(), value: value.unwrap_or_default(), entry }
+    }
+
+    fn directed(&self, ascending: Ordering) -> Ordering {
+        if self.descending { ascending.reverse() } else { ascending }
+    }
+
+    fn compare(&self, a: &Row<'_>, b: &Row<'_>) -> Ordering {
+        let ascending = a.value.cmp(&b.value).then_with(|| a.entry.key().cmp(&b.entry.key()));
+        a.is_unnamed.cmp(&b.is_unnamed).then(self.directed(ascending))
+    }
+
+    /// Compares a name that has this prefix with a row; `Equal` if the prefix does not decide.
+    fn compare_prefix(&self, prefix: u128, row: &Row<'_>) -> Ordering {
+        match row.is_unnamed {
+            true => Ordering::Less,
+            false => self.directed(prefix.cmp(&sort_prefix(row.value.1))),
+        }
+    }
+}
+
 impl Register {
     /// Returns a page of up to `limit` authorizations; `None` if `order.after` names none.
     pub fn page(
@@ -98,61 +137,48 @@ impl Register {
         (as_of, removals): (AsOf, &Removals),
         names: Option<&NameIndex>,
     ) -> Option<Page> {
-        let (mut rows, mut after, mut total) = (Vec::new(), None, 0);
+        let after = match order.after {
+            Some((member, number)) => {
+                let entry = &self.entries[self.position(member, number)?];
+                let standing = entry.at(as_of)?;
+                Some(order.row((entry, &standing), removals.authorization(&standing, as_of), names))
+            }
+            None => None,
+        };
+        let sorting_names = names.filter(|_| order.key == SortKey::Name);
+        // The candidates, and a row that is known to come after the page.
+        let (mut rows, mut beyond, mut total) = (Vec::new(), None::<Row<'_>>, 0);
         for entry in &self.entries {
             let Some(standing) = entry.at(as_of) else { continue };
-            let (member, number) =
-                (&*entry.present.authorization.member, &*entry.present.authorization.number);
-            let (status, since_ms) = removals.authorization(&standing, as_of);
-            let (is_admitted, is_cursor) =
-                (filter.admits(&standing, status), order.after == Some((member, number)));
-            if !is_admitted && !is_cursor {
+            let status = removals.authorization(&standing, as_of);
+            if !filter.admits(&standing, status.0) {
                 continue;
             }
-            let value = match order.key {
-                SortKey::Name => {
-                    names.and_then(|it| it.sort_key(member, number)).map(|name| (0, name))
-                }
-                SortKey::Number => Some((0, number)),
-                SortKey::Member => Some((0, member)),
-                SortKey::Standing => Some((0, status)),
-                SortKey::Since => Some((since_ms, "")),
-                SortKey::ValidUntil => Some((
-                    standing.authorization.terms.valid_until.map_or(u64::MAX, Date::end_ms),
-                    "",
-                )),
-            };
-            let row =
-                Row { is_unnamed: value.is_none(), value: value.unwrap_or_default(), standing };
-            total += usize::from(is_admitted);
-            if is_cursor { after = Some(row) } else { rows.push(row) }
+            total += 1;
+            // Looking up every name would take most of the time.
+            if let Some(prefix) = sorting_names.and_then(|it| it.known_prefix(entry.name_key))
+                && (after.is_some_and(|it| order.compare_prefix(prefix, &it).is_lt())
+                    || beyond.is_some_and(|it| order.compare_prefix(prefix, &it).is_gt()))
+            {
+                continue;
+            }
+            let row = order.row((entry, &standing), status, names);
+            if after.is_none_or(|it| order.compare(&row, &it).is_gt())
+                && beyond.is_none_or(|it| order.compare(&row, &it).is_lt())
+            {
+                rows.push(row);
+            }
+            if rows.len() > 2 * limit {
+                beyond = Some(*rows.select_nth_unstable_by(limit, |a, b| order.compare(a, b)).1);
+                rows.truncate(limit);
+            }
         }
-        let compare = |a: &Row<'_>, b: &Row<'_>| {
-            let (one, other) = (&a.standing.authorization, &b.standing.authorization);
-            let ascending = a
-                .value
-                .cmp(&b.value)
-                .then_with(|| (&one.member, &one.number).cmp(&(&other.member, &other.number)));
-            a.is_unnamed.cmp(&b.is_unnamed).then(if order.descending {
-                ascending.reverse()
-            } else {
-                ascending
-            })
-        };
-        if order.after.is_some() {
-            let after = after?;
-            rows.retain(|it| compare(it, &after) == Ordering::Greater);
-        }
-        let more = rows.len() > limit;
-        if more {
-            rows.select_nth_unstable_by(limit, compare);
-            rows.truncate(limit);
-        }
-        rows.sort_unstable_by(compare);
+        rows.sort_unstable_by(|a, b| order.compare(a, b));
+        let shown = rows.iter().take(limit).filter_map(|it| it.entry.at(as_of));
         Some(Page {
-            authorizations: rows.into_iter().map(|it| it.standing.into_owned()).collect(),
+            authorizations: shown.map(Cow::into_owned).collect(),
             total,
-            more,
+            more: beyond.is_some() || rows.len() > limit,
         })
     }
 }

@@ -15,22 +15,29 @@ use precinto_protocol::{
     identity::MemberId,
 };
 
-use crate::NameIndex;
+use crate::{NameIndex, names::authorization_key};
 
 /// An authorization with its history.
 pub(crate) struct Entry {
     moments: Vec<Moment>,
     /// The authorization as each transition recorded it.
-    versions: Vec<Authorization>,
+    versions: Box<[Authorization]>,
     /// The status at the register's time.
     pub(crate) present: StandingAuthorization,
     /// The effective and recorded times for which `present` holds.
     stable_ms: Range<u64>,
+    /// See [`authorization_key`].
+    pub(crate) name_key: u64,
     /// See [`Entry::last_change`].
     pub(crate) changed_ms: Option<u64>,
 }
 
 impl Entry {
+    /// Returns the issuer and the number.
+    pub(crate) fn key(&self) -> (&str, &str) {
+        (&self.present.authorization.member, &self.present.authorization.number)
+    }
+
     /// Returns the status at two times; `None` if the authorization was recorded later.
     pub(crate) fn at(&self, as_of: AsOf) -> Option<Cow<'_, StandingAuthorization>> {
         match self.stable_ms.contains(&as_of.effective_ms)
@@ -93,14 +100,18 @@ impl Register {
     /// Adds an authorization, or replaces its history. [`Register::advance`] must follow.
     pub fn set_history(&mut self, history: Vec<Recorded>) {
         let moments: Vec<_> = history.iter().map(Moment::of).collect();
-        let versions: Vec<_> = history.into_iter().map(|it| it.transition.authorization).collect();
+        // A box has no spare capacity, which would be most of the register's memory.
+        let versions: Box<[_]> =
+            history.into_iter().map(|it| it.transition.authorization).collect();
         let Some(grant) = versions.first() else { return };
         let (present, at) = (grant.clone().stand(0), self.position(&grant.member, &grant.number));
         if at.is_none() {
             self.by_operator.entry(grant.operator).or_default().push(self.entries.len());
             self.by_number.entry(grant.number.clone()).or_default().push(self.entries.len());
         }
-        let entry = Entry { moments, versions, present, stable_ms: 0..0, changed_ms: None };
+        let name_key = authorization_key(&grant.member, &grant.number);
+        let entry =
+            Entry { moments, versions, present, name_key, stable_ms: 0..0, changed_ms: None };
         match at {
             Some(at) => self.entries[at] = entry,
             None => self.entries.push(entry),
@@ -147,10 +158,12 @@ impl Register {
 
     /// Counts the authorizations that have no name in `names`.
     pub fn unnamed(&self, names: Option<&NameIndex>) -> usize {
-        let has_name = |it: &Authorization| {
-            names.is_some_and(|names| names.details(&it.member, &it.number).is_some())
+        let Some(names) = names else { return self.entries.len() };
+        let has_name = |entry: &Entry| {
+            let (member, number) = entry.key();
+            names.known_prefix(entry.name_key).is_some() || names.details(member, number).is_some()
         };
-        self.entries.iter().filter(|it| !has_name(&it.present.authorization)).count()
+        self.entries.iter().filter(|it| !has_name(it)).count()
     }
 
     /// Returns all arrangements, by id.
@@ -206,7 +219,7 @@ impl Register {
         self.entries[at].at(as_of).map(Cow::into_owned)
     }
 
-    fn position(&self, member: &str, number: &str) -> Option<usize> {
+    pub(crate) fn position(&self, member: &str, number: &str) -> Option<usize> {
         let mut entries = self.by_number.get(number)?.iter().copied();
         entries.find(|at| self.entries[*at].present.authorization.member == member)
     }

@@ -1,6 +1,7 @@
 //! The index of operators' names, and of the identifiers in their private records.
 
 mod query;
+mod sketch;
 mod spelling;
 
 use std::{
@@ -17,13 +18,13 @@ use precinto_protocol::{
 use serde_json::Value;
 
 pub use self::query::{Grade, NameQuery};
-use self::spelling::{Spelling, is_searched_within};
+use self::{
+    sketch::Sketch,
+    spelling::{Spelling, is_searched_within},
+};
 
 /// Number of entries up to which the words of a query are counted, to find the rarest one.
 const SAMPLE: usize = 2_000;
-
-/// Pairs of neighbouring letters that one typing error can remove from a name: a swap changes three.
-const PAIRS_PER_ERROR: usize = 3;
 
 /// The name and identifiers in an `aeo` record.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -86,7 +87,7 @@ impl Name {
         let OperatorDetails { member, number, identifiers, .. } = &*self.record;
         let mut keys = vec![digest(&*self.spelling.core)];
         if self.is_first {
-            keys.push(digest((member, number)));
+            keys.push(authorization_key(member, number));
             keys.extend(identifiers.iter().map(|it| digest((&it.scheme, &it.value))));
         }
         keys
@@ -107,8 +108,10 @@ impl Name {
 pub struct NameIndex {
     /// The names, by slot.
     names: Vec<Option<Name>>,
-    /// The pairs of letters in each slot's name, as a Bloom filter. A scan for typing errors reads only this.
-    pairs: Vec<u128>,
+    /// The sketch of each slot's name. A scan for typing errors reads only this.
+    sketches: Vec<Sketch>,
+    /// The [`sort_prefix`] of each first name, by [`authorization_key`]. A key that several names have had is absent.
+    prefixes: HashMap<u64, u128>,
     free: Vec<u32>,
     /// See [`Name::heads`].
     words: BTreeSet<(u64, u32)>,
@@ -134,12 +137,19 @@ impl NameIndex {
             let name = Name { spelling, is_legal, is_first: slots.is_empty(), record };
             let slot = self.free.pop().unwrap_or_else(|| {
                 self.names.push(None);
-                self.pairs.push(0);
+                self.sketches.push(Sketch::default());
                 self.names.len() as u32 - 1
             });
             self.words.extend(name.heads().map(|it| (it, slot)));
+            if name.is_first {
+                let key = authorization_key(member, number);
+                match self.keys.contains_key(&key) {
+                    true => self.prefixes.remove(&key),
+                    false => self.prefixes.insert(key, sort_prefix(&name.spelling.folded)),
+                };
+            }
             name.keys().into_iter().for_each(|key| self.keys.entry(key).or_default().push(slot));
-            self.pairs[slot as usize] = pairs(&name.spelling);
+            self.sketches[slot as usize] = Sketch::of(&name.spelling.letters());
             self.names[slot as usize] = Some(name);
             slots.push(slot);
         }
@@ -160,7 +170,8 @@ impl NameIndex {
                     self.keys.remove(&key);
                 }
             }
-            self.pairs[slot as usize] = 0;
+            self.prefixes.remove(&authorization_key(&name.record.member, &name.record.number));
+            self.sketches[slot as usize] = Sketch::default();
             self.free.push(slot);
         }
     }
@@ -173,6 +184,12 @@ impl NameIndex {
     /// Returns the text by which an authorization's name is sorted.
     pub(crate) fn sort_key(&self, member: &str, number: &str) -> Option<&str> {
         self.first_name(member, number).map(|it| &*it.spelling.folded)
+    }
+
+    /// Returns the [`sort_prefix`] of that text, which takes far fewer reads of memory. The result may be `None` for an
+    /// authorization that has a name.
+    pub(crate) fn known_prefix(&self, authorization_key: u64) -> Option<u128> {
+        self.prefixes.get(&authorization_key).copied()
     }
 
     fn first_name(&self, member: &str, number: &str) -> Option<&Name> {
@@ -217,17 +234,13 @@ impl NameIndex {
             let name = self.names[*slot as usize].as_ref()?;
             Some((&*name.record, query.grade_words(&name.spelling, name.is_legal)?))
         });
-        let (typed, limit) =
-            (pairs(&query.spelling), (PAIRS_PER_ERROR * query.typing_errors()) as u32);
-        let is_near = move |it: u128| {
-            (typed & !it).count_ones() <= limit && (it & !typed).count_ones() <= limit
-        };
-        let misspelt = self.pairs.iter().enumerate().filter(move |it| is_near(*it.1)).filter_map(
-            |(slot, _)| {
+        let (typed, errors) = (Sketch::of(&query.spelling.letters()), query.typing_errors() as u32);
+        let sketches = self.sketches.iter().enumerate();
+        let misspelt =
+            sketches.filter(move |it| typed.may_be_within(it.1, errors)).filter_map(|(slot, _)| {
                 let name = self.names[slot].as_ref()?;
                 Some((&*name.record, query.grade(&name.spelling, name.is_legal)?))
-            },
-        );
+            });
         let mut seen = BTreeSet::new();
         whole
             .into_iter()
@@ -253,12 +266,14 @@ fn head(word: &str, padding: u8) -> u64 {
     u64::from_be_bytes(bytes)
 }
 
-/// Returns a bit for each pair of neighbouring letters.
-fn pairs(spelling: &Spelling) -> u128 {
-    let bit = |pair: &[char]| {
-        (u32::from(pair[0]).wrapping_mul(0x9e37_79b1) ^ u32::from(pair[1]))
-            .wrapping_mul(0x85eb_ca6b)
-            >> 25
-    };
-    spelling.letters().windows(2).fold(0, |bits, pair| bits | 1 << bit(pair))
+/// Returns the digest by which the name of an authorization is looked up.
+pub(crate) fn authorization_key(member: &str, number: &str) -> u64 {
+    digest((member, number))
+}
+
+/// Returns the first 16 bytes of a text as a number. Texts with different prefixes sort like their prefixes.
+pub(crate) fn sort_prefix(text: &str) -> u128 {
+    let (mut bytes, length) = ([0; 16], text.len().min(16));
+    bytes[..length].copy_from_slice(&text.as_bytes()[..length]);
+    u128::from_be_bytes(bytes)
 }

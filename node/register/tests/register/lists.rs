@@ -51,3 +51,28 @@ fn pages_follow_each_other_in_every_order() {
     assert_eq!(read(&world, &valid, (SortKey::Name, false), now), "51");
     assert_eq!(read(&world, &valid, (SortKey::Name, false), before), "351");
 }
+
+#[test]
+fn pages_of_a_long_list_have_the_order_of_the_whole_names() {
+    let (mut world, mut expected) = (World::new(), Vec::new());
+    for at in 0..60 {
+        // Most names differ only after their 16th byte, some are equal, and some are unknown.
+        let start = ["transportes del litoral", "lanas", "transportes del interior", ""][at % 4];
+        let name =
+            if start.is_empty() { String::new() } else { format!("{start} {}", at * 7 % 11) };
+        let number = format!("{:02}", at * 37 % 60);
+        world.grant(UY, &number, (Duns, &format!("1500000{number}")), &name);
+        expected.push((name, number));
+    }
+    for descending in [false, true] {
+        expected.sort_by(|a, b| {
+            a.0.is_empty().cmp(&b.0.is_empty()).then(if descending { b.cmp(a) } else { a.cmp(b) })
+        });
+        let numbers: String = expected.iter().map(|it| &*it.1).collect();
+        assert_eq!(
+            read(&world, &Filter::default(), (SortKey::Name, descending), world.now()),
+            numbers
+        );
+    }
+    assert_eq!(world.register.unnamed(Some(&world.names)), 15);
+}

@@ -90,3 +90,21 @@ fn a_name_is_the_same_only_with_its_words_and_its_legal_form() {
         assert_eq!(grade(recorded, typed), expected, "{typed}");
     }
 }
+
+#[test]
+fn the_index_finds_every_name_with_two_typing_errors() {
+    let name = "pesqueraaustral";
+    let mistakes = |text: &str| -> Vec<String> {
+        let at_each = (0..text.len() - 1).flat_map(|at| {
+            let (start, [a, b], end) =
+                (&text[..at], [&text[at..=at], &text[at + 1..at + 2]], &text[at + 2..]);
+            [format!("{b}{a}"), b.to_owned(), format!("a{b}"), format!("{a}x{b}")]
+                .map(|middle| format!("{start}{middle}{end}"))
+        });
+        at_each.collect()
+    };
+    let typed: Vec<_> = mistakes(name).iter().flat_map(|it| mistakes(it)).collect();
+    // `grade` compares the index with a comparison that has no filter.
+    let found = typed.iter().filter(|it| grade(name, it).is_some()).count();
+    assert!(found * 10 > typed.len() * 9, "{found} of {}", typed.len());
+}

@@ -1,0 +1,39 @@
+//! A summary of a name that rules out most other names as its misspellings.
+
+/// Pairs of neighbouring letters that one typing error can remove from a name: a swap changes three.
+const PAIRS_PER_ERROR: u32 = 3;
+
+/// Two Bloom filters of a name's letters.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Sketch {
+    /// Each letter with the number of its earlier occurrences. One typing error removes at most one of these.
+    letters: u128,
+    /// Each pair of neighbouring letters.
+    pairs: u128,
+}
+
+impl Sketch {
+    pub(super) fn of(letters: &[char]) -> Sketch {
+        let mut sketch = Sketch::default();
+        for (at, &letter) in letters.iter().enumerate() {
+            let earlier = &letters[..at];
+            sketch.letters |=
+                bit(letter, earlier.iter().filter(|it| **it == letter).count() as u32);
+            sketch.pairs |= earlier.last().map_or(0, |it| bit(*it, letter.into()));
+        }
+        sketch
+    }
+
+    /// Returns `false` only if the two names differ by more than this many typing errors.
+    pub(super) fn may_be_within(&self, other: &Sketch, errors: u32) -> bool {
+        let is_near = |a: u128, b: u128, limit| {
+            (a & !b).count_ones() <= limit && (b & !a).count_ones() <= limit
+        };
+        is_near(self.letters, other.letters, errors)
+            && is_near(self.pairs, other.pairs, PAIRS_PER_ERROR * errors)
+    }
+}
+
+fn bit(letter: char, other: u32) -> u128 {
+    1 << ((u32::from(letter).wrapping_mul(0x9e37_79b1) ^ other).wrapping_mul(0x85eb_ca6b) >> 25)
+}
