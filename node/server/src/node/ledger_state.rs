@@ -2,7 +2,7 @@
 
 mod grants;
 
-pub(super) use grants::is_for_recognition;
+pub(super) use grants::{is_for_recognition, is_limited_by_authorization};
 
 use std::{
     collections::BTreeMap,
@@ -51,6 +51,8 @@ pub(super) struct Notarized {
     contracts: Mutex<BTreeMap<&'static str, Option<u32>>>,
     /// All mutual recognition arrangements, once they were needed.
     arrangements: OnceLock<Vec<aeo::Mra>>,
+    /// The authorization that was found last. One decision on an operator's details needs it up to three times.
+    last_authorization: Mutex<Option<Authorization>>,
 }
 
 impl Notarized {
@@ -65,6 +67,7 @@ impl Notarized {
             state: StatePort(view),
             contracts: Mutex::default(),
             arrangements: OnceLock::new(),
+            last_authorization: Mutex::default(),
         })
     }
 
@@ -260,12 +263,18 @@ impl Notarized {
         member: &str,
         number: &str,
     ) -> Result<Option<Authorization>, NodeError> {
+        let mut last = self.last_authorization.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.as_ref().is_some_and(|it| it.member == member && it.number == number) {
+            return Ok(last.clone());
+        }
         let Some(contract) = self.contract_id(aeo::CONTRACT)? else { return Ok(None) };
         let (member, number) = (member.as_bytes(), number.as_bytes());
         let Some(operator) = self.value::<Hash>(&key(contract, &[NUMBER, member, number]))? else {
             return Ok(None);
         };
-        self.value(&key(contract, &[AUTHORIZATION, operator.as_bytes(), member, number]))
+        *last =
+            self.value(&key(contract, &[AUTHORIZATION, operator.as_bytes(), member, number]))?;
+        Ok(last.clone())
     }
 
     fn value<T: Encode<()> + for<'b> Decode<'b, ()>>(

@@ -123,6 +123,8 @@ impl Exchange {
         if records.is_empty() {
             return Ok(());
         }
+        // The ledger and the vault are read faster in the order of their keys.
+        records.sort_unstable();
         let (agreed, mut read) = (Agreed::newest(&self.ledger, &self.member)?, Vec::new());
         for record in records {
             let (mut purposes, mut roles) = (Vec::new(), reader.roles.clone());

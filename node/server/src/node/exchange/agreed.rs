@@ -11,7 +11,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, RecordType};
 
 use crate::node::{
-    ledger_state::{Notarized, is_for_recognition},
+    ledger_state::{Notarized, is_for_recognition, is_limited_by_authorization},
     port::internal,
 };
 
@@ -62,9 +62,7 @@ impl Agreed {
 
     /// Whether an agreement shares operators' details by the types, the roles or the consent of their authorization.
     pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
-        let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);
-        shares.any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
-            || self.agreements.iter().any(is_for_recognition)
+        self.agreements.iter().any(|it| is_limited_by_authorization(it) || is_for_recognition(it))
     }
 
     /// Whether `receiver` must neither use nor retain a copy that lacks the fields `withheld`: the operator does not consent, and

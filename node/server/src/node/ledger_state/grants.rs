@@ -39,7 +39,7 @@ impl Notarized {
         version: &Version<Facts>,
     ) -> Result<Result<Grant<'a>, Obstacle>, NodeError> {
         let rule = |it: &Asked<'_>| granted(agreements, it, wall_clock_ms());
-        let grant = self.decide(receiver, record_type, version, rule)?;
+        let grant = self.decide(agreements, receiver, record_type, version, rule)?;
         if !grant.is_ok_and(|it| is_for_recognition(it.agreement)) {
             return Ok(grant);
         }
@@ -56,7 +56,7 @@ impl Notarized {
         version: &Version<Facts>,
     ) -> Result<Vec<Grant<'a>>, NodeError> {
         let rule = |it: &Asked<'_>| covering(agreements, it, wall_clock_ms());
-        let mut grants = self.decide(receiver, record_type, version, rule)?;
+        let mut grants = self.decide(agreements, receiver, record_type, version, rule)?;
         if self.lacks_consent_since(agreements, receiver, version)?.is_some() {
             grants.retain(|it| !is_for_recognition(it.agreement));
         }
@@ -105,12 +105,16 @@ impl Notarized {
 
     fn decide<T>(
         &self,
+        agreements: &[Agreement],
         receiver: &str,
         record_type: RecordType,
         version: &Version<Facts>,
         rule: impl FnOnce(&Asked<'_>) -> T,
     ) -> Result<T, NodeError> {
-        let authorization = self.current(version)?.authorization;
+        let authorization = match agreements.iter().any(is_limited_by_authorization) {
+            true => self.current(version)?.authorization,
+            false => None,
+        };
         let mut facts = version.facts.scope(version.recorded_ms);
         if let Some(Authorization { terms, .. }) = &authorization {
             (facts.aeo_types, facts.aeo_roles) = (&terms.types, &terms.roles);
@@ -160,6 +164,11 @@ impl Notarized {
 pub(in crate::node) fn is_for_recognition(Agreement { terms, .. }: &Agreement) -> bool {
     terms.purposes.contains(&Purpose::Recognition)
         && terms.shares.iter().any(|it| it.record_type == RecordType::Aeo)
+}
+
+/// Whether an agreement shares operators' details only for some AEO types or roles.
+pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agreement) -> bool {
+    terms.shares.iter().any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
 }
 
 /// Returns the time at which two members had both accepted an arrangement that needs consent. The end of an arrangement must
