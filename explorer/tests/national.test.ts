@@ -115,7 +115,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await press(spanish, LOCALES.es.import.preview);
     await see(spanish, /: [^→]+ → 30 jun\.? 2040/);
     await see(spanish, ": Sí → No");
-    await see(spanish, "El primer día de vigencia difiere del registrado");
+    await see(spanish.getByRole("row", { name: number(1) }), "El primer día de vigencia difiere del registrado");
   });
 
   await step("the ledger names the operator", async () => {

@@ -180,8 +180,19 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
         label={t("step.preview")}
         rows={onlyBad || onlyChanged ? filtered : props.rows}
         columns={[{ title: c("status"), cell: status }, ...props.columns]}
-        span={{ from: 2, cell: (row) => isBad(row) && <Errors {...row} /> }}
+        span={{ from: 2, cell: (row) => isBad(row) && <Refused row={row} /> }}
       />
+    </>
+  );
+}
+
+/** The errors of a row. A row that the node could read, but that contradicts the ledger, also shows whose it is. */
+function Refused({ row }: { row: ReadRow }): ReactElement {
+  const { name, number } = row.understood ?? {};
+  return (
+    <>
+      {name} {number && <code>{number}</code>}
+      <Errors {...row} />
     </>
   );
 }

@@ -43,7 +43,9 @@ function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement |
     queryFn: () => ok(api.GET("/v1/aeo/authorizations", { params: { query: { member, limit: 1 } } })),
   }).data;
   const done = {
-    accounts: users && ["officer", "supervisor"].every((role) => users.some((it) => it.roles.includes(role))),
+    accounts: users?.some(
+      (one) => one.roles.includes("officer") && users.some((it) => it !== one && it.roles.includes("supervisor")),
+    ),
     list: own && own.authorizations.length > 0,
     arrangement: useQuery(ARRANGEMENTS).data?.some((it) => it.acceptances.some((it) => it.member === member)),
     agreement: useQuery(AGREEMENTS).data?.some((it) => it.parties.some((it) => it.member === member && it.signed_ms)),
