@@ -22,8 +22,8 @@ use crate::{
     mutated::mutated,
     replica::Replica,
     settings::{
-        EMPTY_BLOCK_AFTER_MS, MAX_FILL_MS, MAX_PROPOSALS_IN_FLIGHT, MAX_UNAPPLIED_ENTRIES,
-        MAX_UNCOMMITTED_BYTES, SLOW_LINK_TICKS,
+        BATCH_BYTES, EMPTY_BLOCK_AFTER_MS, MAX_BYTES_IN_FLIGHT, MAX_FILL_MS, MAX_UNAPPLIED_ENTRIES,
+        MAX_UNCOMMITTED_BYTES, PIPELINE_GAP_MS, PIPELINE_GAP_PER_BLOCK_MS, SLOW_LINK_TICKS,
     },
 };
 
@@ -44,8 +44,8 @@ pub(crate) struct Stall {
 }
 
 impl<L: LogStore> Replica<L> {
-    /// Proposes as many blocks as the adaptive rule allows: at once when every block is executed,
-    /// otherwise only full batches, so that a loaded leader makes few large entries.
+    /// Proposes as many blocks as the adaptive rule allows. A partial batch is held back while it would only wait
+    /// for the apply thread or for a full link, so that a loaded leader makes few large entries.
     pub(crate) fn propose(&mut self) {
         while self.may_propose() {
             let transactions = self.queue.cut();
@@ -65,15 +65,20 @@ impl<L: LogStore> Replica<L> {
         {
             return false;
         }
-        match self.chain.blocks_above(raft.raft_log.committed) {
-            in_flight if self.queue.fills_a_batch() => in_flight < MAX_PROPOSALS_IN_FLIGHT,
-            0 if self.queue.is_empty() => self.last_block_is_older_than(EMPTY_BLOCK_AFTER_MS),
-            // A block would only wait for the apply thread, so the batch can still grow at no cost.
-            0 => {
-                self.chain.blocks_above(self.applied.index) == 0
-                    || self.last_block_is_older_than(MAX_FILL_MS)
-            }
-            _ => false,
+        let in_flight = self.chain.blocks_above(raft.raft_log.committed);
+        let is_executing = self.chain.blocks_above(self.applied.index) > in_flight;
+        if self.queue.fills_a_batch() {
+            raft.uncommitted_size() < MAX_BYTES_IN_FLIGHT
+        } else if self.queue.is_empty() {
+            in_flight == 0 && self.last_block_is_older_than(EMPTY_BLOCK_AFTER_MS)
+        } else if in_flight == 0 {
+            !is_executing || self.last_block_is_older_than(MAX_FILL_MS)
+        } else {
+            // Only the round trip delays the blocks in flight, and the next one need not wait for it.
+            let gap_ms = PIPELINE_GAP_MS + PIPELINE_GAP_PER_BLOCK_MS * in_flight as u64;
+            !is_executing
+                && raft.uncommitted_size() < BATCH_BYTES
+                && self.last_block_is_older_than(gap_ms)
         }
     }
 

@@ -51,8 +51,15 @@ pub const BATCH_BYTES: usize = 256 * 1024;
 /// that block yet.
 pub const MAX_FILL_MS: u64 = 250;
 
-/// Own blocks proposed and not yet committed: enough to keep disks and links busy at once.
-pub const MAX_PROPOSALS_IN_FLIGHT: usize = 8;
+/// Bytes proposed and not yet committed, from which a full batch waits: enough to keep disks and links busy at once.
+pub const MAX_BYTES_IN_FLIGHT: usize = 8 * BATCH_BYTES;
+
+/// Shortest time between a block in flight and a partial block after it, in milliseconds. A local network commits sooner,
+/// so its blocks stay large.
+pub const PIPELINE_GAP_MS: u64 = 12;
+
+/// Milliseconds that each block in flight adds to that time: at most 8 partial blocks share a round trip of 200 ms.
+pub const PIPELINE_GAP_PER_BLOCK_MS: u64 = 2;
 
 /// Entries between the leader's applied index and the end of its log above which it proposes no
 /// block: the ledger advances no faster than its leader executes.

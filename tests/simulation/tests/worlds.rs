@@ -10,6 +10,9 @@ const SELECTION: std::ops::Range<u64> = 0..40;
 /// Worlds in which members also propose, vote and recover.
 const GOVERNED: std::ops::Range<u64> = 1_001..1_018;
 
+/// A world in which root keys complete a seal, which few worlds need.
+const STUCK_SEAL: std::ops::Range<u64> = 1_050..1_051;
+
 fn reports(seeds: std::ops::Range<u64>) -> BTreeMap<u64, Report> {
     let mut reports = BTreeMap::new();
     run_seeds(seeds, 2, |seed, report| {
@@ -48,6 +51,7 @@ fn the_same_seed_does_the_same() {
 fn the_selection_holds_and_faults_happen_in_it() {
     let mut total = counts_of(SELECTION);
     add_counts(&mut total, &counts_of(GOVERNED));
+    add_counts(&mut total, &counts_of(STUCK_SEAL));
     for what in [
         "fault: kill",
         "fault: power failure",

@@ -4,10 +4,11 @@ use precinto_consensus::{
     Input, ReturnReason,
     settings::{
         APPLY_WINDOW_BYTES, MAX_QUEUED_BYTES, MAX_QUEUED_TRANSACTIONS, MAX_TRANSACTION_BYTES,
+        MAX_UNAPPLIED_ENTRIES,
     },
 };
 
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, Route};
 
 fn led_by_1() -> Cluster {
     let mut cluster = Cluster::new(&[1, 2, 3], &[]);
@@ -69,4 +70,50 @@ fn an_oversized_transaction_is_refused() {
     let mut cluster = led_by_1();
     submit(&mut cluster, 1, MAX_TRANSACTION_BYTES + 1);
     assert_eq!(cluster.node(1).returned[0].reason, ReturnReason::TooLarge);
+}
+
+/// Returns a cluster in which the leader's messages stay in transit.
+fn with_distant_followers() -> Cluster {
+    let mut cluster = led_by_1();
+    cluster.kept.push(Route { kind: None, from: Some(1), to: None });
+    cluster
+}
+
+/// Submits a small transaction after `pause_ms`, and returns the number of transactions that wait for a block.
+fn queued_after(cluster: &mut Cluster, pause_ms: u64) -> usize {
+    cluster.node(1).now_ms += pause_ms;
+    submit(cluster, 1, 20);
+    cluster.settle();
+    cluster.node(1).status().queued_transactions
+}
+
+#[test]
+fn a_partial_block_does_not_wait_for_the_round_trip_of_the_last() {
+    let mut cluster = with_distant_followers();
+    let queued = [50, 50, 50, 50, 5, 5, 15].map(|ms| queued_after(&mut cluster, ms));
+    assert_eq!(queued, [0, 0, 0, 0, 1, 2, 0], "transactions in quick succession share a block");
+    cluster.set_clocks();
+    cluster.deliver_late(false);
+    cluster.settle();
+    assert!(cluster.nodes.iter().all(|node| node.transactions().len() == 7));
+}
+
+#[test]
+fn a_partial_block_waits_for_execution_and_for_a_full_link() {
+    let mut executing = led_by_1();
+    executing.node(1).hold_apply = true;
+    assert_eq!(queued_after(&mut executing, 50), 0);
+    executing.kept.push(Route { kind: None, from: Some(1), to: None });
+    assert_eq!([50, 250, 50].map(|ms| queued_after(&mut executing, ms)), [1, 0, 1]);
+
+    let mut sending = with_distant_followers();
+    submit(&mut sending, 3, MAX_TRANSACTION_BYTES);
+    assert_eq!(queued_after(&mut sending, 50), 1);
+}
+
+#[test]
+fn blocks_in_flight_are_bounded() {
+    let mut cluster = with_distant_followers();
+    let proposed = (0..100).take_while(|_| queued_after(&mut cluster, 100) == 0).count();
+    assert_eq!(proposed as u64, MAX_UNAPPLIED_ENTRIES);
 }
