@@ -20,7 +20,7 @@ pub fn log_path(
 ) -> Result<Option<Vec<Hash>>, StorageError> {
     let mut failed = None;
     let path = make(&mut |level, index| {
-        view.log_node(level, index).unwrap_or_else(|error| {
+        view.path_node(level, index).unwrap_or_else(|error| {
             failed = Some(error);
             None
         })

@@ -73,6 +73,34 @@ pub(crate) fn get(
     Ok(None)
 }
 
+/// Up to `count` items of the run `prefix`, from `index` on without a gap. One seek finds them all, so this suits a few items.
+pub(crate) fn adjacent(
+    view: &View,
+    table: Table,
+    prefix: &[u8],
+    (index, count): (u64, u64),
+) -> Result<Vec<Vec<u8>>, StorageError> {
+    let (wanted, mut found) = (index..index + count, Vec::new());
+    for pair in view.descend(table, &keys::page(prefix, wanted.end - 1)) {
+        let (key, page) = pair?;
+        let (page_prefix, first) = parse_key(table, &key)?;
+        if page_prefix != prefix {
+            break;
+        }
+        for (index, bytes) in (first..wanted.end).zip(items(table, &key, &page)) {
+            let bytes = bytes?;
+            if wanted.contains(&index) {
+                found.push(Item { prefix: Vec::new(), index, bytes: bytes.to_vec() });
+            }
+        }
+        if first <= index {
+            break;
+        }
+    }
+    found.sort_unstable_by_key(|item| item.index);
+    Ok(consecutive(found, index).collect())
+}
+
 /// Up to `limit` items from `index` of the run `prefix` on, through the runs that follow, to
 /// before the key `upper` (or the table's end).
 pub(crate) fn read(
@@ -176,7 +204,9 @@ mod tests {
                 let from = (&[7][..], index as u64);
                 let some = read(&view, Table::Leaves, from, Some(vec![8]), limit).unwrap();
                 let expected = all.iter().skip(index).take(limit);
-                prop_assert!(some.iter().map(|item| &item.bytes).eq(expected));
+                prop_assert!(some.iter().map(|item| &item.bytes).eq(expected.clone()));
+                let few = adjacent(&view, Table::Leaves, &[7], (index as u64, limit as u64)).unwrap();
+                prop_assert!(few.iter().eq(expected));
                 prop_assert!(some.iter().map(|item| item.index).eq((index as u64..).take(some.len())));
             }
             prop_assert!(get(&view, Table::Leaves, &[8], 0).unwrap().is_none());

@@ -57,7 +57,7 @@ pub(crate) enum Table {
 /// A key and its value.
 pub(crate) type Pair = (Vec<u8>, Vec<u8>);
 
-/// Pairs in key order, read as the iterator advances.
+/// Pairs in ascending or descending key order, read as the iterator advances.
 pub(crate) type Pairs<'a> = Box<dyn Iterator<Item = Result<Pair, StorageError>> + Send + 'a>;
 
 /// A key with its value, which may be damaged.
@@ -152,8 +152,8 @@ pub struct StoreFigures {
 pub(crate) trait Reader: Send + Sync {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError>;
     fn get_many(&self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, StorageError>;
-    /// The pair with the greatest key that is not above `key`.
-    fn floor(&self, table: Table, key: &[u8]) -> Result<Option<Pair>, StorageError>;
+    /// The pairs whose keys are not above `key`, the greatest first.
+    fn descend<'a>(&'a self, table: Table, key: &[u8]) -> Pairs<'a>;
     fn scan<'a>(&'a self, scan: &Scan) -> Pairs<'a>;
 }
 
@@ -246,8 +246,14 @@ impl View {
             .collect()
     }
 
+    /// The pair with the greatest key that is not above `key`.
     pub(crate) fn floor(&self, table: Table, key: &[u8]) -> Result<Option<Pair>, StorageError> {
-        self.reader.floor(table, key)?.map(|pair| unseal_pair(table, pair)).transpose()
+        self.descend(table, key).next().transpose()
+    }
+
+    /// The pairs whose keys are not above `key`, the greatest first.
+    pub(crate) fn descend(&self, table: Table, key: &[u8]) -> Pairs<'_> {
+        Box::new(self.reader.descend(table, key).map(move |pair| unseal_pair(table, pair?)))
     }
 
     /// Pairs from `lower` to before `upper` (or the table's end).

@@ -9,9 +9,7 @@ use rocksdb::{
     perf::{PerfStatsLevel, set_perf_stats},
 };
 
-use super::{
-    Batch, Durability, Engine, Op, Pair, Pairs, Reader, Scan, StoreFigures, Table, options,
-};
+use super::{Batch, Durability, Engine, Op, Pairs, Reader, Scan, StoreFigures, Table, options};
 use crate::error::StorageError;
 
 /// What RocksDB names when a database is open elsewhere: it tells so as an I/O error, in words.
@@ -207,12 +205,19 @@ impl Reader for RocksView {
         values.into_iter().map(|value| Ok(value?)).collect()
     }
 
-    fn floor(&self, table: Table, key: &[u8]) -> Result<Option<Pair>, StorageError> {
+    fn descend<'a>(&'a self, table: Table, key: &[u8]) -> Pairs<'a> {
         disable_perf_counters();
         let mut iterator = self.snapshot.raw_iterator_cf(family(&self.db, table));
         iterator.seek_for_prev(key);
-        iterator.status()?;
-        Ok(iterator.item().map(|(key, value)| (key.to_vec(), value.to_vec())))
+        // Steps back only when a further pair is wanted: most callers take one.
+        let mut is_first = true;
+        Box::new(std::iter::from_fn(move || {
+            if !std::mem::take(&mut is_first) {
+                iterator.valid().then(|| iterator.prev())?;
+            }
+            let pair = || iterator.item().map(|(key, value)| (key.to_vec(), value.to_vec()));
+            iterator.status().map(|()| pair()).map_err(StorageError::from).transpose()
+        }))
     }
 
     fn scan<'a>(&'a self, scan: &Scan) -> Pairs<'a> {

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-use super::{Head, LedgerView, recent::RecentBlocks, registry::RegistryCache};
+use super::{Head, LedgerView, recent::RecentBlocks, registry::RegistryCache, tiles::Tiles};
 use crate::{
     engine::{Batch, Durability, Store},
     error::StorageError,
@@ -15,6 +15,8 @@ pub(super) struct Cached {
     pub(super) registry: Arc<RegistryCache>,
     /// Shared with all views, so it may contain blocks above `head`.
     pub(super) recent: Arc<RecentBlocks>,
+    /// Shared with all views too.
+    pub(super) tiles: Arc<Tiles>,
 }
 
 /// Writes to a ledger's store, and keeps the cached data in step with the tables.
@@ -30,7 +32,8 @@ pub(super) struct Current {
 impl Current {
     /// Starts with empty caches. From now on, every write to `store` must go through [`Current::write`].
     pub(super) fn new(store: Store, head: Option<Head>, recent: Arc<RecentBlocks>) -> Current {
-        let cached = Arc::new(Cached { head, registry: Arc::default(), recent });
+        let cached =
+            Arc::new(Cached { head, registry: Arc::default(), recent, tiles: Arc::default() });
         let view = RwLock::new(retained_view(&store, &cached));
         Current { store, cached: Mutex::new(cached), view }
     }
@@ -54,6 +57,7 @@ impl Current {
                 head: head.or(cached.head.as_ref()).cloned(),
                 registry: if changes_registry { Arc::default() } else { cached.registry.clone() },
                 recent: cached.recent.clone(),
+                tiles: cached.tiles.clone(),
             };
             *cached = Arc::new(next);
         }

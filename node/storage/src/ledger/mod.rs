@@ -10,6 +10,7 @@ mod current;
 mod history;
 mod recent;
 mod registry;
+mod tiles;
 mod types;
 mod view;
 

@@ -11,6 +11,7 @@ use super::{
     BlockSummary, Head, HeadRecord, Position, RecordLogHead, StoredEvent, StoredOutcome,
     current::Cached,
     recent::{RecentBlock, RecentBlocks},
+    tiles::WIDTH,
 };
 use crate::{
     engine::{Table, View},
@@ -227,6 +228,20 @@ impl LedgerView {
     pub fn log_node(&self, level: u8, index: u64) -> Result<Option<Hash>, StorageError> {
         let bytes = pages::get(&self.view, Table::LogNodes, &[level], index)?;
         bytes.map(|bytes| log_hash(&bytes, level, index)).transpose()
+    }
+
+    /// A complete node within this view's log, for a proof. The nodes of one path share their reads.
+    pub fn path_node(&self, level: u8, index: u64) -> Result<Option<Hash>, StorageError> {
+        let read = |level: u8, first: u64| {
+            let hashes = pages::adjacent(&self.view, Table::LogNodes, &[level], (first, WIDTH))?;
+            hashes.iter().map(|bytes| log_hash(bytes, level, first)).collect()
+        };
+        let cached = self.cached.as_ref().map(|it| it.tiles.node((level, index), read));
+        match cached.transpose()?.flatten() {
+            Some(hash) => Ok(Some(hash)),
+            // A ledger that began with a snapshot has some nodes without those below them.
+            None => self.log_node(level, index),
+        }
     }
 
     /// Up to `limit` complete nodes of a level, from `index` on without a gap.

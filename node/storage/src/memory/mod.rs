@@ -240,11 +240,10 @@ impl Reader for Contents {
         keys.iter().map(|key| self.get(table, key)).collect()
     }
 
-    fn floor(&self, table: Table, key: &[u8]) -> Result<Option<Pair>, StorageError> {
+    fn descend<'a>(&'a self, table: Table, key: &[u8]) -> Pairs<'a> {
         let up_to = (Bound::Unbounded, Bound::Included(key));
-        let found =
-            self.tables.get(&table).and_then(|table| table.range::<[u8], _>(up_to).next_back());
-        Ok(found.map(pair))
+        let rows = self.tables.get(&table).map(|table| table.range::<[u8], _>(up_to).rev());
+        Box::new(rows.into_iter().flatten().map(|row| Ok(pair(row))))
     }
 
     fn scan<'a>(&'a self, scan: &Scan) -> Pairs<'a> {

@@ -1,0 +1,111 @@
+//! A cache of the log's hashes for proofs, in tiles of four levels.
+//!
+//! A path needs one hash of each level, and every level is a separate run in the database. One read of 16 hashes yields
+//! the three levels above them too. A complete node never changes, so all views of a ledger share the tiles.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, PoisonError},
+};
+
+use precinto_protocol::{hash::Hash, log::node_hash};
+
+use crate::error::StorageError;
+
+/// Levels of one tile.
+const HEIGHT: u8 = 4;
+
+/// Hashes in the lowest level of a full tile.
+pub(super) const WIDTH: u64 = 1 << HEIGHT;
+
+/// Tiles that are kept for each four levels, at about 1 KB each. The many low tiles cannot evict the upper ones.
+const SLOTS: u64 = 512;
+
+struct Tile {
+    number: u64,
+    /// The hashes of each level, from the lowest. A tile at the end of the log has fewer.
+    levels: [Vec<Hash>; HEIGHT as usize],
+}
+
+impl Tile {
+    fn new(number: u64, mut hashes: Vec<Hash>) -> Tile {
+        let levels = std::array::from_fn(|level| {
+            let below = if level + 1 < HEIGHT.into() { &hashes[..] } else { &[] };
+            let above = below.chunks_exact(2).map(|it| node_hash(&it[0], &it[1])).collect();
+            std::mem::replace(&mut hashes, above)
+        });
+        Tile { number, levels }
+    }
+}
+
+/// Tiles by their lowest level and their slot.
+#[derive(Default)]
+pub(super) struct Tiles(Mutex<BTreeMap<(u8, u64), Tile>>);
+
+impl Tiles {
+    /// Returns a complete node, or `None` if its tile lacks a hash below it. `read` returns up to [`WIDTH`] consecutive
+    /// hashes of a level, from an index on.
+    pub(super) fn node(
+        &self,
+        (level, index): (u8, u64),
+        read: impl FnOnce(u8, u64) -> Result<Vec<Hash>, StorageError>,
+    ) -> Result<Option<Hash>, StorageError> {
+        let (height, lowest) = (level % HEIGHT, level - level % HEIGHT);
+        let (number, place) = (index / (WIDTH >> height), index % (WIDTH >> height));
+        let hash = |tile: &Tile| {
+            let hashes = &tile.levels[usize::from(height)];
+            hashes.get(place as usize).copied().filter(|_| tile.number == number)
+        };
+        let (tiles, slot) =
+            (|| self.0.lock().unwrap_or_else(PoisonError::into_inner), (lowest, number % SLOTS));
+        if let Some(known) = tiles().get(&slot).and_then(hash) {
+            return Ok(Some(known));
+        }
+        let tile = Tile::new(number, read(lowest, number * WIDTH)?);
+        let found = hash(&tile);
+        tiles().insert(slot, tile);
+        Ok(found)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use precinto_protocol::log::{inclusion_proof, leaf_hash};
+
+    use super::*;
+
+    #[test]
+    fn a_path_has_the_stored_hashes_and_takes_few_reads_while_the_log_grows() {
+        // More leaves than the lowest slots hold.
+        let leaves: Vec<_> = (0..20_001_u32).map(|it| leaf_hash(&it.to_be_bytes())).collect();
+        let above = |below: &Vec<Hash>| {
+            let pairs = below.chunks_exact(2);
+            (below.len() > 1).then(|| pairs.map(|it| node_hash(&it[0], &it[1])).collect())
+        };
+        let levels: Vec<Vec<Hash>> = std::iter::successors(Some(leaves), above).collect();
+        let (tiles, reads) = (Tiles::default(), Cell::new(0));
+        for size in [1_u64, 2, 17, 23, 300, 4_097, 20_001] {
+            let read = |level: u8, first: u64| {
+                reads.set(reads.get() + 1);
+                let stored = &levels[usize::from(level)][..(size >> level) as usize];
+                Ok(stored.iter().skip(first as usize).take(WIDTH as usize).copied().collect())
+            };
+            for leaf in (0..size).step_by(97).chain([size - 1]) {
+                reads.set(0);
+                let cached = |level, index| tiles.node((level, index), read).unwrap();
+                let stored = |level: u8, index| Some(levels[usize::from(level)][index as usize]);
+                assert_eq!(
+                    inclusion_proof(leaf, size, cached),
+                    inclusion_proof(leaf, size, stored)
+                );
+                assert!(
+                    leaf == 0 || reads.get() <= 4,
+                    "{} reads for {leaf} of {size}",
+                    reads.get()
+                );
+            }
+        }
+    }
+}
