@@ -293,7 +293,8 @@ impl Applier {
         let ledger = self.ledger.get();
         ledger.commit_block(&batch)?;
         let (trie, view) = (self.executor.trie().clone(), ledger.view());
-        self.provable.executed(Version { block: batch.summary, trie, view });
+        let writes = batch.state_writes.len() + batch.record_logs.len();
+        self.provable.executed(Version { block: batch.summary, trie, view }, writes);
         self.last = Applied { index, term, content: effects.content, time_ms: effects.time_ms };
         self.height = effects.height;
         let nodes = registered.then(|| self.nodes()).transpose()?;

@@ -238,6 +238,16 @@ impl Attestation {
         Ok(self.compare.attested(&signers, (self.parts.node, own)))
     }
 
+    /// Leaves of the log that more than half of the members signed, as a proof requires.
+    ///
+    /// # Errors
+    /// Those of storage.
+    pub fn signed_by_majority(&self) -> Result<u64, StorageError> {
+        let signers = signer_set(&self.parts.ledger.view())?;
+        let own = self.newest.map_or(0, |newest| newest.checkpoint.size);
+        Ok(self.compare.signed_by(signers.majority(), &signers, (self.parts.node, own)))
+    }
+
     /// What became of a draft; returns the checkpoint that may be told.
     ///
     /// # Errors
@@ -290,7 +300,8 @@ impl Attestation {
     /// # Errors
     /// Those of storage, after which the node must end.
     pub fn check_waiting(&mut self) -> Result<(), StorageError> {
-        let waiting = self.compare.take_waiting();
+        let size = self.parts.ledger.view().head()?.map_or(0, |head| head.block.log_size);
+        let waiting = self.compare.take_waiting(size);
         waiting.into_iter().try_for_each(|signed| self.check(signed))
     }
 

@@ -15,6 +15,9 @@ use precinto_protocol::{
 /// any number of them, and crowds out its own only.
 const MAX_SIZES: usize = 64;
 
+/// Checkpoints of one node that wait until this node's log is as long: over three minutes of load, in about a megabyte.
+const MAX_WAITING: usize = 4096;
+
 /// How far the case against a node has come that signed another history than this one's. Evidence is kept
 /// when it comes further, and so at most once for each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,13 +50,12 @@ pub(crate) enum Verdict {
     },
 }
 
-/// Bounded by the number of nodes and [`MAX_SIZES`].
+/// Bounded by the number of nodes, [`MAX_SIZES`] and [`MAX_WAITING`].
 pub(crate) struct Compare {
     own: MemberId,
     members: BTreeMap<NodeId, MemberId>,
-    /// Checkpoints above this node's log, one per node: the oldest, because under load newer ones
-    /// would never be reached.
-    waiting: BTreeMap<NodeId, SignedCheckpoint>,
+    /// Checkpoints above this node's log, by node and size. A node that lags needs them to prove the states that it passes.
+    waiting: BTreeMap<NodeId, BTreeMap<u64, SignedCheckpoint>>,
     /// The largest size at which a node signed this node's root.
     agreed: BTreeMap<NodeId, u64>,
     /// What a node signed by size, where that is another root than this node's.
@@ -88,14 +90,22 @@ impl Compare {
         self.members.values().collect::<BTreeSet<_>>().len()
     }
 
-    /// Keeps a checkpoint until this node's log is as long.
-    pub(crate) fn wait(&mut self, checkpoint: SignedCheckpoint) {
-        self.waiting.entry(checkpoint.node).or_insert(checkpoint);
+    /// Keeps a checkpoint until this node's log is as long. Beyond the limit, the farthest one is dropped.
+    pub(crate) fn wait(&mut self, signed: SignedCheckpoint) {
+        let sizes = self.waiting.entry(signed.node).or_default();
+        sizes.entry(signed.checkpoint.size).or_insert(signed);
+        if sizes.len() > MAX_WAITING {
+            sizes.pop_last();
+        }
     }
 
-    /// Takes out what waited.
-    pub(crate) fn take_waiting(&mut self) -> Vec<SignedCheckpoint> {
-        std::mem::take(&mut self.waiting).into_values().collect()
+    /// Removes and returns the waiting checkpoints of at most `size` leaves, each node's in ascending order.
+    pub(crate) fn take_waiting(&mut self, size: u64) -> Vec<SignedCheckpoint> {
+        let reached = |sizes: &mut BTreeMap<u64, SignedCheckpoint>| {
+            let ahead = sizes.split_off(&size.saturating_add(1));
+            std::mem::replace(sizes, ahead).into_values()
+        };
+        self.waiting.values_mut().flat_map(reached).collect()
     }
 
     /// Notes that `node` signed this node's root at `size`; whether that is news.
@@ -187,6 +197,11 @@ impl Compare {
     /// The size that enough members signed, or more: as many as `signers` ask for, without nodes that
     /// contradicted this one. `own` is this node's signature.
     pub(crate) fn attested(&self, signers: &SignerSet, own: (NodeId, u64)) -> u64 {
+        self.signed_by(signers.attesting(), signers, own)
+    }
+
+    /// The same for `count` members.
+    pub(crate) fn signed_by(&self, count: usize, signers: &SignerSet, own: (NodeId, u64)) -> u64 {
         let mut members: BTreeMap<&MemberId, u64> = BTreeMap::new();
         let agreed = self.agreed.iter().filter(|(node, _)| self.case(**node).is_none());
         for (node, size) in agreed.map(|(node, size)| (*node, *size)).chain([own]) {
@@ -197,7 +212,7 @@ impl Compare {
         }
         let mut sizes: Vec<u64> = members.into_values().collect();
         sizes.sort_unstable();
-        sizes.iter().rev().nth(signers.attesting() - 1).copied().unwrap_or_default()
+        sizes.iter().rev().nth(count - 1).copied().unwrap_or_default()
     }
 
     /// Members of which a node contradicts this one at `size`, with whatever root.
@@ -264,14 +279,17 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_checkpoint_of_each_node_waits() {
+    fn the_nearest_checkpoints_of_each_node_wait_until_they_are_reached() {
         let mut compare = compare(&["uy", "br"]);
-        for (node, size) in [(1, 10), (1, 20), (2, 5)] {
-            compare.wait(checkpoint(node, size));
-        }
-        let sizes: Vec<u64> = compare.take_waiting().iter().map(|c| c.checkpoint.size).collect();
-        assert_eq!(sizes, [10, 5]);
-        assert!(compare.take_waiting().is_empty());
+        let limit = MAX_WAITING as u64;
+        (1..=limit + 9).rev().for_each(|size| compare.wait(checkpoint(1, size)));
+        compare.wait(checkpoint(2, 2));
+        let mut take = |size| -> Vec<u64> {
+            compare.take_waiting(size).iter().map(|it| it.checkpoint.size).collect()
+        };
+        assert_eq!(take(3), [1, 2, 3, 2]);
+        assert!(take(3).is_empty());
+        assert_eq!(take(2 * limit), Vec::from_iter(4..=limit));
     }
 
     #[test]

@@ -4,6 +4,9 @@
 //! may be signed are kept, each a version of the state tree and a view of the ledger that share with the
 //! newest what did not change, until more than half of the members signed one of them. That one stays until the
 //! next takes its place.
+//!
+//! Every write copies a part of the tree, and an old version keeps the original. The waiting versions are therefore
+//! bounded by an estimate of those bytes.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -24,6 +27,15 @@ use crate::{attest::opens_slot, retained::Retained};
 
 /// States that wait for signatures, at most. When there are more, every other one is dropped.
 const MAX_WAITING: usize = 64;
+
+/// Estimated memory of the waiting states, beyond which the oldest are dropped. The newest two stay whatever they cost.
+const MAX_WAITING_BYTES: u64 = 128 * 1024 * 1024;
+
+/// Estimated bytes that one written key copies: a bucket of the tree, and the branches above it.
+const BYTES_PER_WRITE: u64 = 2048;
+
+/// Approximate bytes of one key in the tree.
+const BYTES_PER_KEY: u64 = 100;
 
 /// Blocks after which a state is no longer kept, although no later one was signed by enough members:
 /// an old view keeps what was overwritten since on disk.
@@ -56,6 +68,8 @@ pub struct Provable(Arc<Mutex<Kept>>);
 #[derive(Default)]
 struct Kept {
     newest: Option<Arc<Retained>>,
+    /// Number of keys that all versions so far have written.
+    writes: u64,
     /// Ascending.
     waiting: VecDeque<SignedVersion>,
     proven: Option<SignedVersion>,
@@ -73,7 +87,7 @@ impl Provable {
         let old = self.update(|kept| {
             let distrusted = mem::take(&mut kept.distrusted);
             let old = mem::replace(kept, Kept { distrusted, ..Kept::default() });
-            kept.executed(version);
+            kept.executed(version, 0);
             old
         });
         drop(old);
@@ -98,9 +112,9 @@ impl Provable {
         Ok(())
     }
 
-    /// A block was executed.
-    pub fn executed(&self, version: Version) {
-        self.update(|kept| kept.executed(version));
+    /// A block was executed, and wrote `writes` keys of the state.
+    pub fn executed(&self, version: Version, writes: usize) {
+        self.update(|kept| kept.executed(version, writes));
     }
 
     /// A node signed this node's root at a size.
@@ -145,8 +159,9 @@ impl Provable {
 }
 
 impl Kept {
-    fn executed(&mut self, version: Version) {
-        let version = Retained::new(version);
+    fn executed(&mut self, version: Version, writes: usize) {
+        self.writes += writes as u64;
+        let version = Retained::new(version, self.writes);
         let before = self.newest.replace(version.clone());
         if before.as_ref().is_none_or(|before| opens_slot(&before.block, &version.block)) {
             self.wait(&version);
@@ -214,6 +229,18 @@ impl Kept {
         let mut cosignatures: Vec<_> = mem::take(&mut self.early).into_values().collect();
         cosignatures.retain(|signed| signed.checkpoint.size == size);
         self.waiting.push_back(SignedVersion { version: version.clone(), cosignatures });
+        while self.waiting.len() > 2 && self.waiting_bytes() > MAX_WAITING_BYTES {
+            self.released.extend(self.waiting.pop_front().map(|it| it.version));
+        }
+    }
+
+    /// Estimates the memory that the waiting versions do not share with their successors.
+    fn waiting_bytes(&self) -> u64 {
+        let unshared = |(older, newer): (&SignedVersion, &SignedVersion)| {
+            let copied = (newer.version.writes - older.version.writes) * BYTES_PER_WRITE;
+            copied.min(older.version.trie.len() * BYTES_PER_KEY)
+        };
+        self.waiting.iter().zip(self.waiting.iter().skip(1)).map(unshared).sum()
     }
 }
 

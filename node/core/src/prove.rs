@@ -419,7 +419,7 @@ mod tests {
             membership: Vec::new(),
         };
         ledger.commit_block(&batch).unwrap();
-        let version = Retained::new(Version { block, trie, view: ledger.view() });
+        let version = Retained::new(Version { block, trie, view: ledger.view() }, 0);
         SignedVersion { version, cosignatures: Vec::new() }
     }
 

@@ -21,6 +21,8 @@ use crate::{
 /// A [`Version`] that requests share. A version never changes, so its cached values never expire.
 pub struct Retained {
     version: Version,
+    /// Number of keys that were written up to this version, since the node opened the ledger.
+    pub(crate) writes: u64,
     signers: OnceLock<SignerSet>,
     /// Ids of the active contracts that were requested, by name.
     contracts: Mutex<BTreeMap<String, u32>>,
@@ -31,9 +33,10 @@ pub struct Retained {
 }
 
 impl Retained {
-    pub(crate) fn new(version: Version) -> Arc<Retained> {
+    pub(crate) fn new(version: Version, writes: u64) -> Arc<Retained> {
         Arc::new(Retained {
             version,
+            writes,
             signers: OnceLock::new(),
             contracts: Mutex::default(),
             seals: OnceLock::new(),

@@ -12,7 +12,7 @@ use precinto_protocol::{
     hash::Hash,
     log::Frontier,
     registry::{RegistryKey, Signer, SignerSet},
-    state::Trie,
+    state::{Entry, StateKey, Trie},
 };
 use precinto_storage::{
     BlockBatch, BlockSummary, Ledger, LedgerView, StorageIdentity, memory::MemoryDisk,
@@ -77,7 +77,7 @@ impl World {
     }
 
     fn executed(&self, heights: impl IntoIterator<Item = u64>) {
-        heights.into_iter().for_each(|height| self.provable.executed(self.version(height)));
+        heights.into_iter().for_each(|height| self.provable.executed(self.version(height), 0));
     }
 
     fn signed(&self, node: u64, size: u64) {
@@ -130,7 +130,7 @@ fn the_last_block_of_a_slot_is_kept_if_it_is_signed() {
     world.executed([1]);
     let mut late = world.version(2);
     late.block.time_ms = SLOT_MS + 1;
-    world.provable.executed(late);
+    world.provable.executed(late, 0);
     world.signed(1, 2);
     world.signed(2, 2);
     assert_eq!(world.proven(), Some((2, vec![1, 2])));
@@ -162,6 +162,28 @@ fn an_idle_node_retains_one_version() {
     };
     assert_eq!((1..200).map(&mut retained).max(), Some(64), "while too few members sign");
     assert_eq!([200, 201].map(retained), [1, 1]);
+}
+
+#[test]
+fn waiting_versions_are_bounded_by_the_memory_that_they_hold() {
+    // A tree of 5 MB, which each block of many writes copies whole.
+    let key = |n: u32| StateKey::new(7).component(&n.to_be_bytes()).unwrap();
+    let mut keys: Vec<_> = (0..50_000).map(key).collect();
+    keys.sort();
+    let entry = Entry::plain(b"");
+    let trie = Trie::from_sorted(keys.iter().map(|key| (key, entry))).unwrap();
+    let retained = |writes| {
+        let (world, mut versions) = (World::new(), Vec::new());
+        for height in 1..=60 {
+            world
+                .provable
+                .executed(Version { trie: trie.clone(), ..world.version(height) }, writes);
+            versions.push(Arc::downgrade(&world.provable.newest().unwrap()));
+        }
+        versions.iter().filter_map(|it| Some(it.upgrade()?.block.height)).collect::<Vec<_>>()
+    };
+    assert_eq!(retained(10), Vec::from_iter(1..=60));
+    assert_eq!(retained(10_000), Vec::from_iter(34..=60));
 }
 
 #[test]

@@ -42,6 +42,10 @@ pub(super) struct Signed {
     pub attested: u64,
     /// Height of the newest state that can be proven.
     pub proven: u64,
+    /// Leaves of the log that more than half of the members signed.
+    pub by_majority: u64,
+    /// The time at which `by_majority` last grew.
+    pub advanced: Option<std::time::Instant>,
 }
 
 /// What attestation needs of the node.
@@ -138,7 +142,12 @@ impl Task {
             }
             let attested = or_end(self.steps.attested());
             self.around.metrics.attested_size.set(attested as i64);
-            let signed = Signed { attested, proven: self.steps.proven() };
+            let (before, by_majority) =
+                (*self.around.signed.borrow(), or_end(self.steps.signed_by_majority()));
+            let advanced = (by_majority > before.by_majority)
+                .then(std::time::Instant::now)
+                .or(before.advanced);
+            let signed = Signed { attested, proven: self.steps.proven(), by_majority, advanced };
             self.end_earlier_dispute(signed.proven);
             self.around.signed.send_if_modified(|before| mem::replace(before, signed) != signed);
         }

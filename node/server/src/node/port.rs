@@ -1,5 +1,6 @@
 //! What the HTTP interface asks of a node, answered from storage, execution and consensus.
 
+mod pacing;
 mod proofs;
 mod submissions;
 mod transactions;
@@ -168,6 +169,7 @@ impl NodePort for SharedPort {
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
         async move {
             let _preparing = self.0.submissions.submit(transactions.len());
+            self.pace(transactions.len()).await;
             self.take_in(transactions.into_iter().map(Ok).collect()).await
         }
         .boxed()
@@ -191,6 +193,7 @@ impl NodePort for SharedPort {
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
         async move {
             let _preparing = self.0.submissions.submit(calls.len());
+            self.pace(calls.len()).await;
             let signed = self.sign(officer, calls).await;
             self.take_in(self.collect(signed).await).await
         }

@@ -376,7 +376,7 @@ impl World {
     pub(super) fn grow(&mut self) -> Checkpoint {
         let checkpoint = self.place.grow();
         let (block, view) = (self.place.ledger.head().unwrap().block, self.place.ledger.view());
-        self.provable.executed(Version { block, trie: Trie::new(), view });
+        self.provable.executed(Version { block, trie: Trie::new(), view }, 0);
         self.announce();
         checkpoint
     }

@@ -1,0 +1,57 @@
+//! Slows this node's clients down while the members that sign the log fall behind.
+//!
+//! Raft does not wait for a follower's execution. If a lagging member is needed for the majority, every node retains the
+//! states that await its signature, and proofs grow stale.
+
+use std::time::{Duration, Instant};
+
+use tokio::time::timeout;
+
+use super::SharedPort;
+use crate::node::attest::Signed;
+
+/// Leaves without a majority's signatures from which writes are delayed: 8,000 transactions, more than are in transit.
+const MAX_UNSIGNED: u64 = 16_000;
+
+/// Time without progress after which the members count as absent. Waiting for those would not help.
+const ABSENT_AFTER: Duration = Duration::from_secs(5);
+
+/// Longest delay for each transaction of a request, so that an officer does not notice it.
+const DELAY_EACH: Duration = Duration::from_millis(4);
+
+/// Longest delay of a request, so that no member can stop the others.
+const MAX_DELAY: Duration = Duration::from_secs(2);
+
+fn is_lagging(signed: &Signed, log_size: u64, now: Instant) -> bool {
+    log_size.saturating_sub(signed.by_majority) > MAX_UNSIGNED
+        && signed.advanced.is_some_and(|at| now.duration_since(at) < ABSENT_AFTER)
+}
+
+impl SharedPort {
+    /// Waits before a request with `count` transactions is signed or admitted.
+    pub(super) async fn pace(&self, count: usize) {
+        let log_size = || self.0.provable.newest().map_or(0, |it| it.block.log_size);
+        let keeps_up = |signed: &Signed| !is_lagging(signed, log_size(), Instant::now());
+        if keeps_up(&self.0.signed.borrow()) {
+            return;
+        }
+        let (mut signed, limit) = (self.0.signed.clone(), DELAY_EACH * count as u32);
+        // The request continues in any case.
+        let _ = timeout(limit.min(MAX_DELAY), signed.wait_for(keeps_up)).await.is_ok();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_members_that_lag_and_still_sign_delay_writes() {
+        let now = Instant::now();
+        let signed = Signed { by_majority: 100, advanced: Some(now), ..Signed::default() };
+        assert!(!is_lagging(&signed, 100 + MAX_UNSIGNED, now));
+        assert!(is_lagging(&signed, 101 + MAX_UNSIGNED, now));
+        assert!(!is_lagging(&signed, 101 + MAX_UNSIGNED, now + ABSENT_AFTER));
+        assert!(!is_lagging(&Signed::default(), 101 + MAX_UNSIGNED, now));
+    }
+}
