@@ -125,6 +125,17 @@ impl<'a> Simulation<'a> {
         Ok(Proposal { transaction: item.transaction.clone(), signers, policy })
     }
 
+    /// Makes the checks of [`Simulation::run`], without the call.
+    ///
+    /// # Errors
+    /// See [`SimulationError`].
+    pub fn check(&mut self, bytes: &[u8]) -> Result<Proposal, SimulationError> {
+        let item = precheck(bytes, self.keys);
+        let verdict = self.judge.judge_so_far(&item, self.state)?;
+        let Admitted { item, signers, policy, .. } = admitted(verdict, &item)?;
+        Ok(Proposal { transaction: item.transaction.clone(), signers, policy: (*policy).clone() })
+    }
+
     /// Who would sign with this key, if it may.
     ///
     /// # Errors

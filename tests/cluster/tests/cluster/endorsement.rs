@@ -69,6 +69,15 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
     let first = paraguay.endorse_and_submit(&transaction, Some(WAIT)).await.unwrap();
     assert_eq!((first.id, first.status), (transaction.id(), Status::Committed), "{first:?}");
     assert_ne!(endorser(&network, &first.call.unwrap().endorsers), "py-dnit");
+    // In bulk, a call that fails has its own code too, and the others are endorsed.
+    let numbers = (0..40).map(|n| if n == 7 { "A2".into() } else { format!("BULK{n}") });
+    let bulk = numbers.map(|number: String| author.certify(&number).encode()).collect();
+    for (n, item) in
+        paraguay.endorse_and_submit_many(bulk, Some(WAIT)).await.unwrap().into_iter().enumerate()
+    {
+        let expected = if n == 7 { Err("number-taken".into()) } else { Ok(Status::Committed) };
+        assert_eq!(item.into_result().map(|it| it.status).map_err(|it| it.code), expected, "{n}");
+    }
     // Again, also elsewhere, it is the same transaction.
     for id in [PARAGUAY, ARGENTINA] {
         network.reached(id, first.height.unwrap()).await;

@@ -52,7 +52,7 @@ const REQUEST_BYTES: usize = 512 * 1024;
 /// Why a transaction was not completed.
 #[derive(Debug, thiserror::Error)]
 pub(in crate::node) enum CollectError {
-    /// Its call fails here already: nobody was asked.
+    /// Its call fails at this node.
     #[error("{message}")]
     Rejected {
         /// The code that its execution would have.
@@ -83,6 +83,11 @@ pub(in crate::node) struct Collector {
 
 /// An encoded transaction with its endorsements, or the reason why it has none.
 type Collected = Result<Vec<u8>, CollectError>;
+
+/// The examination of a transaction at this node: with its call, or only the checks before the call.
+type Examine = fn(&mut Simulation<'_>, &[u8]) -> Result<Proposal, SimulationError>;
+const RUN: Examine = |simulation, bytes| simulation.run(bytes);
+const CHECK: Examine = |simulation, bytes| simulation.check(bytes);
 
 /// What a [`Collector`] is made of.
 pub(in crate::node) struct CollectorParts {
@@ -146,8 +151,29 @@ impl Collector {
         gathered.await.unwrap_or_else(|| (0..count).map(stopping).collect())
     }
 
+    /// A call that fails is refused with its own code. An endorser makes the call too, so in bulk this node makes only the
+    /// calls that nobody endorsed.
     async fn complete(self: Arc<Self>, transactions: Vec<(Vec<u8>, bool)>) -> Vec<Collected> {
-        let mut works = self.prepare(transactions).await;
+        if transactions.len() < ENOUGH_TO_SEND {
+            return self.ask_all(self.prepare(transactions, RUN).await).await;
+        }
+        let mut results = self.ask_all(self.prepare(transactions.clone(), CHECK).await).await;
+        let lacks_still = |(at, (bytes, lacks)): &(usize, (Vec<u8>, bool))| {
+            *lacks && !results[*at].as_ref().is_ok_and(|endorsed| endorsed != bytes)
+        };
+        let (places, doubtful): (Vec<_>, Vec<_>) =
+            transactions.into_iter().enumerate().filter(lacks_still).unzip();
+        if !doubtful.is_empty() {
+            for (at, work) in places.into_iter().zip(self.prepare(doubtful, RUN).await) {
+                if let Work::Done(rejected @ Err(CollectError::Rejected { .. })) = work {
+                    results[at] = rejected;
+                }
+            }
+        }
+        results
+    }
+
+    async fn ask_all(&self, mut works: Vec<Work>) -> Vec<Collected> {
         let keys = &self.parts.present.tools.keys;
         let until = Instant::now() + COLLECT_WITHIN;
         loop {
@@ -173,14 +199,18 @@ impl Collector {
         done.collect()
     }
 
-    /// Simulates the transactions that lack endorsements.
-    async fn prepare(self: &Arc<Self>, transactions: Vec<(Vec<u8>, bool)>) -> Vec<Work> {
+    /// Examines the transactions that lack endorsements.
+    async fn prepare(
+        self: &Arc<Self>,
+        transactions: Vec<(Vec<u8>, bool)>,
+        examine: Examine,
+    ) -> Vec<Work> {
         let place = self.parts.endorser.places().clone().acquire_owned().await;
         let place = place.expect("the semaphore is never closed");
         let collector = self.clone();
         let open = move || {
             let _place = place;
-            collector.open(transactions)
+            collector.open(transactions, examine)
         };
         owner::blocking(open).await
     }
@@ -206,12 +236,12 @@ impl Collector {
         transactions.iter().map(lacks).collect()
     }
 
-    fn open(&self, transactions: Vec<(Vec<u8>, bool)>) -> Vec<Work> {
+    fn open(&self, transactions: Vec<(Vec<u8>, bool)>, examine: Examine) -> Vec<Work> {
         let count = transactions.len();
         let works = self.parts.present.simulate(|simulation, state| {
             let nodes = Candidates::read(simulation, state, &self.parts)?;
             let work = |(bytes, lacks): (Vec<u8>, bool)| match lacks {
-                true => open(simulation, &nodes, bytes),
+                true => open(examine(simulation, &bytes), &nodes, bytes),
                 false => Work::Done(Ok(bytes)),
             };
             Ok(transactions.into_iter().map(work).collect())
@@ -327,8 +357,12 @@ fn batches(indices: &[usize], works: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
     batches
 }
 
-fn open(simulation: &mut Simulation<'_>, candidates: &Candidates, bytes: Vec<u8>) -> Work {
-    match simulation.run(&bytes) {
+fn open(
+    examined: Result<Proposal, SimulationError>,
+    candidates: &Candidates,
+    bytes: Vec<u8>,
+) -> Work {
+    match examined {
         Ok(proposal) => {
             let candidates = candidates.for_proposal(&proposal);
             Work::Open(Box::new(Collection::new(proposal, candidates)))
