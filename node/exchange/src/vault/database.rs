@@ -13,19 +13,23 @@ use rocksdb::{
 };
 use rustix::fs::statvfs;
 
-use super::{KEYS, RECORDS, TABLES, VaultError};
+use super::{KEYS, PARTS, RECORDS, TABLES, VaultError};
 
 /// Bytes that are free when a write begins: far more than any takes, and less than nodes keep in reserve, so that what they
 /// must note when they take no records any more still finds room.
 const ROOM_BYTES: u64 = 32 * 1024 * 1024;
 
-/// Unflushed writes, over all tables: a node that keeps few records stays small.
-const WRITE_BUFFER_BYTES: usize = 16 * 1024 * 1024;
+/// Unflushed writes, over all tables. Keys are random, so each compaction of new files rewrites the whole next level: a
+/// smaller buffer multiplies that work.
+const WRITE_BUFFER_BYTES: usize = 48 * 1024 * 1024;
+
+/// New files that start a compaction: twice RocksDB's default, for the same reason.
+const LEVEL_ZERO_FILES: i32 = 8;
 
 /// Open files; RocksDB reopens others on demand.
 const OPEN_FILES: i32 = 256;
 
-/// Size of the Bloom filters of records and keys: one look-up in a hundred reads a file in vain.
+/// Size of the Bloom filters of the tables by commitment: one look-up in a hundred reads a file in vain.
 const BLOOM_BITS_PER_KEY: f64 = 10.0;
 
 /// The vault's RocksDB instance.
@@ -87,11 +91,12 @@ fn tables() -> [(&'static str, Options); TABLES.len()] {
         let sealed = [KEYS, RECORDS].contains(&name);
         let compression = if sealed { DBCompressionType::None } else { DBCompressionType::Lz4 };
         table.set_compression_type(compression);
-        if sealed {
+        if sealed || name == PARTS {
             // Commitments are random, so the key range of every new file contains each of them.
             let mut blocks = BlockBasedOptions::default();
             blocks.set_bloom_filter(BLOOM_BITS_PER_KEY, false);
             table.set_block_based_table_factory(&blocks);
+            table.set_level_zero_file_num_compaction_trigger(LEVEL_ZERO_FILES);
         }
         (name, table)
     })
