@@ -71,6 +71,8 @@ impl Consignment {
         if lines.is_empty() {
             lines.push(Line::read(&Value::Null));
         }
+        // A node keeps millions of these.
+        lines.shrink_to_fit();
         Consignment {
             // Without a zone, this is the latest instant that is certainly not after the local midnight.
             day_ms: time.and_then(start_of_day).unwrap_or(latest_ms.saturating_sub(DAY_MS)),

@@ -84,6 +84,18 @@ pub(crate) enum Selection {
     Other,
 }
 
+impl Selection {
+    pub(crate) fn read(document: &Value) -> Selection {
+        let selection = &document["selection"];
+        match (selection["reason"].as_str(), selection["model"].as_str()) {
+            (Some("random"), _) => Selection::Random,
+            (Some("campaign"), _) => Selection::Campaign,
+            (Some("model"), Some(name)) => Selection::Model(name.into()),
+            _ => Selection::Other,
+        }
+    }
+}
+
 impl ControlResult {
     /// Reads a control result of `member`, from which any field may be withheld. `recorded_ms` is
     /// its ledger time, which stands in for withheld times.
@@ -105,7 +117,6 @@ impl ControlResult {
                 heads: Heads::of(kind, it["severity"] == "serious"),
             }
         };
-        let selection = &document["selection"];
         let parts = [Some(member), document["reference"].as_str(), controlled];
         let mut seed = [0; 8];
         seed.copy_from_slice(&sha256(&parts.map(|it| it.unwrap_or_default().as_bytes())).0[..8]);
@@ -117,12 +128,7 @@ impl ControlResult {
             outcome: outcome(document),
             irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
             recovered: Money::read(&document["recovered"]),
-            selection: match (selection["reason"].as_str(), selection["model"].as_str()) {
-                (Some("random"), _) => Selection::Random,
-                (Some("campaign"), _) => Selection::Campaign,
-                (Some("model"), Some(name)) => Selection::Model(name.into()),
-                _ => Selection::Other,
-            },
+            selection: Selection::read(document),
             seed: u64::from_le_bytes(seed),
             consignment,
         }

@@ -30,6 +30,14 @@ pub struct Hit {
 }
 
 impl Hit {
+    /// Returns [`Hit::of`] a document that [`ControlResult::read`] takes. Most results have no hit, and are not read.
+    pub fn read(document: &serde_json::Value, member: &str, recorded_ms: u64) -> Option<Hit> {
+        match Selection::read(document) {
+            Selection::Campaign | Selection::Other => None,
+            _ => Hit::of(&ControlResult::read(document, member, recorded_ms)),
+        }
+    }
+
     /// Returns `None` for a control that was selected neither by a model nor at random.
     pub fn of(result: &ControlResult) -> Option<Hit> {
         let model = match &result.selection {

@@ -18,6 +18,7 @@ use crate::{
     accounts::AccountError,
     audit::Unavailable,
     codes,
+    loading::LoadProgress,
     port::{NodeError, TransactionView},
 };
 
@@ -33,9 +34,10 @@ pub(crate) struct ApiError {
     retryable: bool,
     /// What `Retry-After` says of a retryable one, seconds.
     retry_after_s: u32,
-    transaction: Option<String>,
-    /// Boxed, because clippy refuses an error of 128 bytes or more in a `Result`.
+    /// Boxed like the next two, because clippy refuses an error of 128 bytes or more in a `Result`.
+    transaction: Option<Box<str>>,
     field: Option<Box<str>>,
+    loading: Option<Box<LoadProgress>>,
     cause: Option<Cause>,
 }
 
@@ -71,6 +73,7 @@ impl ApiError {
             retry_after_s: 1,
             transaction: None,
             field: None,
+            loading: None,
             cause: None,
         }
     }
@@ -135,7 +138,7 @@ impl ApiError {
             },
             _ => return None,
         };
-        Some(ApiError { transaction: Some(view.id.to_string()), ..error })
+        Some(ApiError { transaction: Some(view.id.to_string().into()), ..error })
     }
 
     /// Explains the refusal of a published identifier that the node has validated: the network's `aeo`
@@ -169,9 +172,10 @@ impl ApiError {
             code: self.code.clone(),
             hint: self.hint.clone().unwrap_or_else(|| info.hint.into()),
             retryable: self.retryable,
-            transaction: self.transaction.clone(),
+            transaction: self.transaction.as_deref().map(str::to_owned),
             field: self.field.as_deref().map(str::to_owned),
             cause: self.cause,
+            loading: self.loading.as_deref().cloned().into_iter().collect(),
         }
     }
 }
@@ -179,7 +183,8 @@ impl ApiError {
 impl From<NodeError> for ApiError {
     fn from(error: NodeError) -> ApiError {
         let plain = ApiError::new(error.code, error.message);
-        ApiError { hint: error.hint, retryable: error.retryable || plain.retryable, ..plain }
+        let retryable = error.retryable || plain.retryable;
+        ApiError { hint: error.hint, retryable, loading: error.loading, ..plain }
     }
 }
 
@@ -269,6 +274,10 @@ pub(crate) struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub(crate) cause: Option<Cause>,
+    /// The progress of the indexes that the node is loading, if the request failed for that reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(crate) loading: Vec<LoadProgress>,
 }
 
 #[cfg(test)]

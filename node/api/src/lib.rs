@@ -40,6 +40,7 @@ mod governance;
 mod json_file;
 mod library;
 pub mod limits;
+mod loading;
 mod metrics;
 mod middleware;
 mod model;
@@ -83,6 +84,7 @@ pub use governance::{
     AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
 };
 pub use library::LibraryPort;
+pub use loading::LoadProgress;
 pub use metrics::{HttpMetrics, MetricsError};
 pub use outbound::{Outbound, OutboundError};
 pub use pages::{Pages, with_pages};

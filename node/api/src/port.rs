@@ -160,12 +160,20 @@ pub struct NodeError {
     pub hint: Option<String>,
     /// Whether the same request may succeed later unchanged.
     pub retryable: bool,
+    /// The progress of the index that the request needs, while the node is loading it.
+    pub loading: Option<Box<crate::LoadProgress>>,
 }
 
 impl NodeError {
     /// A lasting error; its hint is the code's.
     pub fn new(code: impl Into<String>, message: impl Into<String>) -> NodeError {
-        NodeError { code: code.into(), message: message.into(), hint: None, retryable: false }
+        NodeError {
+            code: code.into(),
+            message: message.into(),
+            hint: None,
+            retryable: false,
+            loading: None,
+        }
     }
 
     /// The same, of the kind that passes.

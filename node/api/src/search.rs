@@ -12,7 +12,10 @@ use precinto_register::{NameIndex, OperatorDetails, Register};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::port::{BoxFuture, Cursor, PortFuture};
+use crate::{
+    loading::LoadProgress,
+    port::{BoxFuture, Cursor, PortFuture},
+};
 
 /// Read access to an index, which does not follow the ledger meanwhile.
 pub type Held<T> = Box<dyn Deref<Target = T> + Send + Sync>;
@@ -22,6 +25,9 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Whether private records can be read: the node has caught up with the ledger since its start.
     /// Does not wait while there is no leader.
     fn is_ready(&self) -> BoxFuture<'_, bool>;
+
+    /// Returns the progress of every index of the channel that is loading now. Does not wait.
+    fn loading(&self) -> Vec<LoadProgress>;
 
     /// Returns the register with everything that the node has executed; `index-incomplete` if that takes too long.
     fn register(&self) -> PortFuture<'_, Held<Register>>;

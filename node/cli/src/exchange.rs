@@ -4,6 +4,7 @@ use clap::Subcommand;
 use precinto_client::types::{ExchangeReport, Partner};
 
 use super::{
+    loading::DELIVERIES,
     output::{self, Table},
     target::Target,
 };
@@ -23,7 +24,8 @@ pub enum ExchangeCommand {
 
 /// Does what was asked.
 pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
-    let answer = target.client()?.exchange_report().received().await?;
+    let client = target.client()?;
+    let answer = DELIVERIES.when_loaded(&client, || client.exchange_report().received()).await?;
     match command {
         _ if json => output::json(&answer),
         ExchangeCommand::Status => {

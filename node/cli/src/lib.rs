@@ -35,6 +35,7 @@ pub mod input;
 mod interrupt;
 pub mod job;
 pub mod library;
+mod loading;
 pub mod login;
 pub mod members;
 pub mod model;

@@ -41,6 +41,16 @@ impl Progress {
         self.bar.set_length(total as u64);
     }
 
+    /// Shows the progress of work that another process does, and may have begun earlier.
+    pub fn set(&mut self, done: u64, total: u64) {
+        let is_new = self.bar.length().is_none() || done < self.bar.position();
+        self.expect(total as usize);
+        self.bar.set_position(done);
+        if is_new {
+            self.bar.reset_eta();
+        }
+    }
+
     /// Counts `more` items as done.
     pub fn add(&mut self, more: usize) {
         self.bar.inc(more as u64);

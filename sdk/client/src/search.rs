@@ -7,7 +7,7 @@ use crate::{
     error::ClientError,
     types::{
         Asked, DetailedFound, DetailedList, DetailedNumber, DetailedPending, DetailedSearch,
-        EligibilityAnswer, ExchangeStatus, ListFilter, SearchAnswer,
+        EligibilityAnswer, ExchangeStatus, ListFilter, LoadProgress, SearchAnswer,
     },
 };
 
@@ -32,6 +32,19 @@ impl Client {
         limit: u32,
     ) -> Result<DetailedSearch, ClientError> {
         self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
+    }
+
+    /// Returns the progress of the indexes that the node is loading. A node of an earlier release reports none.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn loading(&self) -> Result<Vec<LoadProgress>, ClientError> {
+        #[derive(serde::Deserialize)]
+        struct Status {
+            #[serde(default)]
+            loading: Vec<LoadProgress>,
+        }
+        Ok(self.get::<Status>(&["v1", "status"], &()).await?.loading)
     }
 
     /// [`Client::exchange`] with the outstanding erasures.

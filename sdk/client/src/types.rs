@@ -75,7 +75,7 @@ pub use scores::{
 };
 pub use search::{
     Detailed, DetailedFound, DetailedList, DetailedNumber, DetailedOperator, DetailedPending,
-    Eligibility, EligibilityAnswer, ExchangeStatus, OperatorDetails, OperatorHit,
+    Eligibility, EligibilityAnswer, ExchangeStatus, LoadProgress, OperatorDetails, OperatorHit,
     OutstandingErasures, RecordHit, SearchAnswer, UnerasedRecord,
 };
 pub use tables::{

@@ -10,6 +10,7 @@ use crate::{
     clock::now_ms,
     error::ApiError,
     governance::PendingSeal,
+    loading::LoadProgress,
     model::AsOf,
     port::{NodePort, RaftRole},
     state::AppState,
@@ -180,6 +181,10 @@ pub(crate) struct StatusAnswer {
     /// The change of the signer set that awaits its seal, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     seal: Option<PendingSeal>,
+    /// The progress of the indexes that the node is loading; absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    loading: Vec<LoadProgress>,
     #[serde(flatten)]
     as_of: AsOf,
 }
@@ -216,6 +221,7 @@ pub(crate) async fn status(State(app): State<AppState>) -> Result<Json<StatusAns
         disputed: status.disputed,
         convicted: status.convicted,
         seal: app.governance.pending_seal(),
+        loading: app.search.loading(),
         as_of: AsOf::new(status.height, status.time_ms),
     }))
 }

@@ -37,6 +37,7 @@ use crate::{
     codes,
     error::ApiError,
     extract::ApiQuery,
+    loading::{LoadProgress, progress},
     model::{AsOf, ConsistencyParam::Local},
     reader::Reader,
     reading::Reading,
@@ -81,6 +82,10 @@ pub(crate) struct SearchAnswer {
     more: bool,
     /// Whether matches may be missing because the node is still building an index.
     indexing: bool,
+    /// The progress of the indexes that the node is loading, while `indexing` is true.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    loading: Vec<LoadProgress>,
     /// Time of the next scheduled change of a matching authorization, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
@@ -213,6 +218,7 @@ pub(crate) async fn search(
         documents,
         more,
         indexing: search.indexing,
+        loading: progress(&state, search.indexing),
         changes_ms,
     }))
 }

@@ -415,6 +415,10 @@ impl SearchPort for FakeKeeper {
         Box::pin(async { true })
     }
 
+    fn loading(&self) -> Vec<precinto_api::LoadProgress> {
+        Vec::new()
+    }
+
     fn register(&self) -> PortFuture<'_, Held<Register>> {
         Box::pin(async { Ok(Box::new(Box::<Register>::default()) as Held<Register>) })
     }

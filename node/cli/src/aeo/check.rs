@@ -22,6 +22,7 @@ use super::{declared, show::print_as_known};
 use crate::{
     exit::{Failure, Negative},
     input,
+    loading::OPERATORS,
     named::Named,
     output::{self, Table},
     reading,
@@ -104,7 +105,7 @@ impl Check {
             (self.scheme.map(|it| it.to_string()), self.role.map(|it| it.to_string()));
         (list.aeo_type, list.date, list.known) =
             (self.aeo_type.map(|it| it.to_string()), self.date, self.known);
-        let checked = client.aeo_check(&list).received().await?;
+        let checked = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
         if let Some(file) = &self.output {
             write_table(file, &lines, &checked, &list)?;
         }

@@ -12,6 +12,7 @@ use serde_json::{json, value::RawValue};
 use super::check::cells;
 use crate::{
     exit::Found,
+    loading::OPERATORS,
     output::{self, Table},
     received::{Receive, Received},
     record::{
@@ -31,7 +32,8 @@ pub(super) async fn run(file: &Path, client: &Client, json: bool) -> anyhow::Res
             RawValue::from_string(if is_fit(&it.text) { it.text.clone() } else { "null".into() })
         };
         let texts = batch.iter().map(text).collect::<Result<Vec<_>, _>>()?;
-        let answer = client.aeo_check_declarations(&texts).received().await?;
+        let answer =
+            OPERATORS.shown(client, client.aeo_check_declarations(&texts).received()).await?;
         checked.gather(answer, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in

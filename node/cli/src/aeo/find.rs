@@ -16,6 +16,7 @@ use super::{
 };
 use crate::{
     exit::{Failure, Negative},
+    loading::OPERATORS,
     members::{known_member, print_former},
     output::{self, Table},
     received::{Receive, Received},
@@ -40,7 +41,8 @@ impl Find {
     /// Lists the matching authorizations.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let text = self.text.join(" ");
-        let search = client.search_in_detail(&text, self.limit).received().await?;
+        let request = || client.search_in_detail(&text, self.limit).received();
+        let search = OPERATORS.when_complete(client, request, |it| it.matches.indexing).await?;
         let found = &search.matches;
         if json {
             output::json(&json!({
@@ -124,7 +126,13 @@ impl Eligibility {
         let (text, asked) = (self.text.join(" "), Asked::from(self.times));
         let own = client.status().await?.member;
         let mut results = Vec::new();
-        let mut search = client.search_in_detail(&text, MAX_MATCHES).await?;
+        // A number needs no names, so an officer at the border does not wait for them.
+        let number = normal_number(&text);
+        let is_partial = |DetailedSearch { matches, .. }: &DetailedSearch| {
+            matches.indexing && matches.operators.iter().all(|it| it.number != number)
+        };
+        let request = || client.search_in_detail(&text, MAX_MATCHES);
+        let mut search = OPERATORS.when_complete(client, request, is_partial).await?;
         search.similar.retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
         for hit in
             of_one_operator(client, (&text, &search.matches), self.member.as_deref(), json).await?

@@ -13,6 +13,7 @@ use super::{
     show::{print_as_known, standings},
 };
 use crate::{
+    loading::OPERATORS,
     members::{known_member, print_former},
     named::{self, Named},
     output::{self, Table},
@@ -134,7 +135,7 @@ pub(super) async fn print_register(
     let last = loop {
         query.limit =
             Some(u32::try_from(limit.saturating_sub(found.len()).clamp(1, REGISTER_PAGE))?);
-        let page = client.aeo_register(&query).received().await?;
+        let page = OPERATORS.shown(client, client.aeo_register(&query).received()).await?;
         let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
         if page.next.is_none() || found.len() >= limit {
             break page;

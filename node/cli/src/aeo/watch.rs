@@ -12,6 +12,7 @@ use super::{
 };
 use crate::{
     exit::Failure,
+    loading::OPERATORS,
     network::print_as_of,
     output::{self, Table},
     received::Receive,
@@ -31,7 +32,7 @@ pub struct Changes {
 impl Changes {
     /// Lists the changes, and dismisses them if requested.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let open = client.aeo_changes(self.limit).received().await?;
+        let open = OPERATORS.shown(client, client.aeo_changes(self.limit).received()).await?;
         if json {
             output::json(&open)
         } else {
@@ -127,7 +128,13 @@ impl Operators {
                 Err(anyhow::Error::from(Failure::failed("unknown-operator", message, hint)))
             }
         };
-        client.aeo_check(&ListCheck::new(self.entries)).await?.rows.into_iter().map(tag).collect()
+        OPERATORS
+            .shown(client, client.aeo_check(&ListCheck::new(self.entries)))
+            .await?
+            .rows
+            .into_iter()
+            .map(tag)
+            .collect()
     }
 }
 

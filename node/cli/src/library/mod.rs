@@ -9,18 +9,16 @@ use precinto_client::{
     Client, ClientError,
     types::{LibraryReport, ScanPage, ScanQuery},
 };
-use tokio::time::sleep;
 
 use crate::{
     exit::Failure,
+    loading::SCANS,
     output::{self, Table, plain},
     received::{Receive, Received},
 };
 
-/// How long a command waits for the node to build its index.
+/// How long a command waits for the node to add new records to its index.
 const INDEXED_WITHIN: Duration = Duration::from_secs(60);
-
-const POLL: Duration = Duration::from_millis(250);
 
 /// The X-ray library of your administration and its partners (docs/using/XRAY.md).
 #[derive(Debug, Subcommand)]
@@ -72,9 +70,12 @@ pub struct List {
 pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow::Result<()> {
     match command {
         LibraryCommand::Report { few } => {
-            let report =
-                indexed(|| client.library_report(Some(few)), |it: &LibraryReport| it.indexing)
-                    .await?;
+            let report = indexed(
+                client,
+                || client.library_report(Some(few)),
+                |it: &LibraryReport| it.indexing,
+            )
+            .await?;
             if json { output::json(&report) } else { report::print(&report) }
         }
         LibraryCommand::List(list) => {
@@ -92,7 +93,8 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
                 cursor,
                 limit,
             };
-            let page = indexed(|| client.scans(&query), |it: &ScanPage| it.indexing).await?;
+            let page =
+                indexed(client, || client.scans(&query), |it: &ScanPage| it.indexing).await?;
             if json { output::json(&page) } else { print_page(&page) }
         }
     }
@@ -101,20 +103,19 @@ pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow
 
 /// Repeats a request until the node's index is complete.
 async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
+    client: &Client,
     request: impl Fn() -> F,
     is_indexing: impl Fn(&T) -> bool,
 ) -> anyhow::Result<Received<T>> {
-    let (start, mut response) = (Instant::now(), request().received().await?);
-    if is_indexing(&response) {
-        output::notice(format_args!("The node is indexing the library; waiting"));
-    }
+    let complete = || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
+    let (mut response, start) = (complete().await?, Instant::now());
+    // The node reports no progress while it adds records that have just arrived.
     while is_indexing(&response) {
         if start.elapsed() > INDEXED_WITHIN {
             let message = "the node is still indexing the library";
             return Err(Failure::retry("incomplete", message, "try again in a minute").into());
         }
-        sleep(POLL).await;
-        response = request().received().await?;
+        response = complete().await?;
     }
     Ok(response)
 }

@@ -17,8 +17,9 @@ use precinto_protocol::{agreements::Purpose, hash::Hash, proof::trace::TrainingR
 use serde::Serialize;
 use serde_json::Value;
 
-use super::health::when_loaded;
-use crate::{coverage::Needed, exit::Failure, output, progress::Progress};
+use crate::{
+    coverage::Needed, exit::Failure, loading::CONTROL_RESULTS, output, progress::Progress,
+};
 
 /// The results that training needs.
 pub(super) const NEEDED: Needed<'static> =
@@ -80,11 +81,12 @@ pub(super) async fn read(
 
 /// Returns the node's exchange rates and HS correlations. An older node has none.
 async fn references(client: &Client) -> anyhow::Result<Arc<References>> {
-    let tables: PublishedTables = match when_loaded(|| client.analytics_tables()).await {
-        Ok(tables) => serde_json::from_value(tables)?,
-        Err(error) if error.code() == Some("unknown-path") => PublishedTables::default(),
-        Err(error) => return Err(error.into()),
-    };
+    let tables: PublishedTables =
+        match CONTROL_RESULTS.when_loaded(client, || client.analytics_tables()).await {
+            Ok(tables) => serde_json::from_value(tables)?,
+            Err(error) if error.code() == Some("unknown-path") => PublishedTables::default(),
+            Err(error) => return Err(error.into()),
+        };
     for cause in &tables.unusable {
         output::notice(format_args!(
             "warning: The node cannot use a published table: {cause}. [unusable-table]"

@@ -1,50 +1,20 @@
-//! The node's warnings about a model's training data, and the wait for the node's rates.
-
-use std::{
-    sync::Once,
-    time::{Duration, Instant},
-};
+//! The node's warnings about a model's training data.
 
 use precinto_analytics::classifier::AnyCard;
 use precinto_client::{
-    Client, ClientError,
+    Client,
     types::{ModelHealth, ModelWarning},
 };
 
 use super::registry::Registered;
-use crate::output;
-
-/// Longest wait for a node that reads its results after a start.
-const PATIENCE: Duration = Duration::from_secs(30 * 60);
-
-const PAUSE: Duration = Duration::from_secs(1);
-
-/// Repeats a request while the node responds with `rates-loading`.
-pub(crate) async fn when_loaded<T, F>(request: impl Fn() -> F) -> Result<T, ClientError>
-where
-    F: Future<Output = Result<T, ClientError>>,
-{
-    static NOTICE: Once = Once::new();
-    let start = Instant::now();
-    loop {
-        match request().await {
-            Err(error) if error.code() == Some("rates-loading") && start.elapsed() < PATIENCE => {
-                NOTICE.call_once(|| {
-                    output::notice(format_args!("The node is reading its control results; waiting"))
-                });
-                tokio::time::sleep(PAUSE).await;
-            }
-            outcome => return outcome,
-        }
-    }
-}
+use crate::{loading::CONTROL_RESULTS, output};
 
 /// Returns the health of a risk model that is not withdrawn. If the node refuses, a notice says why.
 pub(crate) async fn of(client: &Client, model: &Registered) -> anyhow::Result<Option<ModelHealth>> {
     if model.status == "withdrawn" || matches!(model.card, AnyCard::Classifier(_)) {
         return Ok(None);
     }
-    match when_loaded(|| client.model_health(&model.id)).await {
+    match CONTROL_RESULTS.when_loaded(client, || client.model_health(&model.id)).await {
         Ok(health) => Ok(Some(health)),
         Err(error) if error.code().is_some() => {
             let name = model.card.reference();

@@ -22,7 +22,8 @@ use self::outcome::{AT_STAKE, Outcome};
 use super::{
     declarations::{Declarations, TableOptions},
     exit::Found,
-    model::health::{warn, when_loaded},
+    loading::CONTROL_RESULTS,
+    model::health::warn,
     output,
     progress::Progress,
     record::{batches, documents::Document, is_fit},
@@ -159,7 +160,9 @@ impl ScoreArgs {
         reasons: usize,
         json: bool,
     ) -> anyhow::Result<Scored> {
-        let mut progress = Progress::new("Scoring", Some(documents.len()), !json);
+        // Begins with the first response: until then the node may be loading, which has its own bar.
+        let (mut progress, start) =
+            (None, || Progress::new("Scoring", Some(documents.len()), !json));
         let (mut batches, mut all) = (batches(documents).into_iter(), Scored::default());
         let mut options = ScoreOptions {
             model: self.model.clone(),
@@ -167,16 +170,20 @@ impl ScoreArgs {
             random_share: self.random_share,
         };
         let mut add = |Scored { outcomes, warnings }| {
-            progress.add(outcomes.len());
+            progress.get_or_insert_with(start).add(outcomes.len());
             all.outcomes.extend(outcomes);
             all.warnings.retain(|known| warnings.iter().all(|it| it.code != known.code));
             all.warnings.extend(warnings);
         };
         // The first response names the model for all others, even if a supervisor activates another one meanwhile.
-        while let Some(batch) = options.model.is_none().then(|| batches.next()).flatten() {
+        for batch in batches.by_ref() {
             let scored = send(client, batch, &options).await?;
-            options.model = scored.outcomes.iter().find_map(|it| it.model.clone());
+            let named = || scored.outcomes.iter().find_map(|it| it.model.clone());
+            options.model = options.model.or_else(named);
             add(scored);
+            if options.model.is_some() {
+                break;
+            }
         }
         self.model.clone_from(&options.model);
         let mut answers =
@@ -203,7 +210,10 @@ async fn send(
     if !fit.is_empty() {
         let texts = fit.iter().map(|it| RawValue::from_string(it.text.clone()));
         let texts = texts.collect::<Result<Vec<_>, _>>()?;
-        let answer = match when_loaded(|| client.score_in_detail(&texts, options)).await {
+        let answer = match CONTROL_RESULTS
+            .when_loaded(client, || client.score_in_detail(&texts, options))
+            .await
+        {
             // A large model explains fewer declarations at a time.
             Err(error) if error.code() == Some("too-many-items") && batch.len() > 1 => {
                 let (first, second) = batch.split_at(batch.len() / 2);

@@ -5,10 +5,18 @@
 //! at midnight UTC, when agreements begin and end. The work is done in short steps, so that a node can
 //! stop while it reads a large vault.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
 
 use precinto_api::NodeError;
-use precinto_protocol::{aeo::Date, agreements::RecordRef, records::Version};
+use precinto_protocol::{
+    aeo::{DAY_MS, Date},
+    agreements::RecordRef,
+    records::Version,
+};
 use precinto_records::{Facts, RecordType};
 use precinto_storage::{LedgerView, Position};
 use tokio::{
@@ -29,31 +37,39 @@ use super::{
 };
 
 /// Records of each kind of work in one step.
-const STEP: usize = 1000;
+const STEP: usize = 2000;
+
+/// Time ahead beyond which a record is not scheduled, in milliseconds: a daily pass sees the record before then.
+const HORIZON_MS: u64 = 2 * DAY_MS;
 
 /// Longest wait of a request for a current value, before it uses an incomplete one.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// A value that is computed incrementally from the newest versions of records.
 pub(super) trait Tracker: Default + Send + Sync + 'static {
+    /// Name of the index in reports of its progress.
+    const NAME: &str;
+
     /// Types of the records.
     const TYPES: &[RecordType];
 
     /// Whether a record is also reconsidered when the node delivers or erases it.
     const FOLLOWS_DELIVERIES: bool;
 
-    /// Updates the value for the newest version of a record.
+    /// Updates the value for the newest versions of distinct records.
     fn reconsider(
         &mut self,
         exchange: &Exchange,
         agreed: &Agreed,
-        record: (RecordType, &Version<Facts>),
-    ) -> Result<Again, NodeError>;
+        records: (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError>;
 }
+
+/// Occasions to reconsider records, each with the index of its record.
+pub(super) type Schedule = Vec<(usize, Again)>;
 
 /// The next occasion to reconsider a record that does not change.
 pub(super) enum Again {
-    Never,
     /// Unix time in milliseconds.
     At(u64),
     /// The next delivery to this node. Records from another node of the same member have no arrival number.
@@ -87,10 +103,16 @@ impl<T: Tracker> Live<T> {
         }
     }
 
-    /// Changes the value for a reason other than a record. `change` may block.
-    pub(super) async fn change(&self, change: impl FnOnce(&mut T) + Send + 'static) {
+    /// Changes the value for a reason other than a record. `change` may block, and returns whether all records must be
+    /// reconsidered.
+    pub(super) async fn change(&self, change: impl FnOnce(&mut T) -> bool + Send + 'static) {
         let mut follower = self.follower.clone().write_owned().await;
-        owner::blocking(move || change(&mut follower.tracker)).await;
+        owner::blocking(move || {
+            if change(&mut follower.tracker) {
+                follower.pass = Some(Pass::default());
+            }
+        })
+        .await;
     }
 
     /// Returns the value once it reflects everything that the node knew when this was called.
@@ -119,6 +141,8 @@ struct Pass {
     record_type: usize,
     /// The last record of that type that the pass has seen.
     after: Option<RecordKey>,
+    /// Number of records of all types that the pass has seen.
+    seen: u64,
 }
 
 /// A value, and the position up to which it has followed the ledger and the vault.
@@ -187,29 +211,49 @@ impl<T: Tracker> Follower<T> {
             self.pass = Some(Pass::default());
         }
         let due = self.due.iter().take_while(|(due_ms, _)| *due_ms <= now_ms).take(STEP);
-        for due in due.cloned().collect::<Vec<_>>() {
-            if let Some(version) = agreed.version(&due.1)? {
-                self.reconsider(exchange, &agreed, due.1.record_type, &version)?;
-            }
-            self.due.remove(&due);
+        let due: Vec<_> = due.cloned().collect();
+        let mut versions: BTreeMap<RecordType, Vec<_>> = BTreeMap::new();
+        for record in due.iter().map(|(_, record)| record).collect::<BTreeSet<_>>() {
+            versions.entry(record.record_type).or_default().extend(agreed.version(record)?);
+        }
+        for (record_type, versions) in versions {
+            self.reconsider(exchange, &agreed, record_type, &versions)?;
+        }
+        for done in &due {
+            self.due.remove(done);
         }
         self.continue_pass(exchange, &agreed)?;
+        self.report_progress(exchange, &agreed)?;
         Ok(has_all_arrivals && has_all_events && !self.has_work(now_ms))
     }
 
     fn continue_pass(&mut self, exchange: &Exchange, agreed: &Agreed) -> Result<(), NodeError> {
-        let mut seen = 0;
-        while let Some(pass) = self.pass.clone().filter(|_| seen < STEP) {
-            let (record_type, mut last) = (T::TYPES[pass.record_type], None);
+        let mut room = STEP;
+        while let Some(pass) = self.pass.clone().filter(|_| room > 0) {
+            let (record_type, mut versions) = (T::TYPES[pass.record_type], Vec::new());
             agreed.ledger.each_after(record_type, None, pass.after.as_ref(), |version| {
-                self.reconsider(exchange, agreed, record_type, &version)?;
-                seen += 1;
-                last = (seen == STEP).then(|| RecordKey::of(&version));
-                Ok(last.is_none())
+                versions.push(version);
+                Ok(versions.len() < room)
             })?;
-            let next = pass.record_type + usize::from(last.is_none());
-            self.pass = (next < T::TYPES.len()).then_some(Pass { record_type: next, after: last });
+            self.reconsider(exchange, agreed, record_type, &versions)?;
+            room -= versions.len();
+            let after = versions.last().filter(|_| room == 0).map(RecordKey::of);
+            let (next, seen) = (
+                pass.record_type + usize::from(after.is_none()),
+                pass.seen + versions.len() as u64,
+            );
+            self.pass = (next < T::TYPES.len()).then_some(Pass { record_type: next, after, seen });
         }
+        Ok(())
+    }
+
+    fn report_progress(&self, exchange: &Exchange, agreed: &Agreed) -> Result<(), NodeError> {
+        let mut total = 0;
+        for record_type in T::TYPES.iter().filter(|_| self.pass.is_some()) {
+            let prefix = agreed.ledger.records_prefix(*record_type)?;
+            total += prefix.map_or(0, |it| exchange.count_keys(&it));
+        }
+        exchange.loading.set(T::NAME, self.pass.as_ref().map(|it| (it.seen, total)));
         Ok(())
     }
 
@@ -290,14 +334,21 @@ impl<T: Tracker> Follower<T> {
         exchange: &Exchange,
         agreed: &Agreed,
         record_type: RecordType,
-        version: &Version<Facts>,
+        versions: &[Version<Facts>],
     ) -> Result<(), NodeError> {
-        let record = || RecordKey::of(version).with(record_type);
-        self.due.extend(self.details.watch(agreed, version)?.map(|time_ms| (time_ms, record())));
-        match self.tracker.reconsider(exchange, agreed, (record_type, version))? {
-            Again::Never => {}
-            Again::At(time_ms) => self.due.extend([(time_ms, record())]),
-            Again::OnDelivery => self.awaited.extend([record()]),
+        let mut schedule = Schedule::new();
+        for (at, version) in versions.iter().enumerate() {
+            schedule.extend(self.details.watch(agreed, version)?.map(|it| (at, Again::At(it))));
+        }
+        schedule.extend(self.tracker.reconsider(exchange, agreed, (record_type, versions))?);
+        let horizon_ms = wall_clock_ms() + HORIZON_MS;
+        for (at, again) in schedule {
+            let record = || RecordKey::of(&versions[at]).with(record_type);
+            match again {
+                Again::At(time_ms) if time_ms > horizon_ms => {}
+                Again::At(time_ms) => self.due.extend([(time_ms, record())]),
+                Again::OnDelivery => self.awaited.extend([record()]),
+            }
         }
         Ok(())
     }

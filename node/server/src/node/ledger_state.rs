@@ -134,6 +134,11 @@ impl Notarized {
         self.walk_after(&prefix, after, |bytes| see(read(decode_version(record_type, bytes))?))
     }
 
+    /// Returns the prefix of the keys that have the newest versions of a type; `None` if the network lacks its contract.
+    pub(super) fn records_prefix(&self, of: RecordType) -> Result<Option<StateKey>, NodeError> {
+        Ok(self.contract_id(contract_of(of))?.map(|contract| key(contract, &[RECORD])))
+    }
+
     /// Returns the id of a member's active model.
     ///
     /// # Errors

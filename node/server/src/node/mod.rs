@@ -16,6 +16,7 @@ mod attest;
 pub mod boot;
 mod clients;
 mod clock;
+mod controls;
 mod cursor;
 mod disk;
 pub mod endorse;
@@ -29,6 +30,7 @@ mod housekeeping;
 mod introducer;
 mod ledger_state;
 mod library;
+mod loading;
 mod log_writer;
 #[doc(hidden)]
 pub mod messages;

@@ -198,3 +198,15 @@ pub struct UnerasedRecord {
     /// Time of the withdrawal, Unix time in milliseconds.
     pub since_ms: u64,
 }
+
+/// The progress of an index that a node is loading.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LoadProgress {
+    /// The index: `control-results`, `deliveries`, `names`, `register` or `scans`. Later releases may add indexes.
+    pub index: String,
+    /// Number of records that the node has examined.
+    pub done: u64,
+    /// Number of records that the node must examine.
+    pub total: u64,
+}

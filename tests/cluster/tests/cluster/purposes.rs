@@ -9,8 +9,12 @@ use precinto_client::{
         SharingTerms, TrainingResult,
     },
 };
-use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually, terms};
-use precinto_protocol::hash::sha256;
+use precinto_cluster_tests::{Author, Network, PATIENCE, WAIT, eventually, terms};
+use precinto_protocol::{
+    cbor,
+    hash::sha256,
+    records::{ControlFacts, Finding, Month, Notarize, RecordId},
+};
 use serde_json::Value;
 
 use crate::{
@@ -128,6 +132,7 @@ async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_su
     assert_eq!((reads.count, reads.purposes), (1, vec![TRAINING.to_owned()]));
     let alarms = network.node(2).metrics().await.get("precinto_alarms_total{kind=\"reading\"}");
     assert_eq!(alarms.unwrap_or(0.0), 0.0);
+    each_result_counts_once(&network).await;
 
     network
         .node(1)
@@ -140,6 +145,49 @@ async fn training_reads_only_what_is_shared_for_training_and_owners_see_it_as_su
         network.node(1).client("annotator").training_results(&ResultsQuery::default()).await;
     assert_eq!(refused.unwrap_err().code(), Some("role-required"));
     every_route_follows_the_agreement_in_force(&network).await;
+}
+
+/// Uruguay's counters load in several steps, and Brazil cannot pass one of Uruguay's results off as its own.
+async fn each_result_counts_once(network: &Network) {
+    let uruguay = network.client(1);
+    let brazils = usable(&network.node(2).client("analyst")).await.len();
+    eventually("all copies", PATIENCE, async || {
+        (usable(&network.node(1).client("analyst")).await.len() == brazils).then_some(())
+    })
+    .await;
+    let own: Vec<_> = (0..950).map(|it| finding(&format!("U-{it}"), "Routine.")).collect();
+    uruguay.file_records(TYPE, &own, BatchMode::Strict, Some(WAIT)).await.unwrap();
+    let public = arrived(&uruguay, "U-0").await.public;
+    let facts = ControlFacts {
+        month: Month::FIRST,
+        finding: Finding::Conforming,
+        chapter: 0,
+        categories: vec![],
+    };
+    let (commitment, schema) = (public.commitment.parse().unwrap(), public.schema.parse().unwrap());
+    let copy = cbor::encode(&Notarize {
+        id: RecordId([7; 16]),
+        commitment,
+        schema,
+        tags: vec![],
+        approved_by: None,
+        facts,
+    });
+    let copy = Author::enrol(network, 2).await.call("control-results", "notarize", copy);
+    assert_eq!(uruguay.submit(&copy, Some(WAIT)).await.unwrap().status.to_string(), "committed");
+
+    assert_eq!(usable(&network.node(1).client("analyst")).await.len(), brazils);
+    let summary = eventually("complete counts", PATIENCE, async || {
+        let summary = crate::searching::get(network, 1, "records/control-result/summary").await;
+        for progress in summary["loading"].as_array().into_iter().flatten() {
+            assert_eq!(progress["total"], brazils + 951, "{progress}");
+        }
+        (summary["indexing"] == false).then_some(summary)
+    })
+    .await;
+    let rows = summary["rows"].as_array().unwrap().iter();
+    let counts: Vec<_> = rows.map(|it| format!("{} {}", it["member"], it["count"])).collect();
+    assert_eq!(counts, [format!(r#""br-rfb" {brazils}"#), r#""uy-dna" 950"#.into()]);
 }
 
 /// Peru's record and scan reach Uruguay whole, then under a narrower agreement, then under none.

@@ -22,7 +22,7 @@ async fn call(network: &Network, (node, account): (u64, &str), path: &str, body:
     request.bearer_auth(token.trim()).send().await.unwrap().json().await.unwrap()
 }
 
-async fn get(network: &Network, node: u64, path: &str) -> Value {
+pub(crate) async fn get(network: &Network, node: u64, path: &str) -> Value {
     call(network, (node, "officer"), path, Value::Null).await
 }
 

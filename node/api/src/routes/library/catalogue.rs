@@ -12,6 +12,7 @@ use crate::{
     auth::Caller,
     error::ApiError,
     extract::ApiQuery,
+    loading::{LoadProgress, progress},
     reading::Reading,
     records::LabelTable,
     routes::{
@@ -51,19 +52,30 @@ pub(crate) struct ScanParams {
     limit: Option<u32>,
 }
 
+/// A page of scans.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ScansAnswer {
+    #[serde(flatten)]
+    content: ScanPage,
+    /// The progress of the indexes that the node is loading, while `indexing` is true.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    loading: Vec<LoadProgress>,
+}
+
 /// Lists the X-ray scans that the caller's member may use.
 ///
 /// The list has no images or shapes, and reports no read to the owners.
 #[utoipa::path(
     get, path = "/v1/library/scans", operation_id = "list_scans", tag = "library", params(ScanParams),
-    responses((status = 200, description = "One page of scans", body = ScanPage)),
+    responses((status = 200, description = "One page of scans", body = ScansAnswer)),
 )]
 pub(crate) async fn list(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<ScanParams>,
-) -> Result<Json<ScanPage>, ApiError> {
+) -> Result<Json<ScansAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
     let ScanParams { member, nature, threat, label, scanner, review, reference, cursor, limit } =
         params;
@@ -92,7 +104,7 @@ pub(crate) async fn list(
         asked["records"] = page.scans.iter().map(|it| it.id.as_str()).collect();
     }
     reading.record(asked, None, page.scans.len())?;
-    Ok(Json(page))
+    Ok(Json(ScansAnswer { loading: progress(&state, page.indexing), content: page }))
 }
 
 /// Refuses a label that is in no published table and on no scan. Without a table, labels are free text.
@@ -118,17 +130,28 @@ pub(crate) struct ReportParams {
     few: Option<u64>,
 }
 
+/// The report on the library.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ReportAnswer {
+    #[serde(flatten)]
+    content: LibraryReport,
+    /// The progress of the indexes that the node is loading, while `indexing` is true.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    loading: Vec<LoadProgress>,
+}
+
 /// Counts the X-ray images that the caller's member may use, and finds the labels that it lacks.
 #[utoipa::path(
     get, path = "/v1/library/report", operation_id = "library_report", tag = "library", params(ReportParams),
-    responses((status = 200, description = "The report", body = LibraryReport)),
+    responses((status = 200, description = "The report", body = ReportAnswer)),
 )]
 pub(crate) async fn report(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<ReportParams>,
-) -> Result<Json<LibraryReport>, ApiError> {
+) -> Result<Json<ReportAnswer>, ApiError> {
     check_reader(&caller, ReferenceData)?;
     let few = params.few.unwrap_or(20);
     if !(1..=1_000_000).contains(&few) {
@@ -136,7 +159,7 @@ pub(crate) async fn report(
     }
     let report = state.library.report(few).await?;
     reading.record(json!({}), None, None)?;
-    Ok(Json(report))
+    Ok(Json(ReportAnswer { loading: progress(&state, report.indexing), content: report }))
 }
 
 /// The published tables of labels.

@@ -2,14 +2,20 @@
 
 use axum::{Json, extract::State};
 use precinto_records::RecordType;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
-use utoipa::IntoParams;
+use utoipa::{IntoParams, ToSchema};
 
 use super::check_reader;
 use crate::{
-    auth::Caller, error::ApiError, extract::ApiQuery, reading::Reading,
-    routes::filters::check_member, search::ControlSummary, state::AppState,
+    auth::Caller,
+    error::ApiError,
+    extract::ApiQuery,
+    loading::{LoadProgress, progress},
+    reading::Reading,
+    routes::filters::check_member,
+    search::ControlSummary,
+    state::AppState,
 };
 
 /// The results to count.
@@ -21,23 +27,34 @@ pub(crate) struct SummaryParams {
     member: Option<String>,
 }
 
+/// The counts of control results.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct SummaryAnswer {
+    #[serde(flatten)]
+    content: ControlSummary,
+    /// The progress of the indexes that the node is loading, while `indexing` is true.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    loading: Vec<LoadProgress>,
+}
+
 /// Counts the control results that this node's member may use.
 ///
-/// The node builds the counters in memory at the first request, and then keeps them current.
+/// The node builds the counters in memory at the first request or together with the rates for scoring, and then keeps them current.
 #[utoipa::path(
     get, path = "/v1/records/control-result/summary", operation_id = "summarize_control_results", tag = "records", params(SummaryParams),
-    responses((status = 200, description = "The counts", body = ControlSummary)),
+    responses((status = 200, description = "The counts", body = SummaryAnswer)),
 )]
 pub(crate) async fn summary(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<SummaryParams>,
-) -> Result<Json<ControlSummary>, ApiError> {
+) -> Result<Json<SummaryAnswer>, ApiError> {
     check_reader(&caller, RecordType::ControlResult)?;
     check_member(&*state.node, "member", params.member.as_deref()).await?;
     let asked = json!({ "member": params.member });
     let summary = state.search.control_summary(params.member).await?;
     reading.record(asked, None, None)?;
-    Ok(Json(summary))
+    Ok(Json(SummaryAnswer { loading: progress(&state, summary.indexing), content: summary }))
 }

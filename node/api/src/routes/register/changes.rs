@@ -20,6 +20,7 @@ use crate::{
     error::ApiError,
     extract::{ApiJson, ApiQuery},
     limits::{DEFAULT_PAGE, MAX_BATCH, MAX_WATCHED},
+    loading::{LoadProgress, progress},
     model::AsOf,
     reading::Reading,
     routes::common::fields,
@@ -50,6 +51,10 @@ pub(crate) struct ChangesAnswer {
     watched: usize,
     /// Whether names are missing because the node is still indexing them.
     indexing: bool,
+    /// The progress of the indexes that the node is loading, while `indexing` is true.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    loading: Vec<LoadProgress>,
     /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
@@ -168,6 +173,7 @@ pub(crate) async fn list(
         total,
         watched,
         indexing,
+        loading: progress(&state, indexing),
         changes_ms,
         as_of: AsOf::new(height, time_ms),
     }))

@@ -25,6 +25,7 @@ use crate::{
     error::ApiError,
     extract::ApiQuery,
     limits::{DEFAULT_PAGE, MAX_BATCH},
+    loading::{LoadProgress, progress},
     reading::Reading,
     routes::{
         aeo::answers::AsKnown,
@@ -105,6 +106,10 @@ pub(crate) struct RegisterAnswer {
     next: Option<String>,
     /// Whether names are missing because the node is still indexing them.
     indexing: bool,
+    /// The progress of the indexes that the node is loading, while `indexing` is true.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    loading: Vec<LoadProgress>,
     /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     changes_ms: Option<u64>,
@@ -229,6 +234,7 @@ pub(crate) async fn list(
         total: page.total,
         next,
         indexing,
+        loading: progress(&state, indexing),
         changes_ms,
         as_of,
     }))

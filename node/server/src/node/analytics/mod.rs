@@ -11,7 +11,13 @@ mod rates;
 mod results;
 mod tables;
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use precinto_analytics::Consignment;
 use precinto_api::{
@@ -23,23 +29,23 @@ use precinto_protocol::{outcome::code::UNKNOWN_CONTRACT, records::RecordId};
 use precinto_records::{RecordType, read_declaration};
 use serde_json::Value;
 use tokio::{
-    sync::Semaphore,
+    sync::{OwnedRwLockReadGuard, Semaphore},
     time::{interval, timeout},
 };
 
+pub(super) use self::rates::Rates;
 use self::{
     lineage::Lineages,
     models::{Loaded, Models},
-    rates::Rates,
     tables::Tables,
 };
 use super::{
+    controls::Controls,
     exchange::Exchange,
-    follower::Snapshot,
+    follower::{Follower, Live, Tracker},
     ledger_state::Notarized,
     owner,
     port::internal,
-    projection::{Live, Projected},
 };
 
 /// Interval at which the rates follow the ledger while nobody asks for a score.
@@ -57,25 +63,31 @@ const MAX_EXPLAINED_NODES: usize = 10_000_000;
 const WITHOUT_REGISTRY: &str =
     "This network has no model registry. Use `precinto score --model-file`.";
 
+/// Read access to the rates, which do not change meanwhile.
+type HeldRates = OwnedRwLockReadGuard<Follower<Controls>, Rates>;
+
 /// The analytics of one channel at a node.
 pub(super) struct Analytics {
     exchange: Arc<Exchange>,
     models: Arc<Models>,
     lineages: Arc<Lineages>,
     tables: Tables,
-    rates: Live<Rates>,
+    controls: Arc<Live<Controls>>,
+    /// Whether the rates have been requested since the node started.
+    has_rates: AtomicBool,
     turns: Arc<Semaphore>,
 }
 
 impl Analytics {
     /// Starts following the ledger. The rates are built only when a model is active or is used.
-    pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Analytics> {
+    pub(super) fn start(exchange: Arc<Exchange>, controls: Arc<Live<Controls>>) -> Arc<Analytics> {
         let models = Arc::new(Models::new(exchange.clone()));
         let analytics = Arc::new(Analytics {
             lineages: Arc::new(Lineages::new(models.clone())),
             models,
             tables: Tables::new(exchange.clone()),
-            rates: Live::new(exchange.clone()),
+            controls,
+            has_rates: AtomicBool::default(),
             turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
             exchange,
         });
@@ -93,8 +105,13 @@ impl Analytics {
             if active.is_none() {
                 self.exchange.metrics.training_records(0, 0);
             }
-            let is_needed = active.is_some() || self.rates.is_in_use().await;
+            let is_needed = active.is_some() || self.has_rates.load(Ordering::Relaxed);
             if !is_needed || self.exchange.check_caught_up().await.is_err() {
+                continue;
+            }
+            // First, so that a request for the counters does not begin a pass without the rates.
+            if let Err(error) = self.begin_rates().await {
+                tracing::error!(%error, "failed to read the tables for scoring");
                 continue;
             }
             let lineage = match active {
@@ -113,25 +130,49 @@ impl Analytics {
     }
 
     /// Returns the rates of the results that the node has now, counted by the tables that are published now.
-    async fn current_rates(
-        &self,
-    ) -> Result<(Snapshot<Projected<Rates>>, Arc<tables::Loaded>), NodeError> {
+    async fn current_rates(&self) -> Result<(HeldRates, Arc<tables::Loaded>), NodeError> {
+        self.begin_rates().await?;
         loop {
             let tables = self.tables.current().await?;
-            let rates = self.rates.current().await?;
-            if Arc::ptr_eq(rates.history.references(), &tables.references) {
-                return Ok((rates, tables));
+            let controls = self.controls.current().await?;
+            if Arc::ptr_eq(controls.rates.history.references(), &tables.references) {
+                return Ok((OwnedRwLockReadGuard::map(controls, |it| &*it.rates), tables));
             }
-            drop(rates);
-            let references = self.tables.current().await?.references.clone();
-            let recount = move |rates: &mut Projected<Rates>| {
-                // Another request may have counted meanwhile.
-                if !Arc::ptr_eq(rates.history.references(), &references) {
-                    rates.history.set_references(references);
-                }
-            };
-            self.rates.change(recount).await;
+            drop(controls);
+            self.count_by_tables().await?;
         }
+    }
+
+    /// Sets the tables before the first result is counted, so that no result is counted twice.
+    async fn begin_rates(&self) -> Result<(), NodeError> {
+        if !self.has_rates.load(Ordering::Acquire) {
+            self.count_by_tables().await?;
+            self.has_rates.store(true, Ordering::Release);
+        }
+        Ok(())
+    }
+
+    async fn count_by_tables(&self) -> Result<(), NodeError> {
+        let references = self.tables.current().await?.references.clone();
+        let recount = move |controls: &mut Controls| {
+            // Another request may have counted meanwhile.
+            if !Arc::ptr_eq(controls.rates.history.references(), &references) {
+                controls.rates.history.set_references(references);
+            }
+            !std::mem::replace(&mut controls.has_rates, true)
+        };
+        self.controls.change(recount).await;
+        Ok(())
+    }
+
+    /// Waits for something that the node loads after a start.
+    async fn patiently<T>(
+        &self,
+        loading: impl Future<Output = Result<T, NodeError>>,
+    ) -> Result<T, NodeError> {
+        let message = "the rates are not ready yet";
+        let late = |_| self.exchange.loading.error(Controls::NAME, codes::RATES_LOADING, message);
+        timeout(WAIT, loading).await.map_err(late)?
     }
 
     async fn model(&self, keys: &IdKeys, name: Option<&str>) -> Result<Arc<Loaded>, NodeError> {
@@ -166,12 +207,12 @@ impl Analytics {
             let hint = Some("Send fewer declarations, or do not request reasons.".into());
             return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
         }
-        let lineage = patiently(self.lineages.of(loaded.id)).await;
+        let lineage = self.patiently(self.lineages.of(loaded.id)).await;
         let turn = timeout(WAIT, self.turns.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
-        let (rates, tables) = patiently(self.current_rates()).await?;
+        let (rates, tables) = self.patiently(self.current_rates()).await?;
         let member = self.exchange.member.clone();
         // Dropped with the request, which stops the work.
         let waiting = Arc::new(());
@@ -217,12 +258,6 @@ fn active_model(exchange: &Exchange) -> Result<RecordId, NodeError> {
     })
 }
 
-/// Waits for something that the node loads after a start.
-async fn patiently<T>(loading: impl Future<Output = Result<T, NodeError>>) -> Result<T, NodeError> {
-    let late = |_| NodeError::new(codes::RATES_LOADING, "the rates are not ready yet").retryable();
-    timeout(WAIT, loading).await.map_err(late)?
-}
-
 fn warning(code: &str, operation: &str, cause: &str) -> ModelWarning {
     ModelWarning { code: code.into(), message: format!("The node cannot {operation}: {cause}.") }
 }
@@ -243,9 +278,9 @@ impl AnalyticsPort for Analytics {
     fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let (lineage, (rates, _)) =
-                patiently(async { Ok((self.lineages.of(id).await?, self.current_rates().await?)) })
-                    .await?;
+            let (lineage, (rates, _)) = self
+                .patiently(async { Ok((self.lineages.of(id).await?, self.current_rates().await?)) })
+                .await?;
             Ok(answers::health(owner::blocking(move || lineage.health(&rates)).await))
         })
     }
@@ -253,7 +288,7 @@ impl AnalyticsPort for Analytics {
     fn tables(&self) -> PortFuture<'_, Value> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let loaded = patiently(self.tables.current()).await?;
+            let loaded = self.patiently(self.tables.current()).await?;
             serde_json::to_value(&loaded.tables).map_err(|error| internal(&error.into()))
         })
     }

@@ -12,10 +12,11 @@ use super::results::training_basis;
 use crate::node::{
     exchange::{Agreed, Basis, Exchange},
     projection::Projection,
+    search::Counters,
 };
 
 #[derive(Default)]
-pub(super) struct Rates {
+pub(in crate::node) struct Rates {
     pub(super) history: History,
     /// Results that were added since the node started.
     pub(super) added: u64,
@@ -24,8 +25,10 @@ pub(super) struct Rates {
 }
 
 impl Projection for Rates {
+    const NAME: &str = Counters::NAME;
     const TYPE: RecordType = RecordType::ControlResult;
 
+    type Read = Arc<ControlResult>;
     type Item = Fingerprint;
 
     fn basis<'a>(
@@ -36,15 +39,18 @@ impl Projection for Rates {
         Ok(training_basis(exchange, agreed, version)?.filter(|it| !it.findings_only()))
     }
 
-    fn include(&mut self, version: &Version<Facts>, document: &Value) -> Fingerprint {
-        let result = ControlResult::read(document, &version.member, version.recorded_ms);
+    fn read(version: &Version<Facts>, document: &Value) -> Self::Read {
+        Arc::new(ControlResult::read(document, &version.member, version.recorded_ms))
+    }
+
+    fn include(&mut self, version: &Version<Facts>, result: Self::Read) -> Fingerprint {
         let record = Fingerprint::new(&version.member, version.id);
-        self.history.insert(record, Arc::new(result));
+        self.history.insert(record, result);
         self.added += 1;
         record
     }
 
-    fn exclude(&mut self, record: Fingerprint) {
+    fn exclude(&mut self, _: &str, record: Fingerprint) {
         self.history.remove(record);
         self.removed += 1;
     }

@@ -61,7 +61,7 @@ fn usable(
         }
         None
     } else {
-        let Some(mut entry) = exchange.readable(&version.commitment)? else { return Ok(None) };
+        let Some(mut entry) = exchange.copy_of(&version)? else { return Ok(None) };
         basis.restrict(&mut entry)?;
         Some(entry.text)
     };

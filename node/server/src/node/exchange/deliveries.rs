@@ -17,7 +17,7 @@ use precinto_records::{FILED, Facts, RecordType};
 use super::{Agreed, Exchange, holders::erased_ms, vault_error};
 use crate::node::{
     cursor::RecordKey,
-    follower::{Again, Tracker},
+    follower::{Again, Schedule, Tracker},
 };
 
 /// Number of records that a report of outstanding erasures or of losses names for each member.
@@ -66,6 +66,7 @@ pub(super) struct Counters {
 }
 
 impl Tracker for Counters {
+    const NAME: &str = "deliveries";
     const TYPES: &[RecordType] = &FILED;
     const FOLLOWS_DELIVERIES: bool = true;
 
@@ -73,8 +74,25 @@ impl Tracker for Counters {
         &mut self,
         exchange: &Exchange,
         agreed: &Agreed,
+        (record_type, versions): (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError> {
+        let mut schedule = Schedule::new();
+        for (at, version) in versions.iter().enumerate() {
+            let end_ms = self.count(exchange, agreed, (record_type, version))?;
+            schedule.extend(end_ms.map(|it| (at, Again::At(it))));
+        }
+        Ok(schedule)
+    }
+}
+
+impl Counters {
+    /// Counts the newest version of a record. Returns the time at which its first retention period ends.
+    fn count(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
         (record_type, version): (RecordType, &Version<Facts>),
-    ) -> Result<Again, NodeError> {
+    ) -> Result<Option<u64>, NodeError> {
         let (key, is_own) = ((record_type, version.id), version.member == exchange.member);
         let grants = grants(exchange, agreed, record_type, version)?;
         let is_erasable =
@@ -119,7 +137,7 @@ impl Tracker for Counters {
         }
         self.set(&version.member, key, class, version.recorded_ms);
         let periods = grants.iter().filter_map(|(_, it)| it.agreement.terms.kept_ms());
-        Ok(periods.min().map_or(Again::Never, |kept_ms| Again::At(version.recorded_ms + kept_ms)))
+        Ok(periods.min().map(|kept_ms| version.recorded_ms + kept_ms))
     }
 }
 

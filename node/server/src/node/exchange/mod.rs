@@ -68,13 +68,14 @@ use std::{
 };
 
 use precinto_api::{NodeError, Recovery, codes};
-use precinto_core::LedgerCell;
+use precinto_core::{LedgerCell, provable::Provable};
 use precinto_exchange::{Clerk, Confirmed, Vault, VaultError, Wanted};
 use precinto_network::NetworkHandle;
 use precinto_protocol::{
     agreements::RecordRef,
     hash::Hash,
     identity::{MemberId, NodeId},
+    state::StateKey,
 };
 use precinto_records::Checker;
 use tokio::{
@@ -86,6 +87,7 @@ use super::{
     clock::wall_clock_ms,
     disk::Disk,
     halt::Halt,
+    loading::Loading,
     metrics::Metrics,
     own_calls::OwnCalls,
     port::{disk_full, internal},
@@ -116,6 +118,10 @@ pub(super) struct Exchange {
     pub vault: Arc<Vault>,
     /// What has been agreed and notarized.
     pub ledger: LedgerCell,
+    /// Has the newest state tree, which counts records without reading them.
+    pub provable: Provable,
+    /// The progress of the indexes.
+    pub loading: Loading,
     /// Reads the events that concern records and agreements.
     pub events: EventReader,
     /// What this node has executed.
@@ -168,6 +174,11 @@ impl Exchange {
     /// Decides by a state of the ledger, now.
     fn clerk<'a>(&'a self, agreed: &'a Agreed) -> Clerk<'a, Agreed, Vault> {
         Clerk { member: &self.member, ledger: agreed, store: &self.vault, now_ms: wall_clock_ms() }
+    }
+
+    /// Returns the number of keys with a prefix in the newest state.
+    pub(super) fn count_keys(&self, prefix: &StateKey) -> u64 {
+        self.provable.newest().map_or(0, |it| it.trie.prefix_count(prefix))
     }
 
     /// Announces a change of these records' delivery status.

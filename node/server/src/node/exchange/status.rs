@@ -11,7 +11,11 @@ use super::{
     deliveries::{Counters, LISTED},
     vault_error,
 };
-use crate::node::{follower::Live, ledger_state::Notarized, owner};
+use crate::node::{
+    follower::{Live, Tracker},
+    ledger_state::Notarized,
+    owner,
+};
 
 /// Interval at which the counters and the metrics follow the ledger between requests.
 const FOLLOW_EVERY: Duration = Duration::from_secs(2);
@@ -63,7 +67,8 @@ impl Status {
     /// Returns complete counts or an error: clients wait for `owed` to reach zero.
     pub(in crate::node) async fn current(&self) -> Result<ExchangeStatus, NodeError> {
         let status = timeout(WAIT, self.read()).await.map_err(|_| {
-            NodeError::new(codes::OVERLOADED, "the node is still counting its records").retryable()
+            let message = "the node is still counting its records";
+            self.exchange.loading.error(Counters::NAME, codes::OVERLOADED, message)
         })??;
         let exchange = self.exchange.clone();
         Ok(ExchangeStatus {

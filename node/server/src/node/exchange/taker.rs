@@ -22,7 +22,7 @@ use precinto_records::{Facts, NOTARIZED, RecordType};
 use precinto_storage::Position;
 use tokio::{
     sync::Notify,
-    time::{interval, sleep},
+    time::{Instant, interval, sleep},
 };
 
 use super::{
@@ -38,6 +38,9 @@ use crate::node::{
 /// How often the whole ledger is looked through for what is lacking: news are seen at once, but what an owner could
 /// not give at the time must be asked for again.
 const LOOK_THROUGH_EVERY: Duration = Duration::from_secs(5 * 60);
+
+/// Shortest pause after such a look, as a multiple of its duration: a large ledger takes at most 2 % of a core.
+const REST: u32 = 50;
 
 /// How long a node may take for an answer.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
@@ -147,10 +150,13 @@ pub(in crate::node) async fn take(exchange: Arc<Exchange>) {
             () = sleep(TICK), if !watched.due.is_empty() => false,
             () = any_wants_more(&lines) => true,
         };
-        let looking = exchange.clone();
+        let (looking, start) = (exchange.clone(), Instant::now());
         let looked;
         (looked, watched) =
             owner::blocking(move || (looking.look(next, everything, &mut watched), watched)).await;
+        if everything {
+            round.reset_after(LOOK_THROUGH_EVERY.max(start.elapsed() * REST));
+        }
         match looked {
             Ok(looked) => {
                 next = looked.next;
@@ -292,7 +298,12 @@ impl Exchange {
         (lacking, over): (&mut Lacking, &mut Vec<RecordRef>),
     ) -> Result<(), NodeError> {
         self.review_loss(record_type, version);
-        let due = if record_type == RecordType::Aeo && version.member != self.member {
+        // Without a second node of this member, nobody can be asked for an own record.
+        let is_own = version.member == self.member;
+        if is_own && version.withdrawn.is_none() && !lacking.contains_key(&self.member) {
+            return Ok(());
+        }
+        let due = if record_type == RecordType::Aeo && !is_own {
             self.details_due(agreed, version, watched)?
         } else {
             self.clerk(agreed).due(record_type, version).map_err(undecided)?

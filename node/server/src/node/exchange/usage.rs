@@ -1,6 +1,6 @@
 //! Purpose limitation: which records the node's member may use now, and with which fields.
 
-use std::collections::BTreeMap;
+use std::{borrow::Cow, collections::BTreeMap};
 
 use precinto_api::{Coverage, CoveredRecords, NodeError};
 use precinto_exchange::{Entry, Vault, VaultError};
@@ -52,17 +52,27 @@ impl<'a> Basis<'a> {
         Some(version.recorded_ms + self.0?.agreement.terms.kept_ms()?)
     }
 
+    /// Returns a copy's document without the withheld fields. The copy lacks the fields `lacking` already.
+    pub(in crate::node) fn visible<'d>(
+        self,
+        document: &'d Value,
+        lacking: &[String],
+    ) -> Cow<'d, Value> {
+        let mut document = Cow::Borrowed(document);
+        for pattern in self.withheld().iter().filter(|it| !lacking.contains(it)) {
+            remove(document.to_mut(), &pattern.split('/').skip(1).collect::<Vec<_>>());
+        }
+        document
+    }
+
     /// Removes the withheld fields from a copy that came under a wider agreement, with their files and search terms.
     pub(in crate::node) fn restrict(self, entry: &mut Entry) -> Result<(), NodeError> {
         let more = self.withheld().iter().filter(|it| !entry.withheld.contains(it));
         let more: Vec<String> = more.cloned().collect();
         if !more.is_empty() {
             let document = serde_json::from_str(&entry.text);
-            let mut document: Value = document.map_err(|error| internal(&error.into()))?;
-            for pattern in &more {
-                remove(&mut document, &pattern.split('/').skip(1).collect::<Vec<_>>());
-            }
-            entry.text = document.to_string();
+            let document: Value = document.map_err(|error| internal(&error.into()))?;
+            entry.text = self.visible(&document, &entry.withheld).to_string();
             entry.withheld.extend(more);
             let record = Record::stored(entry.schema, &entry.text);
             (entry.files, entry.time_ms) =
@@ -142,6 +152,15 @@ impl Exchange {
     /// does not fail a whole search; so does an entry whose retention period is over.
     pub(in crate::node) fn readable(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
         usable_entry(self.vault.get(commitment))
+    }
+
+    /// Returns the readable copy of a version, unless the copy belongs to another member: any member can notarize the
+    /// commitment of another member's record.
+    pub(in crate::node) fn copy_of(
+        &self,
+        version: &Version<Facts>,
+    ) -> Result<Option<Entry>, NodeError> {
+        Ok(self.readable(&version.commitment)?.filter(|it| it.member == version.member))
     }
 
     /// Counts the usable records of a type, and those among them that are not here yet.

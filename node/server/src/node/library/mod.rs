@@ -39,15 +39,21 @@ struct Scans {
 }
 
 impl Projection for Scans {
+    const NAME: &str = "scans";
     const TYPE: RecordType = RecordType::ReferenceData;
 
+    type Read = Value;
     type Item = Option<ScanKey>;
 
-    fn include(&mut self, version: &Version<Facts>, document: &Value) -> Self::Item {
-        self.catalogue.add(version, document)
+    fn read(_: &Version<Facts>, document: &Value) -> Value {
+        document.clone()
     }
 
-    fn exclude(&mut self, item: Self::Item) {
+    fn include(&mut self, version: &Version<Facts>, document: Value) -> Self::Item {
+        self.catalogue.add(version, &document)
+    }
+
+    fn exclude(&mut self, _: &str, item: Self::Item) {
         if let Some(key) = item {
             self.catalogue.remove(&key);
             self.thumbnails.forget(&key.member, key.id);

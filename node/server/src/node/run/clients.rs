@@ -15,6 +15,7 @@ use crate::{
         boot::CodeDirectory,
         endorse::{Collector, CollectorParts, Endorser},
         exchange::Exchange,
+        follower::Live,
         governance::Governance,
         library::Library,
         owner,
@@ -79,8 +80,9 @@ impl Shared {
         let metrics = HttpMetrics::register(&registry)?;
         let node: Arc<dyn NodePort> = Arc::new(SharedPort(Arc::new(port)));
         let received = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
-        let analytics = Analytics::start(exchange.clone());
-        let search = Indexes::start(exchange.clone());
+        let controls = Arc::new(Live::new(exchange.clone()));
+        let analytics = Analytics::start(exchange.clone(), controls.clone());
+        let search = Indexes::start(exchange.clone(), controls);
         let library = Library::start(exchange.clone());
         let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {

@@ -60,6 +60,8 @@ impl Shared {
             created_ms: self.genesis.created_ms,
             vault: Arc::new(vault),
             ledger: self.ledger.clone(),
+            provable: self.provable.clone(),
+            loading: Default::default(),
             events: exchange::EventReader::default(),
             heights: self.heights.clone(),
             nodes: self.registered.clone(),

@@ -8,7 +8,7 @@ mod transactions;
 use std::{sync::Arc, time::Duration};
 
 use precinto_api::{
-    BoxFuture, ControlSummary, Held, NameMatches, NodeError, PortFuture, SearchPort,
+    BoxFuture, ControlSummary, Held, LoadProgress, NameMatches, NodeError, PortFuture, SearchPort,
     TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
 };
 use precinto_exchange::Search;
@@ -21,11 +21,13 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use self::{register::LiveRegister, summary::Counters};
+use self::register::{LiveRegister, REGISTER};
+pub(super) use self::summary::Counters;
 use super::{
+    controls::Controls,
     cursor::RecordKey,
     exchange::{Agreed, Exchange, vault_error},
-    owner,
+    follower, owner,
     port::internal,
     projection::{Live, Projection},
 };
@@ -43,19 +45,36 @@ const MAX_CANDIDATES: usize = 500;
 pub(super) struct Indexes {
     exchange: Arc<Exchange>,
     names: Live<NameIndex>,
-    /// Built at the first request.
-    counters: Live<Counters>,
+    /// Built at the first request for the counters or the rates.
+    controls: Arc<follower::Live<Controls>>,
     register: LiveRegister,
 }
 
 impl Indexes {
     /// Starts building the name index in the background.
-    pub(super) fn start(exchange: Arc<Exchange>) -> Arc<Indexes> {
-        let (names, counters) = (Live::new(exchange.clone()), Live::new(exchange.clone()));
+    pub(super) fn start(
+        exchange: Arc<Exchange>,
+        controls: Arc<follower::Live<Controls>>,
+    ) -> Arc<Indexes> {
+        let names = Live::new(exchange.clone());
         let indexes =
-            Arc::new(Indexes { exchange, names, counters, register: LiveRegister::default() });
+            Arc::new(Indexes { exchange, names, controls, register: LiveRegister::default() });
         owner::spawn_task("indexes", indexes.clone().follow());
+        owner::spawn_task("counters", indexes.clone().follow_controls());
         indexes
+    }
+
+    /// A task of its own: the names must not wait for a pass over millions of control results.
+    async fn follow_controls(self: Arc<Self>) {
+        loop {
+            sleep(FOLLOW_EVERY).await;
+            if self.controls.is_in_use().await
+                && let Err(error) = self.controls.current().await
+            {
+                tracing::error!(%error, "failed to update the counts of control results");
+                sleep(RETRY_AFTER).await;
+            }
+        }
     }
 
     async fn follow(self: Arc<Self>) {
@@ -67,19 +86,18 @@ impl Indexes {
                 tracing::error!(%error, "failed to update the index of operators' names");
                 sleep(RETRY_AFTER).await;
             }
-            if self.counters.is_in_use().await
-                && let Err(error) = self.counters.current().await
-            {
-                tracing::error!(%error, "failed to update the counts of control results");
-                sleep(RETRY_AFTER).await;
-            }
             if self.register.is_in_use().await
-                && let Err(error) = self.register.current(&self.exchange.ledger).await
+                && let Err(error) = self.register.current(&self.exchange).await
             {
                 tracing::error!(%error, "failed to update the register of authorizations");
                 sleep(RETRY_AFTER).await;
             }
         }
+    }
+
+    fn incomplete(&self, index: &str, content: &str) -> NodeError {
+        let message = format!("the node is still loading {content}");
+        self.exchange.loading.error(index, codes::INDEX_INCOMPLETE, &message)
     }
 
     async fn read<T: Send + 'static>(
@@ -100,11 +118,17 @@ impl SearchPort for Indexes {
         Box::pin(self.exchange.is_ready())
     }
 
+    fn loading(&self) -> Vec<LoadProgress> {
+        self.exchange.loading.all()
+    }
+
     fn register(&self) -> PortFuture<'_, Held<Register>> {
         Box::pin(async move {
-            let register = timeout(INDEX_WAIT, self.register.current(&self.exchange.ledger)).await;
-            Ok(Box::new(register.map_err(|_| incomplete("the register of authorizations"))??)
-                as Held<Register>)
+            let register = timeout(INDEX_WAIT, self.register.current(&self.exchange)).await;
+            Ok(Box::new(
+                register
+                    .map_err(|_| self.incomplete(REGISTER, "the register of authorizations"))??,
+            ) as Held<Register>)
         })
     }
 
@@ -112,7 +136,8 @@ impl SearchPort for Indexes {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let names = timeout(within, self.names.current()).await;
-            let names = names.map_err(|_| incomplete("the names of operators"))??;
+            let names =
+                names.map_err(|_| self.incomplete(NameIndex::NAME, "the names of operators"))??;
             Ok(Box::new(OwnedRwLockReadGuard::map(names, |it| &**it)) as Held<NameIndex>)
         })
     }
@@ -152,8 +177,11 @@ impl SearchPort for Indexes {
     fn control_summary(&self, member: Option<MemberId>) -> PortFuture<'_, ControlSummary> {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
-            let (counters, is_current) = self.counters.latest().await?;
-            Ok(ControlSummary { indexing: !is_current, ..counters.summary(member.as_deref()) })
+            let (controls, is_current) = self.controls.latest().await?;
+            Ok(ControlSummary {
+                indexing: !is_current,
+                ..controls.counters.summary(member.as_deref())
+            })
         })
     }
 
@@ -181,8 +209,7 @@ fn usable(
     let version = agreed.ledger.version(&key.clone().with(RecordType::Aeo))?;
     let Some(version) = version else { return Ok(None) };
     let Some(basis) = NameIndex::basis(exchange, agreed, &version)? else { return Ok(None) };
-    let (Some(mut entry), Facts::Details(facts)) =
-        (exchange.readable(&version.commitment)?, version.facts)
+    let (Some(mut entry), Facts::Details(facts)) = (exchange.copy_of(&version)?, version.facts)
     else {
         return Ok(None);
     };
@@ -225,9 +252,4 @@ fn details(
         }
     }
     Ok(None)
-}
-
-fn incomplete(index: &str) -> NodeError {
-    NodeError::new(codes::INDEX_INCOMPLETE, format!("the node is still loading {index}"))
-        .retryable()
 }

@@ -8,20 +8,26 @@ use serde_json::Value;
 use crate::node::projection::Projection;
 
 impl Projection for NameIndex {
+    const NAME: &str = "names";
     const TYPE: RecordType = RecordType::Aeo;
 
+    type Read = Value;
     type Item = Vec<u32>;
 
-    fn include(&mut self, version: &Version<Facts>, document: &Value) -> Vec<u32> {
+    fn read(_: &Version<Facts>, document: &Value) -> Value {
+        document.clone()
+    }
+
+    fn include(&mut self, version: &Version<Facts>, document: Value) -> Vec<u32> {
         match &version.facts {
             Facts::Details(facts) => {
-                self.insert(&version.member, &facts.number, version.id, document)
+                self.insert(&version.member, &facts.number, version.id, &document)
             }
             _ => Vec::new(),
         }
     }
 
-    fn exclude(&mut self, slots: Vec<u32>) {
+    fn exclude(&mut self, _: &str, slots: Vec<u32>) {
         self.remove(&slots);
     }
 }

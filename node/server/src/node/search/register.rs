@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use precinto_api::NodeError;
-use precinto_core::{EventRecord, LedgerCell};
+use precinto_core::EventRecord;
 use precinto_protocol::{
     aeo::{
         self, ALIAS, AUTHORIZATION, Authorization, HISTORY, MRA, Transition, standing::Recorded,
@@ -15,7 +15,10 @@ use precinto_register::Register;
 use precinto_storage::{LedgerView, Position};
 use tokio::sync::{OwnedRwLockReadGuard, RwLock};
 
-use crate::node::{ledger_state::Notarized, owner, port::internal};
+use crate::node::{exchange::Exchange, ledger_state::Notarized, owner, port::internal};
+
+/// Name of the register in reports of its progress.
+pub(super) const REGISTER: &str = "register";
 
 /// Entries or events of one step, so that a node can stop while it loads a large register.
 const STEP: usize = 1000;
@@ -35,6 +38,8 @@ pub(super) struct Follower {
     next_event: Option<Position>,
     /// While the register is loading: the index into [`LOADED`], and the last key that was read.
     loading: Option<(usize, Option<Vec<u8>>)>,
+    /// Number of keys that loading has read.
+    loaded: u64,
 }
 
 impl LiveRegister {
@@ -46,8 +51,9 @@ impl LiveRegister {
     /// Returns the register once it has every block that the ledger had when this was called.
     pub(super) async fn current(
         &self,
-        ledger: &LedgerCell,
+        exchange: &Arc<Exchange>,
     ) -> Result<OwnedRwLockReadGuard<Follower, Register>, NodeError> {
+        let ledger = &exchange.ledger;
         let head = ledger.view().head().map_err(|error| internal(&error.into()))?;
         let end = Position { height: head.map_or(0, |it| it.block.height) + 1, index: 0 };
         let mut follower = self.0.clone().read_owned().await;
@@ -56,7 +62,12 @@ impl LiveRegister {
             let mut writing = self.0.clone().write_owned().await;
             // Read under the lock, so that no step sees an older state than the step before it.
             let state = Notarized::newest(ledger)?;
-            let (result, writing) = owner::blocking(move || (writing.step(&state), writing)).await;
+            let exchange = exchange.clone();
+            let (result, writing) = owner::blocking(move || {
+                let step = writing.step(&state);
+                (step.and_then(|()| writing.report_progress(&exchange, &state)), writing)
+            })
+            .await;
             result.map_err(|error| internal(&error))?;
             follower = writing.downgrade();
         }
@@ -69,6 +80,17 @@ impl Follower {
     fn has_reached(&self, end: Position) -> bool {
         let after_block = Position { height: self.register.state().0 + 1, index: 0 };
         self.loading.is_none() && self.next_event == Some(after_block) && after_block >= end
+    }
+
+    fn report_progress(&self, exchange: &Exchange, state: &Notarized) -> anyhow::Result<()> {
+        let mut progress = None;
+        if let (Some(_), Some(contract)) = (&self.loading, state.contract_id(aeo::CONTRACT)?) {
+            let count =
+                |part| StateKey::new(contract).component(part).map(|it| exchange.count_keys(&it));
+            progress = Some((self.loaded, LOADED.into_iter().map(count).sum::<Result<_, _>>()?));
+        }
+        exchange.loading.set(REGISTER, progress);
+        Ok(())
     }
 
     /// Does a bounded part of the outstanding work.
@@ -135,6 +157,7 @@ impl Follower {
                 _ => self.read_history(view, contract, &cbor::decode(value)?)?,
             }
         }
+        self.loaded += page.len() as u64;
         self.loading = match page.into_iter().nth(STEP - 1) {
             Some((last, _)) => Some((part, Some(last))),
             None => (part + 1 < LOADED.len()).then_some((part + 1, None)),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_analytics::{ControlResult, Hit, HitRate, HitRates};
+use precinto_analytics::{Hit, HitRate, HitRates};
 use precinto_api::{
     CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, OriginCount, SummaryRow,
 };
@@ -19,11 +19,15 @@ use crate::node::projection::Projection;
 /// Upper bounds of the ranges of delays, in whole days. The last range has no bound.
 const DELAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
 
-/// A counter of one member.
+/// The findings, in the order of a month's rows.
+const FINDINGS: [Finding; 4] =
+    [Finding::Conforming, Finding::Discrepancy, Finding::Minor, Finding::NotVerified];
+
+/// A counter of one member. Every result has a list of these, so the type is small.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Key {
-    /// Month, finding, and whether the selection was random.
-    Row(Month, &'static str, Option<bool>),
+pub(in crate::node) enum Key {
+    /// Month, index into [`FINDINGS`], and whether the selection was random.
+    Row(Month, u8, Option<bool>),
     Category(Category),
     Chapter(u8),
     Origin([u8; 2]),
@@ -36,34 +40,40 @@ type Tally = (u64, u64);
 
 /// The counters of all members.
 #[derive(Default)]
-pub(super) struct Counters(BTreeMap<MemberId, (BTreeMap<Key, Tally>, HitRates)>);
+pub(in crate::node) struct Counters(BTreeMap<MemberId, (BTreeMap<Key, Tally>, HitRates)>);
 
 impl Projection for Counters {
+    const NAME: &str = "control-results";
     const TYPE: RecordType = RecordType::ControlResult;
 
-    /// The owner, the counters that include the result, whether it has an irregularity, and its hit.
-    type Item = (MemberId, Box<[Key]>, bool, Option<Box<Hit>>);
+    type Read = Self::Item;
 
-    fn include(&mut self, version: &Version<Facts>, document: &Value) -> Self::Item {
-        let (keys, is_irregular): (Box<[Key]>, _) = match &version.facts {
-            Facts::Control(facts) => (
-                keys(facts, document).into_iter().collect(),
-                matches!(facts.finding, Finding::Minor | Finding::Discrepancy),
-            ),
-            _ => Default::default(),
-        };
+    /// The counters that include the result, whether it has an irregularity, and its hit.
+    type Item = (Box<[Key]>, bool, Option<Box<Hit>>);
+
+    fn read(version: &Version<Facts>, document: &Value) -> Self::Item {
+        let hit = Hit::read(document, &version.member, version.recorded_ms).map(Box::new);
+        let Facts::Control(facts) = &version.facts else { return (Box::default(), false, hit) };
+        let is_irregular = matches!(facts.finding, Finding::Minor | Finding::Discrepancy);
+        (keys(facts, document).into_iter().collect(), is_irregular, hit)
+    }
+
+    fn include(
+        &mut self,
+        version: &Version<Facts>,
+        (keys, is_irregular, hit): Self::Item,
+    ) -> Self::Item {
         let (counters, rates) = self.0.entry(version.member.clone()).or_default();
-        let hit = Hit::of(&ControlResult::read(document, &version.member, version.recorded_ms));
         hit.iter().for_each(|it| rates.add(it));
         for key in &keys {
             let tally = counters.entry(*key).or_default();
             *tally = (tally.0 + 1, tally.1 + u64::from(is_irregular));
         }
-        (version.member.clone(), keys, is_irregular, hit.map(Box::new))
+        (keys, is_irregular, hit)
     }
 
-    fn exclude(&mut self, (member, keys, is_irregular, hit): Self::Item) {
-        let (counters, rates) = self.0.entry(member).or_default();
+    fn exclude(&mut self, owner: &str, (keys, is_irregular, hit): Self::Item) {
+        let (counters, rates) = self.0.entry(owner.into()).or_default();
         hit.iter().for_each(|it| rates.remove(it));
         for key in keys {
             if let Some((count @ 2.., findings)) = counters.remove(&key) {
@@ -75,7 +85,13 @@ impl Projection for Counters {
 
 fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
     let random = document["selection"]["reason"].as_str().map(|reason| reason == "random");
-    let mut keys = BTreeSet::from([Key::Row(facts.month, facts.finding.name(), random)]);
+    let finding = match facts.finding {
+        Finding::Conforming => 0,
+        Finding::Discrepancy => 1,
+        Finding::Minor => 2,
+        Finding::NotVerified => 3,
+    };
+    let mut keys = BTreeSet::from([Key::Row(facts.month, finding, random)]);
     keys.extend(facts.categories.iter().copied().map(Key::Category));
     // The public chapter is known even if the lines are withheld.
     keys.extend((facts.chapter != 0).then_some(Key::Chapter(facts.chapter)));
@@ -109,6 +125,7 @@ impl Counters {
             for (&key, &(count, findings)) in counters {
                 if let Key::Row(month, finding, random) = key {
                     let (month, member) = (month.to_string(), member.clone());
+                    let finding = FINDINGS[usize::from(finding)].name();
                     summary.rows.push(SummaryRow { month, member, finding, random, count });
                 } else {
                     let total = totals.entry(key).or_default();
