@@ -9,8 +9,10 @@ scripts/setup.sh chaos bench
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-quick=() links=() given=20000 pooled=100000
-if [ "${QUICK:-0}" != 0 ]; then quick=(--quick) links=(--round-trip-ms 50 --mbit 20 --seconds 2) given=500 pooled=4000; fi
+quick=() links=() given=20000 pooled=100000 lagged=500000 scaled=1000000
+if [ "${QUICK:-0}" != 0 ]; then
+  quick=(--quick) links=(--round-trip-ms 50 --mbit 20 --seconds 2) given=500 pooled=4000 lagged=10000 scaled=20000
+fi
 sizes="${BENCH_SIZES:-10000 100000 1000000}"
 [ ${#quick[@]} -eq 0 ] || sizes=2000
 
@@ -38,6 +40,7 @@ if [ -d benches/steps ]; then
   cargo bench --workspace --bench '*' -- "${quick[@]}"
 fi
 load network "${quick[@]}" --out "$results/network.json"
+load endorsement "${quick[@]}" --out "$results/endorsement.json"
 load overload "${quick[@]}" --out "$results/overload.json"
 load members "${quick[@]}" --out "$results/members.json"
 # This measurement needs etcd. The other tables do not depend on it.
@@ -54,6 +57,8 @@ PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=sdk/python/src "$(scripts/python.sh --venv 
 for records in $sizes; do
   load growth --records "$records" "${quick[@]}" --out "$results/growth-$records.json"
 done
+load lag --records "$lagged" --out "$results/lag.json"
+load scale --results "$scaled" --out "$results/scale.json"
 
 to=docs/assurance/BENCHMARKS.md
 [ ${#quick[@]} -eq 0 ] || to="$results/BENCHMARKS.md"

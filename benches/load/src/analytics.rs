@@ -196,7 +196,7 @@ fn command(network: &Network, node: u64, account: &str) -> Command {
     command
 }
 
-fn train_command(network: &Network, node: u64) -> Command {
+pub(crate) fn train_command(network: &Network, node: u64) -> Command {
     let mut command = command(network, node, "analyst");
     command.args(["model", "train"]);
     command

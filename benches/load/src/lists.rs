@@ -22,7 +22,7 @@ const MEMBER: &str = "uy-dna";
 const FILE: [&str; 3] = ["record", "file", "control-result"];
 
 /// Arguments that export control results.
-const EXPORT: [&str; 4] = ["record", "find", "control-result", "--export"];
+pub(crate) const EXPORT: [&str; 4] = ["record", "find", "control-result", "--export"];
 
 /// Imports a list of so many rows twice, and exports it.
 pub(crate) async fn measure(bench: &Bench, rows: usize) -> anyhow::Result<Lists> {

@@ -26,6 +26,7 @@ mod failover;
 mod growth;
 mod import;
 mod keys;
+mod lag;
 mod links;
 mod lists;
 mod machine;
@@ -35,8 +36,10 @@ mod overload;
 mod pace;
 mod process;
 mod request;
+mod scale;
 mod stock;
 mod suite;
+mod wire;
 
 use std::{
     fmt,
@@ -91,6 +94,24 @@ enum Command {
         /// Run a short smoke test
         #[arg(long)]
         quick: bool,
+    },
+    /// Compare the rate with a second member's signature and without it
+    Endorsement {
+        /// Run a short smoke test
+        #[arg(long)]
+        quick: bool,
+    },
+    /// Memory of a follower that falls behind under load
+    Lag {
+        /// Authorizations to commit
+        #[arg(long, default_value_t = 500_000)]
+        records: u64,
+    },
+    /// Filing, export, training, backup, restart and memory of a node with many control results, and with a tenth of them
+    Scale {
+        /// Control results of both members together
+        #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10_000..))]
+        results: u32,
     },
     /// Measure an etcd cluster of three members: Raft with fsync, but without signatures
     Etcd {
@@ -228,6 +249,15 @@ async fn main() -> anyhow::Result<()> {
             serde_json::to_value(growth::measure(*records, seconds).await?)?
         }
         Command::Overload { quick } => serde_json::to_value(overload::measure(*quick).await?)?,
+        Command::Endorsement { quick } => {
+            let figures = suite::endorsement(Extent::new(*quick)).await?;
+            say(format_args!("{}", figures.table()))?;
+            serde_json::to_value(figures)?
+        }
+        Command::Lag { records } => serde_json::to_value(lag::measure(*records).await?)?,
+        Command::Scale { results } => {
+            serde_json::to_value(scale::measure(*results as usize).await?)?
+        }
         Command::Etcd { quick } => serde_json::to_value(etcd::measure(*quick).await?)?,
         Command::Members { quick } => serde_json::to_value(members::measure(*quick).await?)?,
         Command::Exchange { records } => serde_json::to_value(exchange::measure(*records).await?)?,

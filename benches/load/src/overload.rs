@@ -29,10 +29,12 @@ use crate::{
     pace::{Pace, Turn},
     request::{self, code},
     say,
+    wire::Connection,
 };
 
-/// Transactions per request, and the clients at each voter that reach the peak with such requests.
-const LOADS: [(usize, usize); 2] = [(1, 85), (100, 8)];
+/// Transactions per request, and the clients at each voter that reach the peak with such requests. Single requests
+/// vary most, and run three times.
+const LOADS: [(usize, usize); 4] = [(1, 85), (1, 85), (1, 85), (100, 8)];
 
 /// Concurrent requests to each voter in the open loop: more than a node serves, fewer than its connections.
 const CONNECTIONS: usize = 1_500;
@@ -57,7 +59,7 @@ pub(crate) async fn measure(quick: bool) -> anyhow::Result<Overload> {
         .context("failed to raise the limit of open files")?;
     let time = Duration::from_secs(if quick { 3 } else { 10 });
     let mut rows = Vec::new();
-    for (batch, clients) in LOADS {
+    for (batch, clients) in LOADS.into_iter().skip(if quick { 2 } else { 0 }) {
         rows.push(row(batch, clients, time).await?);
     }
     let overload = Overload { rows };
@@ -122,18 +124,30 @@ async fn send_all(
     pace: impl Fn() -> Pace,
 ) -> anyhow::Result<Log> {
     let nodes = VOTERS.map(|voter| bench.network.client(voter));
+    let mut connections = Vec::new();
+    for voter in VOTERS {
+        let mut of_voter = Vec::new();
+        for _ in 0..clients {
+            of_voter.push(match requests[0][0].len() {
+                1 => Some(Connection::open(bench.network.node(voter), WAIT).await?),
+                _ => None,
+            });
+        }
+        connections.push(of_voter);
+    }
     let began = Instant::now();
     let mut lanes = Vec::new();
-    for (client, requests) in nodes.into_iter().zip(requests) {
+    for ((client, requests), connections) in nodes.into_iter().zip(requests).zip(connections) {
         let requests = Mutex::new(requests.into_iter());
         let lane = Arc::new(Lane { client, pace: pace(), end: began + time, requests });
-        lanes.push((0..clients).map(|_| tokio::spawn(send_each(lane.clone()))).collect::<Vec<_>>());
+        let start = |connection| tokio::spawn(send_each(lane.clone(), connection));
+        lanes.push(connections.into_iter().map(start).collect::<Vec<_>>());
     }
     let mut log = Log { began, ended: began + time, responses: Vec::new() };
     for tasks in lanes {
         let mut last_sent = began;
         for task in tasks {
-            for response in task.await? {
+            for response in task.await?? {
                 last_sent = last_sent.max(response.sent);
                 log.responses.push(response);
             }
@@ -144,13 +158,20 @@ async fn send_all(
 }
 
 /// One client, which sends each request once. A request that is still waiting at the end is not sent.
-async fn send_each(lane: Arc<Lane>) -> Vec<Response> {
+/// A client of single transactions has its own `connection`.
+async fn send_each(
+    lane: Arc<Lane>,
+    mut connection: Option<Connection>,
+) -> anyhow::Result<Vec<Response>> {
     let mut responses = Vec::new();
     while let Some(turn) = lane.pace.turn().await {
         let sent = Instant::now();
         let request = lane.requests.lock().expect("taking a request does not panic").next();
         let Some(request) = request.filter(|_| sent < lane.end) else { break };
-        let results = request::send(&lane.client, &request, false, WAIT).await;
+        let results = match &mut connection {
+            Some(connection) => Ok(vec![connection.submit(&request[0]).await?]),
+            None => request::send(&lane.client, &request, false, WAIT).await,
+        };
         let lag = match turn {
             Turn::Now => Duration::ZERO,
             Turn::Due(at) => sent.saturating_duration_since(at),
@@ -166,7 +187,7 @@ async fn send_each(lane: Arc<Lane>) -> Vec<Response> {
         }
         responses.push(response);
     }
-    responses
+    Ok(responses)
 }
 
 /// The result of one transaction.

@@ -1,7 +1,10 @@
 //! The measurements that docs/assurance/BENCHMARKS.md shows, in their order.
 
 use anyhow::ensure;
-use precinto_bench_report::results::{Arrival, At, Keys, Kind, Mix, NetworkRun, Point, Workload};
+use precinto_bench_report::{
+    endorsement::Endorsement,
+    results::{Arrival, At, Keys, Kind, Mix, NetworkRun, Point, Workload},
+};
 use precinto_cluster_tests::VOTERS;
 
 use crate::{
@@ -142,7 +145,6 @@ pub(crate) async fn measure(extent: Extent) -> anyhow::Result<NetworkRun> {
         lists,
         records,
         news,
-        endorsement: endorsement(extent).await?,
         attestation: attestation(extent).await?,
     })
 }
@@ -171,18 +173,23 @@ pub(crate) async fn with_endorsement(records: u64) -> anyhow::Result<Bench> {
     Ok(bench)
 }
 
-/// The same with one signature and with two.
-async fn endorsement(extent: Extent) -> anyhow::Result<Vec<Point>> {
-    let batch =
-        |clients, batch| Workload { batch, ..extent.closed(Kind::Certify, clients, At::Leader) };
-    let workloads = [batch(1, 1), batch(8, 1), batch(4, 100)];
-    let mut points = Vec::new();
-    for (endorse, certify_policy) in [(false, None), (true, Some(TWO_MEMBERS))] {
-        let bench = Bench::start(certify_policy).await?;
-        let workloads = workloads.clone().map(|workload| Workload { endorse, ..workload });
-        points.extend(measure_all(&bench, &workloads).await?);
+/// Measures one signature and two in turns, on two networks, so that a change of the machine's speed affects both.
+pub(crate) async fn endorsement(extent: Extent) -> anyhow::Result<Endorsement> {
+    let (one, two) = (Bench::start(None).await?, Bench::start(Some(TWO_MEMBERS)).await?);
+    let mut workloads = Vec::new();
+    for (clients, batch) in [(1, 1), (8, 1), (4, 100)] {
+        let seconds = extent.seconds / 2.0;
+        let plain =
+            Workload { batch, seconds, ..extent.closed(Kind::Certify, clients, At::Leader) };
+        let (endorsed, mut rounds) = (Workload { endorse: true, ..plain.clone() }, Vec::new());
+        for _ in 0..if extent.quick { 1 } else { 3 } {
+            let round = [one.measure(&plain).await?, two.measure(&endorsed).await?];
+            round.iter().try_for_each(say_point)?;
+            rounds.push(round);
+        }
+        workloads.push(rounds);
     }
-    Ok(points)
+    Ok(Endorsement { workloads })
 }
 
 /// The same while nodes sign what they computed, and while they do not.

@@ -14,16 +14,19 @@
 
 pub mod analytics;
 pub mod document;
+pub mod endorsement;
 pub mod etcd;
 pub mod explorer;
 mod growth;
 pub mod import;
+pub mod lag;
 pub mod library;
 pub mod links;
 pub mod members;
 pub mod overload;
 mod points;
 pub mod results;
+pub mod scale;
 pub mod steps;
 pub mod tables;
 pub mod targets;

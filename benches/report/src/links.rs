@@ -4,7 +4,13 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{results::Done, targets::whole};
+use crate::{
+    results::Done,
+    targets::{mark, whole},
+};
+
+/// Target: the median commit takes at most this many milliseconds beyond its round trips.
+const MAX_OVERHEAD_MS: f64 = 25.0;
 
 /// The results of `precinto-load links`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -45,8 +51,8 @@ impl SlowLinks {
     pub fn table(&self) -> String {
         let mut table = format!(
             "| {}, queues of {} ms | at the leader, p50 / p99 ms | at a follower, p50 / p99 ms \
-             | batches, transactions/s | failed | import, s | at both partners, s \
-             | elections (in the import) |\n| --- | --- | --- | --- | --- | --- | --- | --- |\n",
+             | latency target | batches, transactions/s | failed | import, s | at both partners, s \
+             | elections (in the import) |\n| --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
             self.build, self.queue_ms
         );
         let latency = |done: &Done| format!("{:.0} / {:.0}", done.latency.p50, done.latency.p99);
@@ -55,10 +61,14 @@ impl SlowLinks {
         for row in &self.rows {
             let loads = [&row.at_leader, &row.at_follower, &row.batches];
             let failed: u64 = loads.iter().flat_map(|done| done.failed.values()).sum();
+            let is_fast = |done: &Done, round_trips: u64| {
+                done.latency.p50 <= (round_trips * row.round_trip_ms) as f64 + MAX_OVERHEAD_MS
+            };
+            let target = mark(is_fast(&row.at_leader, 1) && is_fast(&row.at_follower, 2));
             let mark = if row.elections == 0 { "" } else { "**" };
             writeln!(
                 table,
-                "| {} ms, {} Mbit/s | {} | {} | {} | {failed} | {} | {} | {mark}{} ({}){mark} |",
+                "| {} ms, {} Mbit/s | {} | {} | {target} | {} | {failed} | {} | {} | {mark}{} ({}){mark} |",
                 row.round_trip_ms,
                 row.mbit_per_second,
                 latency(&row.at_leader),

@@ -16,6 +16,9 @@ pub const FACTOR: f64 = 3.0;
 /// Target: share of the peak that is still committed.
 const MIN_SHARE: f64 = 0.9;
 
+/// The same for single requests, where each refused transaction costs a whole request.
+const MIN_SINGLE_SHARE: f64 = 0.85;
+
 /// Target: 99th percentile of the time until a refusal, in milliseconds.
 const MAX_REFUSAL_MS: f64 = 1_000.0;
 
@@ -25,7 +28,7 @@ const MIN_OFFERED: f64 = 0.95;
 /// The results of `precinto-load overload`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Overload {
-    /// One result for each request size.
+    /// One result for each run.
     pub rows: Vec<OverloadRun>,
 }
 
@@ -68,7 +71,8 @@ impl OverloadRun {
     }
 
     fn keeps_committing(&self) -> bool {
-        self.was_offered() && self.share() >= MIN_SHARE
+        self.was_offered()
+            && self.share() >= if self.batch == 1 { MIN_SINGLE_SHARE } else { MIN_SHARE }
     }
 
     fn refuses_the_excess(&self) -> bool {
@@ -80,7 +84,7 @@ impl OverloadRun {
 }
 
 impl Overload {
-    /// Returns the results as a Markdown table, with a row for each request size.
+    /// Returns the results as a Markdown table, with a row for each run.
     pub fn table(&self) -> String {
         let mut table = Table::new(&[
             "transactions per request",
@@ -133,7 +137,9 @@ mod tests {
         };
         assert!(good.keeps_committing() && good.refuses_the_excess());
         assert!(!OverloadRun { offered_per_second: 2_000.0, ..good.clone() }.keeps_committing());
-        assert!(!OverloadRun { committed_per_second: 899.0, ..good.clone() }.keeps_committing());
+        assert!(!OverloadRun { committed_per_second: 849.0, ..good.clone() }.keeps_committing());
+        let batches = OverloadRun { batch: 100, committed_per_second: 899.0, ..good.clone() };
+        assert!(!batches.keeps_committing());
         assert!(!OverloadRun { with_retry_after: 9, ..good.clone() }.refuses_the_excess());
         let unfinished = [("pending".to_owned(), 1)].into();
         assert!(!OverloadRun { unfinished, ..good }.refuses_the_excess());

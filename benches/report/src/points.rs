@@ -11,7 +11,6 @@ use crate::{
 /// Returns the name of a workload: its requests, and its clients or its schedule.
 pub(crate) fn name(workload: &Workload) -> String {
     let variant = match workload {
-        Workload { endorse: true, .. } => ", two members sign",
         Workload { attest: false, .. } => ", no checkpoints",
         Workload { keys: Keys::Zipf, .. } => ", Zipf",
         _ => "",
@@ -107,15 +106,12 @@ pub(crate) fn queries(run: &NetworkRun) -> String {
     table(run.points.iter().filter(|point| only(point, false)), "target", target)
 }
 
-/// Returns the runs with endorsement and without attestation, each against its control run.
+/// Returns the runs without attestation, each against its control run.
 pub(crate) fn variants(run: &NetworkRun) -> String {
-    let (controls, variants): (Vec<&Point>, Vec<&Point>) = run
-        .endorsement
-        .iter()
-        .chain(&run.attestation)
-        .partition(|point| point.workload.attest && !point.workload.endorse);
+    let (controls, variants): (Vec<&Point>, Vec<&Point>) =
+        run.attestation.iter().partition(|point| point.workload.attest);
     table(variants.into_iter(), "rate against the control run", |workload, done| {
-        let plain = Workload { endorse: false, attest: true, ..workload.clone() };
+        let plain = Workload { attest: true, ..workload.clone() };
         let control = controls.iter().find(|point| point.workload == plain);
         match control.and_then(|point| point.done(done.kind)) {
             Some(control) => format!("{:.1} times", done.per_second / control.per_second),

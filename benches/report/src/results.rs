@@ -345,8 +345,6 @@ pub struct NetworkRun {
     pub records: Lists,
     /// News.
     pub news: News,
-    /// With another administration's signature on each transaction, beside the same without.
-    pub endorsement: Vec<Point>,
     /// While nodes sign what they computed, beside the same while they do not.
     pub attestation: Vec<Point>,
 }

@@ -8,13 +8,20 @@ use std::{
 use anyhow::Context;
 use serde::Deserialize;
 
-use crate::tables::{MISSING, Table};
+use crate::{
+    tables::{MISSING, Table},
+    targets::verdict,
+};
 
 /// Separator between a step's name and its budget.
 const BUDGET: &str = "/budget ";
 
 /// Prefixes of the steps that have their own row. The others appear only if they exceed their budget.
 const SHOWN: [&str; 3] = ["execution/", "proofs/", "signatures/verify"];
+
+/// Prefixes of the two steps that [`proving`] compares.
+const PROVING: [&str; 2] =
+    ["proofs/prove a transaction", "proofs/verify the proof of a transaction"];
 
 /// A step.
 #[derive(Clone, PartialEq, Debug)]
@@ -47,8 +54,9 @@ pub(crate) fn table(steps: &[Step]) -> String {
     if steps.is_empty() {
         return MISSING.into();
     }
+    let steps = steps.iter().filter(|step| !PROVING.iter().any(|it| step.name.starts_with(*it)));
     let (shown, others): (Vec<&Step>, Vec<&Step>) =
-        steps.iter().partition(|step| SHOWN.iter().any(|prefix| step.name.starts_with(*prefix)));
+        steps.partition(|step| SHOWN.iter().any(|prefix| step.name.starts_with(*prefix)));
     let median = |step: &Step| format!("{:.2}", step.median_ns / 1e3);
     let mut table = Table::new(&["step", "median, us", "budget"]);
     for step in shown {
@@ -67,6 +75,18 @@ pub(crate) fn table(steps: &[Step]) -> String {
     };
     table.row([format!("{} other steps", others.len()), exceeded.join("; "), budgets]);
     table.finish()
+}
+
+/// Returns a sentence that compares building a transaction's proof with verifying it.
+pub(crate) fn proving(steps: &[Step]) -> String {
+    let median_us =
+        |prefix| Some(steps.iter().find(|it| it.name.starts_with(prefix))?.median_ns / 1e3);
+    let [Some(build), Some(verify)] = PROVING.map(median_us) else { return MISSING.into() };
+    format!(
+        "Building the proof of a transaction takes {build:.0} us, and verifying it {verify:.0} us: {:.1} times ({}).",
+        build / verify,
+        verdict("at most 2", build <= 2.0 * verify),
+    )
 }
 
 /// `benchmark.json` of criterion, the part that is used.

@@ -4,16 +4,19 @@ use std::fmt::Display;
 
 use crate::{
     analytics::Analytics,
+    endorsement::Endorsement,
     etcd::Etcd,
     explorer::Explorer,
     growth,
     import::Imports,
+    lag::Lag,
     library::TrainingSets,
     links::SlowLinks,
     members::Members,
     overload::Overload,
     points,
     results::{Exchange, Failover, GrowthRun, Latency, Machine, NetworkRun},
+    scale::Scale,
     steps::{self, Step},
     targets::{verdict, whole},
 };
@@ -52,6 +55,12 @@ pub struct Results {
     pub etcd: Option<Etcd>,
     /// Networks with more members.
     pub members: Option<Members>,
+    /// Two signatures against one.
+    pub endorsement: Option<Endorsement>,
+    /// A follower that falls behind.
+    pub lag: Option<Lag>,
+    /// A node with many control results.
+    pub scale: Option<Scale>,
 }
 
 impl Results {
@@ -82,6 +91,10 @@ impl Results {
             "analytics" => or_missing(self.analytics.as_ref(), Analytics::table),
             "explorer" => or_missing(self.explorer.as_ref(), Explorer::table),
             "training-set" => or_missing(self.training_sets.as_ref(), TrainingSets::table),
+            "endorsement" => or_missing(self.endorsement.as_ref(), Endorsement::table),
+            "lag" => or_missing(self.lag.as_ref(), Lag::table),
+            "scale" => or_missing(self.scale.as_ref(), Scale::table),
+            "proving" => steps::proving(&self.steps),
             "steps" => steps::table(&self.steps),
             _ => return None,
         })
@@ -249,7 +262,7 @@ mod tests {
         for table in &tables {
             assert_eq!(table.lines().nth(1), Some(MISSING), "{table}");
         }
-        assert_eq!(tables.len(), 21, "a table is missing from the document");
+        assert_eq!(tables.len(), 25, "a table is missing from the document");
     }
 
     #[test]

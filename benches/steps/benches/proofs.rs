@@ -42,18 +42,24 @@ fn proofs(criterion: &mut Criterion) {
     let key = StateKey::new(AEO).component(HISTORY);
     let operator = Network::operator(RECORDS / 2);
     let key = key.and_then(|key| key.component(operator.as_bytes())).expect("a short key");
-    let executed = node.ledger.view().outcomes(RECORDS / 2_000, 0, 1).expect("a block");
+    let view = node.ledger.view();
+    let outcomes = (1..=version.version.block.height)
+        .flat_map(|height| view.outcomes(height, 0, 1_000).expect("a block"));
+    // In the order of their hashes, so that consecutive proofs share no part of the ledger.
+    let mut transactions: Vec<_> =
+        outcomes.map(|it| Question::Transaction(TransactionId(it.id))).collect();
+    transactions.sort_unstable();
     let trust = Trust::in_genesis(&network.genesis);
     let mut group = theme(criterion, "proofs");
-    for (what, question) in [
-        ("an operator", Question::Records(key)),
-        ("a transaction", Question::Transaction(TransactionId(executed[0].id))),
+    for (what, budget, questions) in [
+        ("an operator", "100 us", vec![Question::Records(key)]),
+        ("a transaction", "250 us", transactions),
     ] {
-        let questions = [question];
-        group.bench_function(step(&format!("prove {what}"), "100 us"), |b| {
-            b.iter(|| version.prove(&questions).expect("it is there").encode());
-        });
-        let bundle = version.prove(&questions).expect("it is there").encode();
+        let mut questions = questions.chunks(1).cycle();
+        let mut prove =
+            || version.prove(questions.next().expect("a question")).expect("it is there").encode();
+        let bundle = prove();
+        group.bench_function(step(&format!("prove {what}"), budget), |b| b.iter(&mut prove));
         let name = format!("verify the proof of {what}, {} bytes", bundle.len());
         group.bench_function(step(&name, "1000 us"), |b| {
             b.iter(|| {

@@ -1,0 +1,166 @@
+//! A node with ten years of control results, half of them its own and half a partner's.
+
+use std::{
+    fs,
+    io::Write,
+    path::PathBuf,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, ensure};
+use futures::future::try_join_all;
+use precinto_bench_report::scale::{Scale, ScaleRun};
+use precinto_client::{Client, Consistency, types::ScoreOptions};
+use precinto_cluster_tests::{Network, network_configs};
+use serde_json::{Value, value::RawValue};
+use tokio::time::sleep;
+
+use crate::{analytics, exchange, lists, process, say};
+
+/// The measured node, and its partner.
+const NODES: [u64; 2] = [1, 2];
+
+/// The members and nodes. The contracts and parameters are those of the development network.
+const MEMBERS: &str = r#"name = "scale"
+[[members]]
+id = "uy-dna"
+name = "Uruguay"
+country = "UY"
+[[members]]
+id = "br-rfb"
+name = "Brazil"
+country = "BR"
+[[nodes]]
+id = 1
+member = "uy-dna"
+role = "voter"
+p2p = "127.0.0.1:7701"
+api = "127.0.0.1:8701"
+[[nodes]]
+id = 2
+member = "br-rfb"
+role = "voter"
+p2p = "127.0.0.1:7702"
+api = "127.0.0.1:8702"
+"#;
+
+/// Longest wait for one condition.
+const PATIENCE: Duration = Duration::from_secs(3600);
+
+/// Measures a network with a tenth of the results, and then a network with all of them.
+pub(crate) async fn measure(results: usize) -> anyhow::Result<Scale> {
+    let scale = Scale { runs: [run(results / 20).await?, run(results / 2).await?] };
+    say(format_args!("{}", scale.table()))?;
+    Ok(scale)
+}
+
+/// Measures a network whose two members have `each` results.
+async fn run(each: usize) -> anyhow::Result<ScaleRun> {
+    let mut network = start().await?;
+    let (node, client) = (NODES[0], network.client(NODES[0]));
+    let directory = network.node(node).directory().to_owned();
+    let mut run = ScaleRun { results: 2 * each, ..ScaleRun::default() };
+    let list = network.root().join("list.csv");
+    fs::write(&list, lists::csv(1))?;
+    lists::seconds(lists::command(&network, &["aeo", "import"], Some(&list))).await?;
+
+    let samples = try_join_all(NODES.map(|node| sample(&network, node, each))).await?;
+    let read = |it: &PathBuf| fs::read_to_string(it.join("control-results.jsonl"));
+    let texts = samples.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+    let first: Value = serde_json::from_str(texts[1].lines().next().context("no result")?)?;
+    let reference = first["reference"].as_str().context("a result has no reference")?;
+    let declaration = fs::read_to_string(samples[0].join("declarations.jsonl"))?;
+    let declaration =
+        [RawValue::from_string(declaration.lines().next().context("no declaration")?.into())?];
+    samples.iter().try_for_each(fs::remove_dir_all)?;
+
+    let began = Instant::now();
+    let file = async |(node, text): (u64, &String)| {
+        exchange::file(&network.client(node), &text.lines().collect::<Vec<_>>()).await
+    };
+    try_join_all(NODES.into_iter().zip(&texts).map(file)).await?;
+    drop(texts);
+    run.filing_s =
+        until("all results are delivered", began, async || has_all(&client, each).await).await?;
+    (run.export_s, _) = process::watch(lists::command(&network, &lists::EXPORT, None)).await?;
+    say(format_args!("{run:.1?}"))?;
+    (run.training_s, run.training_bytes) =
+        process::watch(analytics::train_command(&network, node)).await?;
+
+    let mut backup = network.program().command(["node", "backup"]);
+    backup.arg(&directory).arg("--to").arg(network.root().join("backup"));
+    run.backup_s = lists::seconds(backup).await?;
+    say(format_args!("{run:.1?}"))?;
+
+    let activate = ["--account", "supervisor", "model", "activate", "risk/1"];
+    lists::seconds(lists::command(&network, &activate, None)).await?;
+    let counted =
+        async || Some(client.score(&declaration, &ScoreOptions::default()).await.ok()?.results);
+    until("the node scores", Instant::now(), async || counted().await.is_some()).await?;
+    let (before, pid) =
+        (counted().await, |it: &Network| it.node(node).pid().context("the node has ended"));
+    run.peak_bytes = process::peak_bytes(pid(&network)?)?;
+    network.terminate(node);
+    ensure!(network.ended(node).await.success(), "node {node} did not stop in order");
+    run.disk_bytes = process::bytes_below(&directory);
+    say(format_args!("{run:.1?}"))?;
+
+    let began = Instant::now();
+    network.boot(node);
+    (run.aeo_s, run.search_s, run.exchange_s, run.scoring_s) = tokio::try_join!(
+        until("an authorization is found", began, async || {
+            client.aeo_number("uy-dna", "LIST-0", Consistency::Linearizable).await.is_ok()
+        }),
+        until("a partner's result is found", began, async || {
+            client
+                .search(reference, 20)
+                .await
+                .is_ok_and(|it| !it.indexing && !it.records.is_empty())
+        }),
+        until("all deliveries are counted", began, async || has_all(&client, each).await),
+        until("the node scores", began, async || counted().await.is_some()),
+    )?;
+    run.peak_bytes = run.peak_bytes.max(process::peak_bytes(pid(&network)?)?);
+    say(format_args!("{run:.1?}"))?;
+    ensure!(counted().await == before, "the rates count other results than before the restart");
+    Ok(run)
+}
+
+async fn start() -> anyhow::Result<Network> {
+    let shipped = fs::read_to_string(network_configs().join("dev.toml"))?;
+    let contracts = shipped.find("\n[contracts.").context("dev.toml has no contracts")?;
+    let mut file = tempfile::Builder::new().suffix(".toml").tempfile()?;
+    write!(file, "{MEMBERS}{}", &shipped[contracts..])?;
+    let mut network = Network::make_of(&file.path().to_string_lossy()).await;
+    network.boot_all().await;
+    network.pool("control-result", &NODES).await;
+    Ok(network)
+}
+
+/// Generates the results of a node's member; returns their directory.
+async fn sample(network: &Network, node: u64, results: usize) -> anyhow::Result<PathBuf> {
+    let (member, directory) = (network.member(node), network.root().join(format!("sample-{node}")));
+    let options = format!(
+        "sample --images 0 --from 2016-01-01 --until 2026-01-01 --member {member} \
+         --control-results {results} --declarations {results}"
+    );
+    let mut sample = network.program().command(options.split(' '));
+    sample.arg(&directory);
+    lists::seconds(sample).await?;
+    Ok(directory)
+}
+
+/// Whether the node has delivered and received `each` results.
+async fn has_all(client: &Client, each: usize) -> bool {
+    let Ok(status) = client.exchange().await else { return false };
+    status.partners.iter().any(|it| [it.total.given, it.total.held] == [each as u64; 2])
+}
+
+/// Returns the seconds from `began` until a condition holds.
+async fn until(what: &str, began: Instant, holds: impl AsyncFn() -> bool) -> anyhow::Result<f64> {
+    while !holds().await {
+        ensure!(began.elapsed() < PATIENCE, "timed out waiting until {what}");
+        sleep(Duration::from_millis(100)).await;
+    }
+    Ok(began.elapsed().as_secs_f64())
+}

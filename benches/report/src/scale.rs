@@ -1,0 +1,102 @@
+//! A node with many control results, against a node with a tenth of them.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    tables::Table,
+    targets::{verdict, whole},
+};
+
+/// Target: the time for ten times the results, as a multiple.
+const MAX_GROWTH: f64 = 12.0;
+
+/// The results of `precinto-load scale`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Scale {
+    /// The small network and the large one.
+    pub runs: [ScaleRun; 2],
+}
+
+/// The measurements of one network. Times are in seconds.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct ScaleRun {
+    /// Control results of both members together.
+    pub results: usize,
+    /// Time until both nodes have all results.
+    pub filing_s: f64,
+    /// Time of `record find --export`.
+    pub export_s: f64,
+    /// Time of `model train`.
+    pub training_s: f64,
+    /// Peak memory of that command.
+    pub training_bytes: u64,
+    /// Time of `node backup`.
+    pub backup_s: f64,
+    /// Time from a start until the node responds to a query of an authorization.
+    pub aeo_s: f64,
+    /// The same for a search.
+    pub search_s: f64,
+    /// The same for the exchange status.
+    pub exchange_s: f64,
+    /// The same for a score.
+    pub scoring_s: f64,
+    /// Peak memory of the node, before or after the restart.
+    pub peak_bytes: u64,
+    /// Size of the node's directory.
+    pub disk_bytes: u64,
+}
+
+impl Scale {
+    /// Returns the results as a Markdown table.
+    pub fn table(&self) -> String {
+        let [small, large] = self.runs.each_ref().map(|it| whole(it.results as f64));
+        let mut table = Table::new(&["control results", &small, &large, "times", "target"]);
+        let mut row =
+            |what: &str, figure: fn(&ScaleRun) -> f64, limit: Option<f64>, is_time: bool| {
+                let [small, large] = self.runs.each_ref().map(figure);
+                let limit = limit.map(|it| verdict(&format!("under {}", whole(it)), large < it));
+                let growth = is_time.then(|| {
+                    verdict(&format!("at most {MAX_GROWTH} times"), large <= MAX_GROWTH * small)
+                });
+                let shown = |it: f64| if it < 100.0 { format!("{it:.1}") } else { whole(it) };
+                let targets: Vec<_> = limit.into_iter().chain(growth).collect();
+                let times = format!("{:.1}", large / small);
+                table.row([what.to_owned(), shown(small), shown(large), times, targets.join("; ")]);
+            };
+        row("peak memory of the node, MB", |it| it.peak_bytes as f64 / 1e6, Some(2_000.0), false);
+        row("node's directory, MB", |it| it.disk_bytes as f64 / 1e6, None, false);
+        row("filing and delivery, s", |it| it.filing_s, None, true);
+        row("export, s", |it| it.export_s, None, true);
+        row("training, s", |it| it.training_s, None, true);
+        row("peak memory of training, MB", |it| it.training_bytes as f64 / 1e6, None, false);
+        row("backup, s", |it| it.backup_s, None, true);
+        row("restart until AEO queries, s", |it| it.aeo_s, Some(30.0), true);
+        row("restart until search, s", |it| it.search_s, Some(120.0), true);
+        row("restart until exchange status, s", |it| it.exchange_s, Some(120.0), true);
+        row("restart until scoring, s", |it| it.scoring_s, Some(120.0), true);
+        table.finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_must_meet_both_its_limit_and_its_growth() {
+        let run = |aeo_s, scoring_s| ScaleRun { aeo_s, scoring_s, ..ScaleRun::default() };
+        let table = Scale { runs: [run(2.0, 11.0), run(25.0, 121.0)] }.table();
+        assert!(
+            table.contains(
+                "| 2.0 | 25.0 | 12.5 | under 30: reached; at most 12 times: **not reached** |"
+            ),
+            "{table}"
+        );
+        assert!(
+            table.contains(
+                "| 11.0 | 121 | 11.0 | under 120: **not reached**; at most 12 times: reached |"
+            ),
+            "{table}"
+        );
+    }
+}
