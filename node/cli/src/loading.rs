@@ -26,13 +26,11 @@ pub(crate) struct Index {
 }
 
 pub(crate) const CONTROL_RESULTS: Index =
-    Index { names: &["control-results"], label: "The node is loading its control results" };
-pub(crate) const DELIVERIES: Index =
-    Index { names: &["deliveries"], label: "The node is counting its records" };
+    Index { names: &["control-results"], label: "Loading control results" };
+pub(crate) const DELIVERIES: Index = Index { names: &["deliveries"], label: "Loading deliveries" };
 pub(crate) const OPERATORS: Index =
-    Index { names: &["register", "names"], label: "The node is loading its operators" };
-pub(crate) const SCANS: Index =
-    Index { names: &["scans"], label: "The node is loading its library" };
+    Index { names: &["register", "names"], label: "Loading operators" };
+pub(crate) const SCANS: Index = Index { names: &["scans"], label: "Loading scans" };
 
 impl Index {
     /// Awaits `work`, and shows the progress meanwhile if the node is loading this index.
@@ -92,7 +90,10 @@ impl Index {
             sleep(PAUSE).await;
             let Some((done, total)) = self.progress(client).await else { continue };
             if bar.is_none() && !stderr().is_terminal() {
-                output::notice(format_args!("{} ({done} of {total}); waiting", self.label));
+                output::notice(format_args!(
+                    "{} at the node ({done} of {total}); waiting",
+                    self.label
+                ));
             }
             bar.get_or_insert_with(|| Progress::new(self.label, None, true)).set(done, total);
         }

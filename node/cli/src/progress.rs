@@ -12,6 +12,7 @@ const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 const COUNT: &str = "{prefix} {pos} ({per_sec:0})";
 const BAR: &str = "{prefix} [{bar:24}] {pos}/{len} ({per_sec:0}, {eta} left)";
+const PLAIN_BAR: &str = "{prefix} [{bar:24}] {pos}/{len}";
 
 /// A progress line on standard error, cleared on drop. It is hidden if standard error is not a terminal.
 pub struct Progress {
@@ -41,14 +42,13 @@ impl Progress {
         self.bar.set_length(total as u64);
     }
 
-    /// Shows the progress of work that another process does, and may have begun earlier.
+    /// Shows the progress of the node's work. The node reports in large steps, which give no useful rate.
     pub fn set(&mut self, done: u64, total: u64) {
-        let is_new = self.bar.length().is_none() || done < self.bar.position();
-        self.expect(total as usize);
-        self.bar.set_position(done);
-        if is_new {
-            self.bar.reset_eta();
-        }
+        self.bar.set_style(style(PLAIN_BAR));
+        self.bar.update(|state| {
+            state.set_len(total);
+            state.set_pos(done);
+        });
     }
 
     /// Counts `more` items as done.

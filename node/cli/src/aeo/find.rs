@@ -44,6 +44,7 @@ impl Find {
         let request = || client.search_in_detail(&text, self.limit).received();
         let search = OPERATORS.when_complete(client, request, |it| it.matches.indexing).await?;
         let found = &search.matches;
+        let is_unknown = found.indexing && found.operators.is_empty();
         if json {
             output::json(&json!({
                 "operators": search.part("operators", |it| it.matches.operators.clone()),
@@ -51,7 +52,10 @@ impl Find {
                 "flaw": search.part("flaw", |it| it.flaw.clone()),
                 "more": found.more, "indexing": found.indexing,
             }));
-            return Ok(());
+            return if is_unknown { Err(still_indexing()) } else { Ok(()) };
+        }
+        if is_unknown {
+            return Err(still_indexing());
         }
         print_matches(&text, &found.operators);
         print_suggestions(&search);
@@ -70,6 +74,12 @@ impl Find {
         }
         Ok(())
     }
+}
+
+/// Returns the error of a search that cannot say that a name is unknown.
+fn still_indexing() -> anyhow::Error {
+    let hint = "try again, or specify the authorization number; a node needs a leader for its names (`precinto status`)";
+    Failure::retry("indexing", "the node is still indexing names", hint).into()
 }
 
 fn print_matches(text: &str, matches: &[OperatorHit]) {
@@ -197,8 +207,7 @@ async fn of_one_operator(
     if by_number {
         hits.retain(is_number);
     } else if found.indexing {
-        let hint = "try again in a moment, or specify the authorization number";
-        return Err(Failure::retry("indexing", "the node is still indexing names", hint).into());
+        return Err(still_indexing());
     }
     let mut operators = BTreeSet::new();
     for hit in &hits {

@@ -210,6 +210,7 @@ impl<T: Tracker> Follower<T> {
         if self.day.replace(Date::of_ms(now_ms)) != Some(Date::of_ms(now_ms)) {
             self.pass = Some(Pass::default());
         }
+        self.report_progress(exchange, &agreed)?;
         let due = self.due.iter().take_while(|(due_ms, _)| *due_ms <= now_ms).take(STEP);
         let due: Vec<_> = due.cloned().collect();
         let mut versions: BTreeMap<RecordType, Vec<_>> = BTreeMap::new();
