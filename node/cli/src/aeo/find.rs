@@ -44,7 +44,6 @@ impl Find {
         let request = || client.search_in_detail(&text, self.limit).received();
         let search = OPERATORS.when_complete(client, request, |it| it.matches.indexing).await?;
         let found = &search.matches;
-        let is_unknown = found.indexing && found.operators.is_empty();
         if json {
             output::json(&json!({
                 "operators": search.part("operators", |it| it.matches.operators.clone()),
@@ -52,9 +51,9 @@ impl Find {
                 "flaw": search.part("flaw", |it| it.flaw.clone()),
                 "more": found.more, "indexing": found.indexing,
             }));
-            return if is_unknown { Err(still_indexing()) } else { Ok(()) };
+            return Ok(());
         }
-        if is_unknown {
+        if found.indexing && found.operators.is_empty() {
             return Err(still_indexing());
         }
         print_matches(&text, &found.operators);
