@@ -17,6 +17,9 @@ const PATIENCE: Duration = Duration::from_secs(30 * 60);
 /// Pause before a request is repeated, and between two readings of the progress.
 const PAUSE: Duration = Duration::from_millis(500);
 
+/// Wait after which a log gets a notice. A terminal shows its bar at once.
+const NOTICE_AFTER: Duration = Duration::from_secs(10);
+
 /// The indexes that a command needs.
 #[derive(Clone, Copy)]
 pub(crate) struct Index {
@@ -86,6 +89,9 @@ impl Index {
 
     async fn show(self, client: &Client) -> Infallible {
         let mut bar: Option<Progress> = None;
+        if !stderr().is_terminal() {
+            sleep(NOTICE_AFTER).await;
+        }
         loop {
             sleep(PAUSE).await;
             let Some((done, total)) = self.progress(client).await else { continue };

@@ -15,6 +15,8 @@ from pathlib import Path
 ID = r"[0-9a-f]{16,}|whsec_\S+"
 # Text that depends on timing: the signatures that a node has collected, the leader, and the age of a block.
 TIMING = re.compile(r"members \([a-z, -]+\)|Signed by [a-z, -]+, as of|leader(?= +\d)|\([\w. ]+ ago\)")
+# A busy machine makes any command wait for an index.
+WAITING = re.compile(r"^Loading [a-z ]+ at the node \(\d+ of \d+\); waiting$", re.MULTILINE)
 PATIENCE_S = 120
 
 
@@ -26,7 +28,7 @@ def commands(page: str) -> list[tuple[str, str]]:
 
 
 def normal(text: str) -> str:
-    return " ".join(TIMING.sub("", text).split())
+    return " ".join(TIMING.sub("", WAITING.sub("", text)).split())
 
 
 def match(shown: str, output: str) -> dict[str, str] | None:
