@@ -91,6 +91,10 @@ story("a risk model is trained, compared, activated, used and retired", async ({
 
   await step("an analyst trains a model and compares it with another", async () => {
     await train("10", "2");
+    // A job has a low priority, so it gets a few percent of a core while other tests run.
+    await analyst.getByText(/^The last training (has finished|failed)/).waitFor({ timeout: 600_000 });
+    const { job } = await (await analyst.request.get("/v1/analytics/training")).json();
+    assert.deepEqual([job.status, job.error], ["done", undefined]);
     await analyst.getByRole("link", { name: "Compare it with another model" }).click();
     await analyst.getByLabel("Compared with").selectOption("demo/1");
     await analyst.getByRole("group", { name: "On random controls" }).getByRole("columnheader", { name }).waitFor();
