@@ -47,8 +47,12 @@ fn results(withheld: &[&str]) -> Share {
 
 /// Brazil's results that the node may train on.
 async fn usable(client: &Client) -> Vec<TrainingResult> {
-    let (mut all, mut query) =
-        (Vec::new(), ResultsQuery { member: Some("br-rfb".into()), ..Default::default() });
+    usable_as(client, false).await
+}
+
+async fn usable_as(client: &Client, outline: bool) -> Vec<TrainingResult> {
+    let mut query = ResultsQuery { member: Some("br-rfb".into()), outline, ..Default::default() };
+    let mut all = Vec::new();
     loop {
         let page = client.training_results(&query).await.unwrap();
         all.extend(page.results);
@@ -176,7 +180,9 @@ async fn each_result_counts_once(network: &Network) {
     let copy = Author::enrol(network, 2).await.call("control-results", "notarize", copy);
     assert_eq!(uruguay.submit(&copy, Some(WAIT)).await.unwrap().status.to_string(), "committed");
 
-    assert_eq!(usable(&network.node(1).client("analyst")).await.len(), brazils);
+    for outline in [false, true] {
+        assert_eq!(usable_as(&network.node(1).client("analyst"), outline).await.len(), brazils);
+    }
     let summary = eventually("complete counts", PATIENCE, async || {
         let summary = crate::searching::get(network, 1, "records/control-result/summary").await;
         for progress in summary["loading"].as_array().into_iter().flatten() {

@@ -6,7 +6,7 @@ use precinto_records::{Facts, RecordType};
 
 use crate::node::{
     cursor::RecordKey,
-    exchange::{Agreed, Basis, Exchange, vault_error},
+    exchange::{Agreed, Basis, Exchange},
 };
 
 /// Records that one page examines, usable or not.
@@ -55,13 +55,10 @@ fn usable(
     outline: bool,
 ) -> Result<Option<TrainingResult>, NodeError> {
     let Some(basis) = training_basis(exchange, agreed, &version)? else { return Ok(None) };
+    let Some(mut entry) = exchange.copy_of(&version)? else { return Ok(None) };
     let document = if outline {
-        if !exchange.vault.has(&version.commitment).map_err(vault_error)? {
-            return Ok(None);
-        }
         None
     } else {
-        let Some(mut entry) = exchange.copy_of(&version)? else { return Ok(None) };
         basis.restrict(&mut entry)?;
         Some(entry.text)
     };
