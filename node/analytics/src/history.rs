@@ -111,11 +111,10 @@ impl History {
     ) -> Vec<T> {
         let mut results: Vec<_> = results.collect();
         // The seed fixes the order of the floating-point sums, whatever the records' ids.
-        results.sort_by_key(|(_, it)| (it.consignment.day_ms, it.seed));
-        results.sort_by_key(|(_, it)| it.known_ms);
+        results.sort_by_cached_key(|(_, it)| (it.known_ms, it.consignment.day_ms, it.seed));
         let mut results = results.into_iter().peekable();
         let mut order: Vec<usize> = (0..cases.len()).collect();
-        order.sort_by_key(|at| cases[*at].day_ms);
+        order.sort_by_cached_key(|at| cases[*at].day_ms);
         let mut seen = Vec::with_capacity(cases.len());
         for day in order.chunk_by(|a, b| cases[*a].day_ms == cases[*b].day_ms) {
             let day_ms = cases[day[0]].day_ms;

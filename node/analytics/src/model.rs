@@ -119,11 +119,13 @@ impl Head {
             (0..FEATURES.len()).filter(|at| !matches!(FEATURES[*at].kind, Kind::Rate(..)));
         let falling = amounts.map(|at| (at, Constraint::Negative));
         let (features, constraints): (Vec<_>, Vec<_>) = rising.chain(falling).unzip();
-        let column = |at: &usize| {
-            let at = *at;
-            rows.iter().map(move |row| f64::from(row.features[at]))
-        };
-        let columns: Vec<f64> = features.iter().flat_map(column).collect();
+        // Row by row: the rows are scattered in memory, and a pass for each column would miss the cache for each value.
+        let mut columns = vec![0.0; features.len() * rows.len()];
+        for (at, row) in rows.iter().enumerate() {
+            for (column, feature) in features.iter().enumerate() {
+                columns[column * rows.len() + at] = f64::from(row.features[*feature]);
+            }
+        }
         let (labels, weights): (Vec<f64>, Vec<f64>) =
             rows.iter().map(|row| (f64::from(row.label), row.weight)).unzip();
         // A leaf needs about one expected finding, or a tenth of all if there are few.
@@ -136,6 +138,7 @@ impl Head {
             .set_learning_rate(parameters.learning_rate)
             .set_min_leaf_weight((rarer / 10.0).min(1.0) as f32)
             .set_monotone_constraints(Some(monotone))
+            .set_tiled_histograms(true)
             .set_parallel(false);
         let data = Matrix::new(&columns, rows.len(), features.len());
         let fitted = booster.fit(&data, &labels, &weights, None);
