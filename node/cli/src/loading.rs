@@ -20,20 +20,15 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// Wait after which a log gets a notice. A terminal shows its bar at once.
 const NOTICE_AFTER: Duration = Duration::from_secs(10);
 
-/// The indexes that a command needs.
+/// The indexes that a command needs: the node's name for each, and the label of its bar.
 #[derive(Clone, Copy)]
-pub(crate) struct Index {
-    /// The node's names for the indexes.
-    names: &'static [&'static str],
-    label: &'static str,
-}
+pub(crate) struct Index(&'static [(&'static str, &'static str)]);
 
-pub(crate) const CONTROL_RESULTS: Index =
-    Index { names: &["control-results"], label: "Loading control results" };
-pub(crate) const DELIVERIES: Index = Index { names: &["deliveries"], label: "Loading deliveries" };
+pub(crate) const CONTROL_RESULTS: Index = Index(&[("control-results", "Loading control results")]);
+pub(crate) const DELIVERIES: Index = Index(&[("deliveries", "Loading deliveries")]);
 pub(crate) const OPERATORS: Index =
-    Index { names: &["register", "names"], label: "Loading operators" };
-pub(crate) const SCANS: Index = Index { names: &["scans"], label: "Loading scans" };
+    Index(&[("register", "Loading operators"), ("names", "Loading names")]);
+pub(crate) const SCANS: Index = Index(&[("scans", "Loading scans")]);
 
 impl Index {
     /// Awaits `work`, and shows the progress meanwhile if the node is loading this index.
@@ -44,7 +39,7 @@ impl Index {
         }
     }
 
-    /// Repeats a request while it fails because the node is loading.
+    /// Repeats a query while it fails because the node is loading.
     pub(crate) async fn when_loaded<T, F: Future<Output = Result<T, ClientError>>>(
         self,
         client: &Client,
@@ -68,7 +63,8 @@ impl Index {
                 let outcome = request().await;
                 let code = outcome.as_ref().err().and_then(ClientError::code);
                 let is_due = code == Some("rates-loading")
-                    || ((code == Some("overloaded") || outcome.as_ref().is_ok_and(&is_partial))
+                    || ((matches!(code, Some("overloaded" | "request-timeout"))
+                        || outcome.as_ref().is_ok_and(&is_partial))
                         && (self.progress(client).await.is_some()
                             || std::mem::take(&mut has_spare)));
                 if !is_due || start.elapsed() > PATIENCE {
@@ -80,11 +76,12 @@ impl Index {
         self.shown(client, repeat).await
     }
 
-    /// Returns the examined records and their total. The request itself reports a node that does not respond.
-    async fn progress(self, client: &Client) -> Option<(u64, u64)> {
+    /// Returns the label, the examined records and their total. The request itself reports a node that does not respond.
+    async fn progress(self, client: &Client) -> Option<(&'static str, u64, u64)> {
         let loading = client.loading().await.ok()?;
-        let named = |name: &&str| loading.iter().find(|it| it.index == *name);
-        self.names.iter().find_map(named).map(|it| (it.done, it.total))
+        self.0.iter().find_map(|(name, label)| {
+            loading.iter().find(|it| it.index == *name).map(|it| (*label, it.done, it.total))
+        })
     }
 
     async fn show(self, client: &Client) -> Infallible {
@@ -94,14 +91,63 @@ impl Index {
         }
         loop {
             sleep(PAUSE).await;
-            let Some((done, total)) = self.progress(client).await else { continue };
+            let Some((label, done, total)) = self.progress(client).await else { continue };
             if bar.is_none() && !stderr().is_terminal() {
-                output::notice(format_args!(
-                    "{} at the node ({done} of {total}); waiting",
-                    self.label
-                ));
+                output::notice(format_args!("{label} at the node ({done} of {total}); waiting"));
             }
-            bar.get_or_insert_with(|| Progress::new(self.label, None, true)).set(done, total);
+            bar.get_or_insert_with(|| Progress::new(label, None, true)).set(label, done, total);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use precinto_client::Problem;
+    use serde_json::json;
+    use tokio::{
+        io::{AsyncReadExt, AsyncWriteExt},
+        net::TcpListener,
+    };
+
+    use super::*;
+
+    /// Returns the client of a node whose status says that it is loading one index.
+    async fn loading(index: &str) -> Client {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let status = json!({ "loading": [{ "index": index, "done": 1, "total": 9 }] });
+        let response = format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{status}");
+        tokio::spawn(async move {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                if stream.read(&mut [0; 4096]).await.is_ok() {
+                    let _ = stream.write_all(response.as_bytes()).await;
+                }
+            }
+        });
+        Client::new(&url, "token").unwrap()
+    }
+
+    /// Returns the last of the responses that a command requests. Those that are not `Ok` are error codes.
+    async fn last(index: &str, responses: &[Result<&'static str, &str>]) -> String {
+        let (client, responses) = (loading(index).await, RefCell::new(responses.iter()));
+        let request = || {
+            std::future::ready(responses.borrow_mut().next().unwrap().map_err(|code| {
+                let problem =
+                    json!({ "title": "", "status": 503, "detail": "", "code": code, "hint": "" });
+                ClientError::from(Box::<Problem>::new(serde_json::from_value(problem).unwrap()))
+            }))
+        };
+        let outcome = OPERATORS.when_complete(&client, request, |it| it.starts_with("part")).await;
+        outcome.map_or_else(|error| error.code().unwrap().into(), String::from)
+    }
+
+    #[tokio::test]
+    async fn a_query_is_repeated_only_while_its_own_index_is_loading() {
+        let responses = [Ok("part 1"), Ok("part 2"), Err("request-timeout"), Ok("whole")];
+        assert_eq!(last("names", &responses).await, "whole");
+        assert_eq!(last("scans", &responses).await, "part 2");
+        assert_eq!(last("names", &[Err("role-required")]).await, "role-required");
     }
 }

@@ -43,8 +43,9 @@ impl Progress {
     }
 
     /// Shows the progress of the node's work. The node reports in large steps, which give no useful rate.
-    pub fn set(&mut self, done: u64, total: u64) {
+    pub fn set(&mut self, what: &'static str, done: u64, total: u64) {
         self.bar.set_style(style(PLAIN_BAR));
+        self.bar.set_prefix(what);
         self.bar.update(|state| {
             state.set_len(total);
             state.set_pos(done);

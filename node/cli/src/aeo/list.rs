@@ -135,7 +135,8 @@ pub(super) async fn print_register(
     let last = loop {
         query.limit =
             Some(u32::try_from(limit.saturating_sub(found.len()).clamp(1, REGISTER_PAGE))?);
-        let page = OPERATORS.shown(client, client.aeo_register(&query).received()).await?;
+        let request = || client.aeo_register(&query).received();
+        let page = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
         let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
         if page.next.is_none() || found.len() >= limit {
             break page;

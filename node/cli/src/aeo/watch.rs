@@ -32,7 +32,8 @@ pub struct Changes {
 impl Changes {
     /// Lists the changes, and dismisses them if requested.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
-        let open = OPERATORS.shown(client, client.aeo_changes(self.limit).received()).await?;
+        let request = || client.aeo_changes(self.limit).received();
+        let open = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
         if json {
             output::json(&open)
         } else {
