@@ -200,7 +200,9 @@ fn follower(leader: u64) -> u64 {
 fn pace(workload: &Workload, time: Duration) -> Pace {
     match workload.arrival {
         Arrival::Closed => Pace::closed(time),
-        Arrival::Open { per_second } => Pace::open(per_second, time, workload.clients),
+        Arrival::Open { per_second } => {
+            Pace::open(per_second, time, workload.clients, Duration::ZERO)
+        }
     }
 }
 

@@ -39,6 +39,9 @@ const LOADS: [(usize, usize); 4] = [(1, 85), (1, 85), (1, 85), (100, 8)];
 /// Concurrent requests to each voter in the open loop: more than a node serves, fewer than its connections.
 const CONNECTIONS: usize = 1_500;
 
+/// Interval at which the due requests are sent. A generator that woke for each request would take that time from the nodes.
+const TICK: Duration = Duration::from_millis(10);
+
 /// How long a node may wait for a commit before it responds `pending`.
 const WAIT: Duration = Duration::from_secs(15);
 
@@ -81,7 +84,7 @@ async fn row(batch: usize, clients: usize, time: Duration) -> anyhow::Result<Ove
 
     let (bench, _) = warm_network(batch, clients).await?;
     let requests = sign(&bench, batch, count(peak)).await?;
-    let pace = || Pace::open(request_rate(peak), time, CONNECTIONS);
+    let pace = || Pace::open(request_rate(peak), time, CONNECTIONS, TICK);
     let log = send_all(&bench, requests, CONNECTIONS, time, pace).await?;
     Ok(log.summary(batch, peak, time))
 }

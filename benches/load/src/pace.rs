@@ -45,8 +45,8 @@ impl Pace {
         Pace::Requests(count.into())
     }
 
-    /// An open loop of so many requests per second, for so long.
-    pub(crate) fn open(per_second: f64, time: Duration, clients: usize) -> Pace {
+    /// An open loop of so many requests per second, for so long. The pacer sleeps for at least `tick` at a time.
+    pub(crate) fn open(per_second: f64, time: Duration, clients: usize, tick: Duration) -> Pace {
         let slots = Slots {
             began: Instant::now(),
             every: 1.0 / per_second,
@@ -57,7 +57,7 @@ impl Pace {
         let slots = Arc::new(slots);
         let pacer = slots.clone();
         // A thread of its own: the runtime's timers are exact to a millisecond only.
-        thread::spawn(move || pacer.release(clients));
+        thread::spawn(move || pacer.release(clients, tick));
         Pace::Open(slots)
     }
 
@@ -93,7 +93,7 @@ impl Slots {
     }
 
     /// Releases each slot when it is due, and one more for each client, which ends it.
-    fn release(self: Arc<Slots>, clients: usize) {
+    fn release(self: Arc<Slots>, clients: usize, tick: Duration) {
         for slot in 0..self.count {
             loop {
                 let wait = self.due(slot).saturating_duration_since(Instant::now());
@@ -103,7 +103,7 @@ impl Slots {
                 if Arc::strong_count(&self) == 1 {
                     return;
                 }
-                thread::sleep(wait.min(NAP));
+                thread::sleep(wait.min(NAP).max(tick));
             }
             self.free.add_permits(1);
         }
@@ -124,7 +124,7 @@ mod tests {
     #[tokio::test]
     async fn an_open_loop_has_all_its_turns_however_slow_its_client() {
         let began = Instant::now();
-        let pace = Pace::open(1_000.0, Duration::from_millis(50), 1);
+        let pace = Pace::open(1_000.0, Duration::from_millis(50), 1, Duration::ZERO);
         let mut due = Vec::new();
         while let Some(Turn::Due(at)) = pace.turn().await {
             if due.is_empty() {

@@ -108,6 +108,7 @@ pub use search::{
     OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline, TransactionPage,
 };
 pub use serve::{serve, serve_with};
+pub use shedding::pause_before_idle;
 pub use sso::{Sso, SsoError, SsoSettings};
 pub use state::ApiConfig;
 pub use submission::{Comparison, RecordVerdict, Submission};

@@ -6,6 +6,7 @@
 //! locking out the leader's own clients.
 
 use std::{
+    cell::Cell,
     collections::VecDeque,
     sync::{
         Mutex, PoisonError,
@@ -30,6 +31,22 @@ const OWN_SHARE: u64 = 4;
 
 /// Shortest interval between two privileged requests that pass in spite of overload.
 const EXEMPT_EVERY: Duration = Duration::from_secs(1);
+
+/// Pause of a thread that has refused one of very many writes. The admitted writes then wait for seconds anyway.
+const PAUSE: Duration = Duration::from_millis(25);
+
+thread_local! {
+    /// Whether this thread has refused a write since its last pause, because [`MAX_WRITES`] were in progress.
+    static IS_FLOODED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Returns the time for which a thread of the HTTP server must sleep before it waits for the next request.
+///
+/// In a flood of small writes, a thread that wakes for each request takes the processor and its caches from the
+/// transactions that were admitted. After a pause, the thread refuses many requests in one turn.
+pub fn pause_before_idle() -> Option<Duration> {
+    IS_FLOODED.take().then_some(PAUSE)
+}
 
 /// The recent past, from which admission is decided. Reads no clock.
 #[derive(Default)]
@@ -90,7 +107,13 @@ impl Shedder {
         let admits =
             history.admits(now, backlog, writes) || (is_privileged && history.exempts(now));
         drop(history);
-        (admits || is_stopped(&node.health())).then_some(admitted)
+        if admits || is_stopped(&node.health()) {
+            return Some(admitted);
+        }
+        if writes >= MAX_WRITES {
+            IS_FLOODED.set(true);
+        }
+        None
     }
 }
 

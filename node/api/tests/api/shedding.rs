@@ -1,9 +1,16 @@
 //! Load shedding of write requests.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{convert::Infallible, iter::repeat_with, net::SocketAddr, time::Duration};
 
-use axum::http::{StatusCode, header};
-use precinto_api::limits::{BACKLOG_FLOOR_FEW_WRITES, MAX_BODY_BYTES, MAX_WRITES};
+use axum::{
+    body::Body,
+    http::{Request, StatusCode, header},
+};
+use futures::{FutureExt, stream};
+use precinto_api::{
+    limits::{BACKLOG_FLOOR_FEW_WRITES, MAX_BODY_BYTES, MAX_WRITES},
+    pause_before_idle,
+};
 use precinto_client::{Client, types::BatchMode};
 use serde_json::json;
 use tokio::{
@@ -11,6 +18,7 @@ use tokio::{
     net::{TcpListener, TcpStream},
     time::sleep,
 };
+use tower::ServiceExt;
 
 use crate::support::{ADMIN, Api, OFFICER, api, transaction};
 
@@ -53,6 +61,27 @@ async fn an_overloaded_node_refuses_only_bulk_writes_and_recovers() {
     for _ in 0..=MAX_WRITES {
         assert_eq!(submit().await.status, StatusCode::ACCEPTED, "finished requests do not count");
     }
+}
+
+#[tokio::test]
+async fn a_thread_pauses_only_after_a_refusal_among_very_many_writes() {
+    let api = overloaded_api();
+    api.post(PATH, json!(7)).await.problem(503, "overloaded");
+    assert_eq!(pause_before_idle(), None, "a few large writes");
+
+    api.node.seen().backlog.unfinished = 0;
+    let unfinished_upload = || {
+        let body = Body::from_stream(stream::pending::<Result<Vec<u8>, Infallible>>());
+        let request =
+            Request::post(PATH).header(header::AUTHORIZATION, format!("Bearer {OFFICER}"));
+        Box::pin(api.router.clone().oneshot(request.body(body).unwrap()))
+    };
+    let mut uploads: Vec<_> = repeat_with(unfinished_upload).take(MAX_WRITES).collect();
+    assert!(uploads.iter_mut().all(|it| it.now_or_never().is_none()));
+    assert_eq!(pause_before_idle(), None, "no refusal");
+    api.post(PATH, json!(7)).await.problem(503, "overloaded");
+    assert!(pause_before_idle().is_some());
+    assert_eq!(pause_before_idle(), None, "one pause");
 }
 
 #[tokio::test]

@@ -52,6 +52,11 @@ impl Clients {
         let runtime = Builder::new_multi_thread()
             .worker_threads((cores + SPARE_THREADS).min(MAX_THREADS))
             .thread_name("clients")
+            .on_thread_park(|| {
+                if let Some(pause) = precinto_api::pause_before_idle() {
+                    thread::sleep(pause);
+                }
+            })
             .enable_all()
             .build()
             .context("failed to start the HTTP server's threads")?;
