@@ -58,6 +58,10 @@ run_stages() {
       status=1
     fi
   done
+  # Whoever sees only the end of a long log must still learn what failed.
+  for stage in "$@"; do
+    [ -e "$logs/$stage.passed" ] || tail -n 16 "$logs/$stage" | sed "/^\s*$/d; s/^/test: $stage: /"
+  done
   rm -r "$logs"
   return $status
 }
