@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::{job, output};
 
-/// Shortest pause between two reports to a node, apart from those of a start and an end.
+/// Shortest pause between two reports to a node that have the same total and percentage.
 const REPORT_EVERY: Duration = Duration::from_millis(200);
 
 const COUNT: &str = "{prefix} {pos} ({per_sec:0})";
@@ -17,7 +17,26 @@ const PLAIN_BAR: &str = "{prefix} [{bar:24}] {pos}/{len}";
 /// A progress line on standard error, cleared on drop. It is hidden if standard error is not a terminal.
 pub struct Progress {
     bar: ProgressBar,
-    reported: Instant,
+    reported: Option<Report>,
+}
+
+/// The state of a step at one time.
+#[derive(Clone, Copy)]
+struct Report {
+    at: Instant,
+    done: u64,
+    total: Option<u64>,
+}
+
+impl Report {
+    /// Returns whether the node must get this report after `last`. Time alone cannot decide that: the next report may
+    /// be many minutes away.
+    fn is_due(self, last: Report) -> bool {
+        let percent = |it: Report| it.total.map(|total| (it.done * 100 / total.max(1)).min(100));
+        self.total != last.total
+            || percent(self) != percent(last)
+            || self.at - last.at >= REPORT_EVERY
+    }
 }
 
 impl Progress {
@@ -26,11 +45,11 @@ impl Progress {
         let target =
             if shown { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         let bar = ProgressBar::with_draw_target(None, target).with_style(style(COUNT));
-        let mut progress = Progress { bar: bar.with_prefix(what), reported: Instant::now() };
+        let mut progress = Progress { bar: bar.with_prefix(what), reported: None };
         if let Some(total) = total {
             progress.expect(total);
         }
-        progress.report(true);
+        progress.report();
         progress
     }
 
@@ -55,26 +74,48 @@ impl Progress {
     /// Counts `more` items as done.
     pub fn add(&mut self, more: usize) {
         self.bar.inc(more as u64);
-        self.report(false);
+        self.report();
     }
 
     /// Writes a line of JSON if this process is a node's job. The node recognizes the steps of training by their labels.
-    fn report(&mut self, is_start: bool) {
+    fn report(&mut self) {
         if job::client().is_none() {
             return;
         }
         let (done, total) = (self.bar.position(), self.bar.length());
-        if is_start || Some(done) == total || self.reported.elapsed() >= REPORT_EVERY {
+        let report = Report { at: Instant::now(), done, total };
+        if self.reported.is_none_or(|last| report.is_due(last)) {
             // More records can arrive than were expected.
             let total = total.map(|it| it.max(done));
             let line =
                 json!({ "progress": { "label": self.bar.prefix(), "done": done, "total": total } });
             output::notice(format_args!("{line}"));
-            self.reported = Instant::now();
+            self.reported = Some(report);
         }
     }
 }
 
 fn style(template: &str) -> ProgressStyle {
     ProgressStyle::with_template(template).expect("the templates are valid").progress_chars("#.")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_quick_change_is_reported_unless_it_is_slight() {
+        let start = Instant::now();
+        let is_due = |(done, total), ms, next: (u64, Option<u64>)| {
+            let at = start + Duration::from_millis(ms);
+            Report { at, done: next.0, total: next.1 }.is_due(Report { at: start, done, total })
+        };
+        assert!(is_due((0, None), 1, (1, Some(12))), "the features took no time");
+        assert!(is_due((1, Some(12)), 1, (2, Some(12))), "a head took no time");
+        assert!(is_due((999, Some(1_000)), 1, (1_000, Some(1_000))), "the end");
+        assert!(!is_due((1, Some(1_000)), 199, (2, Some(1_000))));
+        assert!(is_due((1, Some(1_000)), 200, (2, Some(1_000))));
+        assert!(!is_due((1, None), 1, (500, None)));
+        assert!(!is_due((5, Some(0)), 1, (6, Some(0))), "more than expected");
+    }
 }
