@@ -13,7 +13,8 @@ import { createInterface } from "node:readline";
 import { parse, stringify } from "smol-toml";
 import { PROGRAM, TARGET } from "./program";
 
-const START_MS = 300_000;
+/** The samples take about two minutes of processor time, and other tests share the cores. */
+const START_MS = 900_000;
 const all = readdirSync("tests").filter((name) => name.endsWith(".test.ts"));
 const files = process.argv.length > 2 ? process.argv.slice(2) : all.map((name) => join("tests", name));
 

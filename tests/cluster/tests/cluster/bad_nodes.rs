@@ -12,8 +12,8 @@ use precinto_cluster_tests::{LEARNER, NODES, Network, VOTERS, eventually};
 use precinto_protocol::{cbor, genesis::Genesis};
 use precinto_storage::{ChannelDirectory, StorageIdentity};
 
-/// Includes the refused node's start, which may compile the contracts.
-const REFUSED_WITHIN: Duration = Duration::from_secs(90);
+/// Includes the refused node's start, which may compile the contracts: minutes on a busy machine.
+const REFUSED_WITHIN: Duration = Duration::from_secs(300);
 
 /// Starts a node, which must end by itself in good order, and gives all that it said.
 async fn refusal(network: &mut Network, id: u64) -> String {
