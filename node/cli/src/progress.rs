@@ -112,6 +112,7 @@ mod tests {
         };
         assert!(is_due((0, None), 1, (1, Some(12))), "the features took no time");
         assert!(is_due((1, Some(12)), 1, (2, Some(12))), "a head took no time");
+        assert!(is_due((0, Some(10)), 1, (0, Some(20))), "only the total changed");
         assert!(is_due((999, Some(1_000)), 1, (1_000, Some(1_000))), "the end");
         assert!(!is_due((1, Some(1_000)), 199, (2, Some(1_000))));
         assert!(is_due((1, Some(1_000)), 200, (2, Some(1_000))));
