@@ -27,7 +27,7 @@ fn releases() -> Vec<(String, Api)> {
         (name, text.lines().map(str::to_owned).collect())
     };
     let releases: Vec<_> = kits.filter(|it| it.join("expected.json").exists()).map(read).collect();
-    assert!(releases.len() >= 2, "the kits are not where this test looks");
+    assert!(releases.len() >= 3, "the kits are not where this test looks");
     releases
 }
 
