@@ -1,17 +1,14 @@
 //! Checks records, and holds those that are good.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, LazyLock},
-};
+use std::sync::{LazyLock, OnceLock};
 
 use jsonschema::{PatternOptions, Validator};
 use precinto_protocol::aeo::{Date, Scheme};
 use serde_json::Value;
 
 use crate::{
-    MAX_PROBLEMS, Problem, RecordType, Schema, Tables, codes::Coded, place::Place,
-    problem::Problems, reading, rules, tables::InForce, terms::HAPPENED, time, violation,
+    MAX_PROBLEMS, Problem, Schema, Tables, codes::Coded, place::Place, problem::Problems, reading,
+    rules, tables::InForce, terms::HAPPENED, time, violation,
 };
 
 /// A record that is valid under its schema and keeps the rules, or what was [shown](Record::shown) of one.
@@ -41,9 +38,8 @@ impl Record {
     }
 }
 
-/// Checks records. Making one compiles all schemas: keep it, and make others [`with`](Checker::with) other tables of it.
+/// Checks records against their schemas, the rules and the codes of tables.
 pub struct Checker {
-    schemas: Arc<BTreeMap<(RecordType, u32), Compiled>>,
     tables: Tables,
 }
 
@@ -54,6 +50,13 @@ struct Compiled {
 }
 
 impl Compiled {
+    /// Returns the compiled form of a schema. A process compiles each schema once, on first use.
+    fn of(schema: &Schema) -> &'static Compiled {
+        static ALL: [OnceLock<Compiled>; Schema::ALL.len()] =
+            [const { OnceLock::new() }; Schema::ALL.len()];
+        ALL[schema.index()].get_or_init(|| Compiled::new(schema.text))
+    }
+
     fn new(text: &str) -> Compiled {
         let schema = serde_json::from_str(text).expect("schemas are tested");
         Compiled { validator: compile(&schema), coded: Coded::of(&schema), schema }
@@ -92,19 +95,12 @@ pub fn read_declaration(text: &[u8]) -> Result<Value, Vec<Problem>> {
 impl Checker {
     /// A checker that knows the codes of these tables.
     pub fn new(tables: Tables) -> Self {
-        let compiled = |it: &Schema| ((it.record_type, it.version), Compiled::new(it.text));
-        Checker { schemas: Arc::new(Schema::ALL.iter().map(compiled).collect()), tables }
+        Checker { tables }
     }
 
     /// Returns the tables against which codes are checked.
     pub fn tables(&self) -> &Tables {
         &self.tables
-    }
-
-    /// The same with the codes of other tables.
-    #[must_use]
-    pub fn with(&self, tables: Tables) -> Self {
-        Checker { schemas: Arc::clone(&self.schemas), tables }
     }
 
     /// Reads a record that is to be valid under `schema`. `now_ms` is the present time, milliseconds
@@ -145,10 +141,9 @@ impl Checker {
         let mut problems = Problems::default();
         let value = reading::read(text, &mut problems);
         if let Some(value) = &value {
-            let compiled = &self.schemas[&(schema.record_type, schema.version)];
             let record = Place::root(value);
             let tables = self.tables.on(day(&record).unwrap_or(Date::of_ms(now_ms)));
-            compiled.check(value, &tables, &mut problems);
+            Compiled::of(schema).check(value, &tables, &mut problems);
             rules::check(schema.record_type, record, &tables, now_ms, normalize, &mut problems);
         }
         problems.or(Record { schema, value: value.unwrap_or_default() })
@@ -174,6 +169,7 @@ fn compile(schema: &Value) -> Validator {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::RecordType;
 
     #[test]
     fn a_damaged_identifier_is_valid_only_in_a_notarized_record() {

@@ -104,7 +104,12 @@ impl Schema {
         static HASHES: LazyLock<Vec<Hash>> = LazyLock::new(|| {
             Schema::ALL.iter().map(|schema| sha256(&[schema.text.as_bytes()])).collect()
         });
+        HASHES[self.index()]
+    }
+
+    /// Returns the schema's index in [`Schema::ALL`].
+    pub(crate) fn index(&self) -> usize {
         let is_it = |it: &Schema| (it.record_type, it.version) == (self.record_type, self.version);
-        HASHES[Schema::ALL.iter().position(is_it).expect("there are no others")]
+        Schema::ALL.iter().position(is_it).expect("there are no others")
     }
 }

@@ -78,8 +78,6 @@ pub(super) fn check(name: &str, password: &str) -> Result<(), AccountError> {
 pub(super) struct Hasher {
     at_once: Arc<Semaphore>,
     waiting: Arc<Semaphore>,
-    /// Checked for names that nobody has, so that they take as long as others.
-    decoy: String,
 }
 
 impl Hasher {
@@ -87,7 +85,6 @@ impl Hasher {
         Hasher {
             at_once: Arc::new(Semaphore::new(HASHES_AT_ONCE)),
             waiting: Arc::new(Semaphore::new(HASHES_WAITING)),
-            decoy: hash(&hex::encode(random_bytes::<16>())),
         }
     }
 
@@ -116,7 +113,7 @@ impl Place<'_> {
     /// Whether `password` is the one that was hashed. Takes as long if there is none.
     pub(super) async fn matches(self, password: Zeroizing<String>, stored: Option<String>) -> bool {
         let exists = stored.is_some();
-        let stored = stored.unwrap_or_else(|| self.hasher.decoy.clone());
+        let stored = stored.unwrap_or_else(decoy);
         self.run(move || verify(&password, &stored) && exists).await
     }
 
@@ -141,6 +138,12 @@ fn hash(password: &str) -> String {
     hashed.expect("length and salt are within Argon2's ranges").to_string()
 }
 
+/// Returns a hash whose salt and output are zero. It is checked for unknown accounts, so that they take as long as others.
+fn decoy() -> String {
+    let (salt, output) = ("A".repeat(22), "A".repeat(43));
+    format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p={LANES}${salt}${output}")
+}
+
 /// With the parameters that the stored hash names.
 fn verify(password: &str, stored: &str) -> bool {
     // No password has more; what is longer is not worth hashing.
@@ -163,6 +166,17 @@ mod tests {
         assert!(verify("correct horse battery", &one));
         assert!(!verify("correct horse batterz", &one));
         assert!(!verify("correct horse battery", "not a hash"));
+    }
+
+    #[test]
+    fn the_decoy_costs_as_much_as_a_real_hash() {
+        let lengths = |it: &str| it.split('$').map(str::len).collect::<Vec<_>>();
+        let (decoy, real) = (decoy(), hash("correct horse battery"));
+        assert_eq!(lengths(&decoy), lengths(&real));
+        assert!(decoy.split('$').take(4).eq(real.split('$').take(4)), "{decoy}");
+        // Any other error would return before the hash is computed.
+        let checked = argon2().verify_password(b"x", &PasswordHash::new(&decoy).unwrap());
+        assert_eq!(checked, Err(argon2::password_hash::Error::PasswordInvalid));
     }
 
     #[test]

@@ -40,6 +40,14 @@ fn good_examples_pass() {
     }
 }
 
+/// A process compiles a schema on first use, so no node's start would reveal a broken earlier version.
+#[test]
+fn every_version_of_a_schema_refuses_an_empty_record() {
+    for schema in Schema::ALL {
+        assert!(checker().check(schema, b"{}", now_ms()).is_err(), "{}", schema.name());
+    }
+}
+
 #[test]
 fn of_bad_examples_all_is_reported_and_nothing_else() {
     let checker = checker();

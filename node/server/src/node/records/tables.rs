@@ -145,7 +145,7 @@ impl Published {
             let versions = sources.iter().zip(&known.contents).rev();
             let tables = versions
                 .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
-            known.checker = Arc::new(known.checker.with(tables));
+            known.checker = Arc::new(Checker::new(tables));
             known.sources = sources;
         }
         Ok(())
