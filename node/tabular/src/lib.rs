@@ -80,13 +80,69 @@ pub fn read<S, E: From<Error>>(
     start: impl FnOnce(Head) -> Result<S, E>,
     mut row: impl FnMut(&mut S, Row) -> Result<(), E>,
 ) -> Result<S, E> {
-    let mut position = 0;
-    let row = |state: &mut S, found: Row| {
-        position += 1;
-        row(state, Row { position, ..found })
+    let (mut start, mut state, mut failure) = (Some(start), None, None);
+    let mut visit = |item| {
+        let done = match item {
+            Item::Head(head) => {
+                start.take().expect("a table has one head")(*head).map(|it| state = Some(it))
+            }
+            Item::Row(found) => row(state.as_mut().expect("the head comes first"), found),
+        };
+        done.map_err(|error| {
+            failure = Some(error);
+            Stop::Visitor
+        })
     };
-    match kind_of(&mut input)? {
-        Kind::Workbook(format) => workbook::read(input, format, options, &is_known, start, row),
+    match visit_table(&mut input, options, &is_known, &mut visit) {
+        Ok(()) => Ok(state.expect("every table has a head")),
+        Err(Stop::Reader(error)) => Err(error.into()),
+        Err(Stop::Visitor) => Err(failure.expect("the visitor stored its error")),
+    }
+}
+
+/// A file behind one type. The readers are then compiled once, in this crate, and not for each caller.
+trait Input: Read + Seek {}
+
+impl<T: Read + Seek> Input for T {}
+
+/// What [`visit_table`] passes to its visitor.
+enum Item {
+    Head(Box<Head>),
+    Row(Row),
+}
+
+/// Why [`visit_table`] ended early.
+enum Stop {
+    Reader(Error),
+    Visitor,
+}
+
+impl From<Error> for Stop {
+    fn from(error: Error) -> Stop {
+        Stop::Reader(error)
+    }
+}
+
+/// The body of [`read`], without its type parameters.
+fn visit_table(
+    mut input: &mut dyn Input,
+    options: &Options,
+    is_known: &dyn Fn(&str) -> bool,
+    visit: &mut dyn FnMut(Item) -> Result<(), Stop>,
+) -> Result<(), Stop> {
+    let mut position = 0;
+    // The visitor is the readers' state, so that only one closure holds it.
+    let start = move |head| {
+        let visit = visit;
+        visit(Item::Head(Box::new(head)))?;
+        Ok(visit)
+    };
+    let row = |visit: &mut &mut dyn FnMut(Item) -> Result<(), Stop>, found: Row| {
+        position += 1;
+        visit(Item::Row(Row { position, ..found }))
+    };
+    let visited = match kind_of(&mut input)? {
+        Kind::Workbook(format) => workbook::read(input, format, options, is_known, start, row),
         Kind::Xml(_) => Err(unsupported_xml().into()),
         Kind::OtherTable(error) => Err(error.into()),
         Kind::Text(marked) => {
@@ -94,12 +150,13 @@ pub fn read<S, E: From<Error>>(
             let start = |head| start(Head { encoding_guessed, ..head });
             let mut source = Source { input: &mut input, encoding };
             if json::begins(&mut source)? {
-                json::read(&mut source, &is_known, start, row)
+                json::read(&mut source, is_known, start, row)
             } else {
-                delimited::read(&mut source, options, &is_known, start, row)
+                delimited::read(&mut source, options, is_known, start, row)
             }
         }
-    }
+    };
+    visited.map(|_| ())
 }
 
 /// Passes the number and the cells of every line that has a value to `line`, and returns a [`Head`] without headings.
@@ -113,10 +170,20 @@ pub fn read_lines(
     mut input: impl Read + Seek,
     options: &Options,
     is_known: impl Fn(&str) -> bool,
-    line: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
+    mut line: impl FnMut(u64, Vec<Cell>) -> Result<(), Error>,
+) -> Result<Head, Error> {
+    visit_lines(&mut input, options, &is_known, &mut line)
+}
+
+/// The body of [`read_lines`], without its type parameters.
+fn visit_lines(
+    mut input: &mut dyn Input,
+    options: &Options,
+    is_known: &dyn Fn(&str) -> bool,
+    line: &mut dyn FnMut(u64, Vec<Cell>) -> Result<(), Error>,
 ) -> Result<Head, Error> {
     match kind_of(&mut input)? {
-        Kind::Workbook(format) => workbook::read_lines(input, format, options, &is_known, line),
+        Kind::Workbook(format) => workbook::read_lines(input, format, options, is_known, line),
         Kind::Xml(_) => Err(unsupported_xml()),
         Kind::OtherTable(error) => Err(error),
         Kind::Text(marked) => {

@@ -2,6 +2,7 @@
 //! in doubt, so the process ends at once; what was acknowledged is on disk.
 
 use std::{
+    any::Any,
     future::pending,
     mem,
     panic::{AssertUnwindSafe, catch_unwind, resume_unwind},
@@ -9,7 +10,7 @@ use std::{
     thread::{Builder, JoinHandle},
 };
 
-use futures::FutureExt;
+use futures::{FutureExt, future::BoxFuture};
 use tokio::task::spawn_blocking;
 use tracing::{Instrument, Span};
 
@@ -44,6 +45,11 @@ pub(super) fn spawn(name: &'static str, body: impl FnOnce() + Send + 'static) {
 /// Starts a task that the node cannot do without. Should it panic, the process ends, as with an
 /// owner thread: a node that silently no longer hears its peers is worse than none.
 pub(super) fn spawn_task(name: &'static str, body: impl Future<Output = ()> + Send + 'static) {
+    spawn_boxed_task(name, body.boxed());
+}
+
+/// The runtime's code is compiled once for each type of task, so all tasks have this one type.
+fn spawn_boxed_task(name: &'static str, body: BoxFuture<'static, ()>) {
     let task = async move {
         if AssertUnwindSafe(body).catch_unwind().await.is_err() {
             halt(&format!("the task {name} panicked"));
@@ -55,6 +61,14 @@ pub(super) fn spawn_task(name: &'static str, body: impl Future<Output = ()> + Se
 /// Does work that may block, for a task. When the node stops it may never begin: then this never ends either, and the
 /// task goes with all others.
 pub(super) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {
+    let done = blocking_boxed(Box::new(move || Box::new(work()))).await;
+    *done.downcast().expect("the result has the type that `work` returns")
+}
+
+/// The runtime's code is compiled once for each type of work and of result, so both are boxed.
+async fn blocking_boxed(
+    work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send>,
+) -> Box<dyn Any + Send> {
     match spawn_blocking(work).await {
         Ok(done) => done,
         Err(error) if error.is_cancelled() => pending().await,
