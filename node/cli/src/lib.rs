@@ -44,6 +44,7 @@ pub mod network;
 pub mod node;
 pub mod output;
 mod pages;
+pub mod program;
 pub mod progress;
 pub mod proof;
 pub mod proposal;

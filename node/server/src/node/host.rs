@@ -18,6 +18,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use futures::future::LocalBoxFuture;
 use futures::future::join_all;
 use precinto_api::{
     Accounts, Channels, FurtherChannels, Outbound, Pages, Router, Siblings, Sso, Tls, audit::Trail,
@@ -186,7 +187,18 @@ impl Host {
 
 /// Runs the node whose directory is `dir` until SIGINT or SIGTERM.
 /// `log_format` goes before the configuration's. `pages` are the explorer's files.
-pub async fn run(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> anyhow::Result<()> {
+///
+/// The future is boxed, so that the node's tasks are compiled in this crate and at its level of optimization, and not in
+/// the crate that polls the future.
+pub fn run(
+    dir: &Path,
+    log_format: Option<LogFormat>,
+    pages: Pages,
+) -> LocalBoxFuture<'_, anyhow::Result<()>> {
+    Box::pin(run_node(dir, log_format, pages))
+}
+
+async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> anyhow::Result<()> {
     let files = ChannelFiles::read(dir)?;
     let node = files.config.clone();
     // A node that nobody has registered is refused below, with what to do about it.

@@ -1,0 +1,45 @@
+//! The body of `main`.
+//!
+//! An optimized build compiles an `async fn` in the crate that polls it. This function is not `async`, so the commands are
+//! compiled in the library, and a new commit recompiles only the few lines of the binary.
+
+use std::process::ExitCode;
+
+use clap::{CommandFactory, FromArgMatches};
+use precinto_server::{decoding, node};
+use tokio::runtime;
+
+use crate::{Cli, exit, job};
+
+/// Threads for tasks: a node's work is done by its owner threads.
+const WORKER_THREADS: usize = 2;
+
+/// Runs the command that the process's arguments name. `version` is the text of `--version`.
+///
+/// # Panics
+/// If the system cannot start a thread.
+pub fn run(version: &'static str) -> ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|it| it == decoding::ARGUMENT) {
+        decoding::serve();
+    }
+    let matches = Cli::command().version(version).get_matches();
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    drop(matches);
+    let json = cli.json();
+    if let Err(error) = job::adopt() {
+        return exit::report(&error, json);
+    }
+    let runtime = runtime::Builder::new_multi_thread()
+        .worker_threads(WORKER_THREADS)
+        .enable_all()
+        .build()
+        .expect("a system that cannot start a thread cannot run anything");
+    let done = runtime.block_on(cli.run());
+    // A node's tasks end here and let go of its storage; its threads end after them.
+    drop(runtime);
+    node::join_all();
+    match done {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => exit::report(&error, json),
+    }
+}
