@@ -17,7 +17,8 @@ scripts/setup.sh python package
 if [ -z "$binary" ]; then
   scripts/build-contracts.sh
   scripts/build-explorer.sh
-  cargo build --release --locked --package precinto
+  # With the features of the whole workspace, so that `make bench` and `make run RELEASE=1` reuse this build.
+  cargo build --release --locked --workspace --bin precinto
   binary="$CARGO_TARGET_DIR/release/precinto"
 fi
 read -r name release _ <<<"$("$binary" --version)"
