@@ -12,7 +12,7 @@ if [ ! -x "$binary" ]; then
 fi
 
 venv="$(scripts/python.sh --venv | tail -n 1)"
-export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/compat-modules"
+export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/test-modules"
 
 status=0
 # Without any kit, the unexpanded pattern fails both checks.

@@ -18,6 +18,6 @@ if [ ! -x "$new" ]; then
 fi
 
 venv="$(scripts/python.sh --venv | tail -n 1)"
-export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/compat-modules"
+export PYTHONDONTWRITEBYTECODE=1 COMPAT_MODULES="$CARGO_TARGET_DIR/test-modules"
 export COMPAT_PATIENCE_S="${COMPAT_PATIENCE_S:-180}"
 exec "$venv/bin/python" tests/compat/rolling.py tests/compat/8103445 "$old" "$new" "$CARGO_TARGET_DIR/contracts"

@@ -9,7 +9,10 @@ use anyhow::{Context, bail};
 use precinto_admin::setup::init::{self, local_nodes, node_dir};
 use precinto_client::Client;
 use precinto_protocol::{genesis::Genesis, records::model, registry::Node};
-use precinto_server::genesis::{GENESIS_FILE, read_genesis};
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    node::boot::module_directory,
+};
 use precinto_vm::{Engine, ModuleCache};
 use tokio::{
     process::{Child, Command},
@@ -71,7 +74,7 @@ pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
 /// Compiles the contracts once for all nodes. Each would do it when it first starts, which takes many seconds of
 /// every processor.
 fn share_compiled_contracts(dir: &Path, nodes: &[Node]) -> anyhow::Result<()> {
-    let modules = ModuleCache::open(Arc::new(Engine::new()?), &dir.join("modules"))?;
+    let modules = ModuleCache::open(Arc::new(Engine::new()?), &module_directory(dir))?;
     for contract in fs::read_dir(dir.join("code"))? {
         modules.load(&fs::read(contract?.path())?)?;
     }

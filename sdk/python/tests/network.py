@@ -21,6 +21,9 @@ PROGRAM = TARGET / "debug" / "precinto"
 CONTRACTS = TARGET / "contracts"
 READY_SECONDS = 180.0
 
+# Compiling the contracts takes a process many seconds, so all nodes and audits of all tests share the result.
+SHARED_MODULES = Path(os.environ.setdefault("PRECINTO_TEST_MODULES", str(TARGET / "test-modules")))
+
 NODES = {"uy-dna": 1, "br-rfb": 2, "pe-sunat": 3, "cl-sna": 4}
 """Nodes by member, as in network-configs/dev.toml; the last is a learner."""
 
@@ -30,11 +33,12 @@ _COUNT = itertools.count(1)
 
 def eventually(what: str, condition: Callable[[], T | None], seconds: float = 180.0) -> T:
     """What a condition gives, once it gives anything."""
-    until = time.monotonic() + seconds
+    until, pause = time.monotonic() + seconds, 0.02
     while not (found := condition()):
         if time.monotonic() > until:
             pytest.fail(f"not within {seconds} s: {what}")
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(pause * 1.25, 0.2)
     return found
 
 
@@ -61,11 +65,10 @@ class Network:
         init += ["--config", config, "--contracts", CONTRACTS]
         made = subprocess.run(init, capture_output=True, text=True, check=False)
         assert made.returncode == 0, made.stderr
-        # It takes a node seconds of processor time to compile the contracts: all of all tests do it once.
-        shared = TARGET / "test-modules"
-        shared.mkdir(exist_ok=True)
+        # A release build, as in a benchmark, ignores the variable.
+        SHARED_MODULES.mkdir(exist_ok=True)
         for place in (self.directory / "nodes").iterdir():
-            (place / "data/modules").symlink_to(shared)
+            (place / "data/modules").symlink_to(SHARED_MODULES)
 
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         """Runs a command of the program in this network."""

@@ -46,6 +46,15 @@ impl CodeSource for CodeDirectory {
     }
 }
 
+/// Returns the directory of the compiled contracts below `data`.
+///
+/// A development build takes it from `PRECINTO_TEST_MODULES` instead, if that is set, so that the nodes and audits of all
+/// tests compile each contract once.
+pub fn module_directory(data: &Path) -> PathBuf {
+    let shared = std::env::var_os("PRECINTO_TEST_MODULES").filter(|_| cfg!(debug_assertions));
+    shared.map_or_else(|| data.join("modules"), PathBuf::from)
+}
+
 /// Contracts come from `code`; compiled ones are kept in `data`; `runtime` is one of [`Runtime`]'s
 /// constructors. Beside what execution needs, the engine's fingerprint, for the hello.
 pub fn tools(
@@ -55,7 +64,7 @@ pub fn tools(
 ) -> anyhow::Result<(Tools, Hash)> {
     let engine = Arc::new(Engine::new()?);
     let fingerprint = engine.fingerprint();
-    let modules = ModuleCache::open(engine, &data.join("modules"))?;
+    let modules = ModuleCache::open(engine, &module_directory(data))?;
     let runtime = Arc::new(runtime(modules, code));
     Ok((Tools { runtime, keys: Arc::new(KeyCache::new()) }, fingerprint))
 }
