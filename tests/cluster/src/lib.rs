@@ -25,6 +25,7 @@
 mod agreement;
 pub mod audit;
 mod author;
+mod files;
 mod load;
 mod metrics;
 mod network;
@@ -36,9 +37,10 @@ mod wait;
 
 pub use agreement::terms;
 pub use author::{Author, Operator, now_ms};
+pub use files::files_with;
 pub use load::{Acknowledged, Load, longest_pause};
 pub use metrics::Figures;
-pub use network::{LEARNER, MAX_NETWORKS, NODES, Network, VOTERS, share_compiled_contracts};
+pub use network::{LEARNER, MAX_NETWORKS, NODES, Network, VOTERS};
 pub use node::{Node, can_make_small_disks};
 pub use program::{Program, built, contracts, network_configs};
 pub use skip::skip;

@@ -3,7 +3,7 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
 };
@@ -33,6 +33,13 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// test waits for something else. Shorter than the expiry of an [`Author`]'s transactions.
 const COMMITTED_WITHIN: Duration = Duration::from_secs(240);
 
+/// Commits at full speed beyond those that a test waits for, so that the test's next fault meets transactions in flight.
+const OVERRUN: usize = 20;
+
+/// Pause of a writer after each further commit. At full speed, the writers would take both cores while a test waits for
+/// something else.
+const IDLE_PAUSE: Duration = Duration::from_millis(200);
+
 /// A transaction that a node said is committed.
 #[derive(Clone, Copy, Debug)]
 pub struct Acknowledged {
@@ -44,10 +51,13 @@ pub struct Acknowledged {
     pub at: Instant,
 }
 
-/// Writers that submit one transaction after the other, each until it is committed.
+/// Writers that submit one transaction after the other, each until it is committed. They run at full speed during
+/// [`Load::goes_on`] and shortly after, and slowly at other times.
 #[derive(Debug)]
 pub struct Load {
     stop: Arc<AtomicBool>,
+    /// The number of commits up to which the writers run at full speed.
+    wanted: Arc<AtomicUsize>,
     acknowledged: watch::Receiver<usize>,
     writers: Vec<JoinHandle<Vec<Acknowledged>>>,
 }
@@ -55,24 +65,21 @@ pub struct Load {
 impl Load {
     /// Starts one writer per client.
     pub fn start(author: Author, clients: Vec<Client>) -> Load {
-        Self::start_paced(author, clients, Duration::ZERO)
-    }
-
-    /// Starts one writer per client, which pauses after each commit. This keeps the ledger of a long test short.
-    pub fn start_paced(author: Author, clients: Vec<Client>, pause: Duration) -> Load {
         let (author, stop) = (Arc::new(author), Arc::new(AtomicBool::new(false)));
         let (count, acknowledged) = watch::channel(0);
+        let wanted = Arc::new(AtomicUsize::new(OVERRUN));
         let start = |(number, client)| {
             let writer = Writer { author: author.clone(), client, number, count: count.clone() };
-            tokio::spawn(writer.run(stop.clone(), pause))
+            tokio::spawn(writer.run(stop.clone(), wanted.clone()))
         };
         let writers = clients.into_iter().enumerate().map(start).collect();
-        Load { stop, acknowledged, writers }
+        Load { stop, wanted, acknowledged, writers }
     }
 
     /// Waits until `more` further transactions are acknowledged.
     pub async fn goes_on(&mut self, more: usize) {
         let enough = *self.acknowledged.borrow() + more;
+        self.wanted.store(enough + OVERRUN, Ordering::Relaxed);
         let reached = self.acknowledged.wait_for(|count| *count >= enough);
         let reached = timeout(PATIENCE, reached).await;
         let reached = reached.unwrap_or_else(|_| panic!("no {more} commits in {PATIENCE:?}"));
@@ -99,7 +106,7 @@ struct Writer {
 }
 
 impl Writer {
-    async fn run(self, stop: Arc<AtomicBool>, pause: Duration) -> Vec<Acknowledged> {
+    async fn run(self, stop: Arc<AtomicBool>, wanted: Arc<AtomicUsize>) -> Vec<Acknowledged> {
         let (mut done, mut contract_version) = (Vec::new(), 1);
         while !stop.load(Ordering::Relaxed) {
             let identifier = format!("W{}N{}", self.number, done.len());
@@ -113,8 +120,8 @@ impl Writer {
             };
             done.push(Acknowledged { id: transaction.id(), height, at: Instant::now() });
             self.count.send_modify(|count| *count += 1);
-            if !pause.is_zero() {
-                sleep(pause).await;
+            if *self.count.borrow() >= wanted.load(Ordering::Relaxed) {
+                sleep(IDLE_PAUSE).await;
             }
         }
         done

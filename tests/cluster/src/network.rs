@@ -19,7 +19,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::{
     node::Node,
-    program::{Program, build_directory, contracts, network_configs},
+    program::{Program, contracts, network_configs, shared_modules},
     wait::eventually,
 };
 
@@ -68,7 +68,16 @@ impl Network {
         Self::start_with(&[]).await
     }
 
-    /// The same, with variables in the environment of every node.
+    /// Starts the development network without its learner, which saves a quarter of the processor time. A proof then needs
+    /// all three voters.
+    pub async fn start_voters() -> Network {
+        let mut network = Self::make().await;
+        network.nodes.remove(&LEARNER);
+        network.boot_all().await;
+        network
+    }
+
+    /// Starts the development network with variables in the environment of every node.
     pub async fn start_with(environment: &[(&str, &str)]) -> Network {
         let mut network = Self::make().await;
         network.set_environment(environment);
@@ -249,6 +258,9 @@ impl Network {
 
     /// Takes in the node in `directory`; not started.
     pub fn adopt(&mut self, id: u64, directory: PathBuf) {
+        if !directory.join("data/modules").exists() {
+            share_compiled_contracts(&directory);
+        }
         self.nodes.insert(id, Node::new(directory));
     }
 
@@ -429,10 +441,9 @@ fn own_address() -> Ipv4Addr {
     Ipv4Addr::new(127, high, low, NEXT.fetch_add(1, Ordering::Relaxed))
 }
 
-/// Lets all nodes of all tests compile each contract once: it takes a node some seconds of processor time, and with
-/// hundreds of nodes most of a test run. `directory` is that of a node or an audit that has not run yet.
-pub fn share_compiled_contracts(directory: &Path) {
-    let shared = build_directory().join("test-modules");
+/// Links a node that has not run yet to the shared compiled contracts.
+fn share_compiled_contracts(directory: &Path) {
+    let shared = shared_modules();
     std::fs::create_dir_all(&shared).expect("the build's directory can be written");
     std::fs::create_dir_all(directory.join("data")).expect("the directory is ours");
     symlink(&shared, directory.join("data/modules")).expect("a new node has compiled nothing");

@@ -12,7 +12,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
     metrics::Figures,
-    program::Program,
+    program::{Program, SHARED_MODULES},
     wait::{PATIENCE, eventually},
 };
 
@@ -145,6 +145,8 @@ impl Node {
         };
         let process = command
             .arg(&self.directory)
+            // A node finds its compiled contracts as in production; `Network` links that directory to the shared one.
+            .env_remove(SHARED_MODULES)
             .env(CLOCK_SHIFT, self.clock_shift_file())
             .envs(environment.iter().cloned())
             .stdout(log.try_clone().expect("a file can be shared"))

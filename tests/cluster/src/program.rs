@@ -20,6 +20,9 @@ static CHOSEN_NETWORK_CONFIGS: OnceLock<PathBuf> = OnceLock::new();
 /// The networks that ship.
 const NETWORK_CONFIGS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../network-configs");
 
+/// The variable from which a development build takes its directory of compiled contracts.
+pub(crate) const SHARED_MODULES: &str = "PRECINTO_TEST_MODULES";
+
 /// The built `precinto`.
 #[derive(Debug)]
 pub struct Program {
@@ -87,6 +90,7 @@ impl Program {
             }
         };
         command.args(args).env("NO_COLOR", "1").env_remove("PRECINTO_DIR");
+        command.env(SHARED_MODULES, shared_modules());
         command
     }
 }
@@ -125,8 +129,13 @@ pub fn contracts() -> PathBuf {
     contracts
 }
 
+/// Returns the directory of the compiled contracts that all tests share. Compiling them takes a process many seconds.
+pub(crate) fn shared_modules() -> PathBuf {
+    build_directory().with_file_name("test-modules")
+}
+
 /// `target/debug`: programs are in it, tests in its `deps`.
-pub(crate) fn build_directory() -> PathBuf {
+fn build_directory() -> PathBuf {
     let own = std::env::current_exe().expect("a running program has a path");
     let directory = own.parent().expect("a program is in a directory");
     let build = if directory.ends_with("deps") { directory.parent() } else { Some(directory) };

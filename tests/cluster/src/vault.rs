@@ -5,6 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use memchr::memmem;
 use rocksdb::{DB, IteratorMode, Options};
 
 /// Byte strings that betray a record: its wrapped key, and the end that all its search tokens share.
@@ -32,7 +33,7 @@ impl Traces {
     pub fn found_in(&self) -> Vec<PathBuf> {
         let has_trace = |file: &PathBuf| {
             let content = fs::read(file).unwrap_or_default();
-            self.needles.iter().any(|needle| content.windows(needle.len()).any(|it| it == needle))
+            self.needles.iter().any(|needle| memmem::find(&content, needle).is_some())
         };
         database_files(&self.vault).into_iter().filter(has_trace).collect()
     }

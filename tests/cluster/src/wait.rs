@@ -10,8 +10,10 @@ pub const PATIENCE: Duration = Duration::from_secs(120);
 /// How long a request waits for its commit: the longest `timeout_ms` that the API accepts.
 pub const WAIT: Duration = Duration::from_secs(30);
 
-/// Pause between two looks: short against anything a test waits for.
-const PAUSE: Duration = Duration::from_millis(20);
+/// The first pause between two probes. Later pauses grow, because a probe takes processor time from the nodes.
+const FIRST_PAUSE: Duration = Duration::from_millis(20);
+
+const LONGEST_PAUSE: Duration = Duration::from_millis(200);
 
 /// Asks `probe` until it answers; panics with `what` when it has not within `within`.
 pub async fn eventually<T>(
@@ -20,11 +22,13 @@ pub async fn eventually<T>(
     mut probe: impl AsyncFnMut() -> Option<T>,
 ) -> T {
     let deadline = Instant::now() + within;
+    let mut pause = FIRST_PAUSE;
     loop {
         if let Some(found) = probe().await {
             return found;
         }
         assert!(Instant::now() < deadline, "not within {within:?}: {what}");
-        sleep(PAUSE).await;
+        sleep(pause).await;
+        pause = LONGEST_PAUSE.min(pause * 5 / 4);
     }
 }

@@ -7,9 +7,7 @@ use std::{
 };
 
 use precinto_client::Client;
-use precinto_cluster_tests::{
-    Author, LEARNER, Load, Network, PATIENCE, VOTERS, eventually, share_compiled_contracts,
-};
+use precinto_cluster_tests::{Author, LEARNER, Load, Network, PATIENCE, VOTERS, eventually};
 use precinto_protocol::{
     block::{Block, BlockPlace, BlockRange},
     cbor,
@@ -242,8 +240,6 @@ async fn an_altered_block_is_found_and_named() {
         }
     });
     let url = lying.await.url;
-    // The audit must end before the empty block that follows an idle minute.
-    share_compiled_contracts(&network.root().join("lying"));
     let height = network.status(LEARNER).await.as_of.height;
     let audited = output(audit(&network, LEARNER, &url, "lying")).await;
     let found = summary(&audited);

@@ -36,11 +36,24 @@ fn with_broken_signature(transaction: &Transaction) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn each_bad_transaction_is_refused_with_its_code_and_leaves_nothing() {
+async fn bad_and_repeated_transactions_change_nothing() {
     let network = Network::start().await;
-    let client = network.client(1);
     let author = Author::enrol(&network, 1).await;
-    let before = audit::assert_agreement(&network, &NODES).await;
+    // This part needs a network in which nobody else writes.
+    each_bad_transaction_is_refused_with_its_code_and_leaves_nothing(&network, &author).await;
+    tokio::join!(
+        a_repetition_after_the_expiry_is_answered_with_what_became_of_it(&network, &author),
+        a_revoked_key_signs_no_more(&network),
+        a_repetition_is_the_same_transaction_and_nobody_burns_anothers(&network, &author)
+    );
+}
+
+async fn each_bad_transaction_is_refused_with_its_code_and_leaves_nothing(
+    network: &Network,
+    author: &Author,
+) {
+    let client = network.client(1);
+    let before = audit::assert_agreement(network, &NODES).await;
     let channel = network.status(1).await.channel;
     let call = || author.certification(&author.operator("X1"));
     let sign = |call: NewCall| author.signer.sign(call).encode();
@@ -76,7 +89,7 @@ async fn each_bad_transaction_is_refused_with_its_code_and_leaves_nothing() {
     let body = vec![0; MAX_BODY_BYTES + 1];
     assert_refused(&client, body, "body-too-large").await;
 
-    let after = audit::assert_agreement(&network, &NODES).await;
+    let after = audit::assert_agreement(network, &NODES).await;
     let blocks = audit::blocks(&client, before + 1, after).await;
     assert!(blocks.iter().all(|block| block.transactions.is_empty()), "{blocks:?}");
 
@@ -89,10 +102,10 @@ async fn each_bad_transaction_is_refused_with_its_code_and_leaves_nothing() {
 
 /// A client that heard nothing asks again after the expiry: it must not be told that nothing
 /// happened.
-#[tokio::test]
-async fn a_repetition_after_the_expiry_is_answered_with_what_became_of_it() {
-    let network = Network::start().await;
-    let author = Author::enrol(&network, 1).await;
+async fn a_repetition_after_the_expiry_is_answered_with_what_became_of_it(
+    network: &Network,
+    author: &Author,
+) {
     let call = author.certification(&author.operator("E1"));
     // Long enough for a commit that meets an election.
     let expires_ms = now_ms() + 15_000;
@@ -111,13 +124,11 @@ async fn a_repetition_after_the_expiry_is_answered_with_what_became_of_it() {
     }
 }
 
-#[tokio::test]
-async fn a_revoked_key_signs_no_more() {
-    let network = Network::start().await;
-    let author = Author::enrol(&network, 1).await;
+async fn a_revoked_key_signs_no_more(network: &Network) {
+    let author = Author::enrol(network, 3).await;
     let last = author.certify("Z1");
     let committed = network.client(1).submit(&last, Some(WAIT)).await.unwrap();
-    author.revoke(&network).await;
+    author.revoke(network).await;
     for id in NODES {
         let client = network.client(id);
         assert_refused(&client, author.certify("Z2").encode(), "identity-revoked").await;
@@ -127,11 +138,11 @@ async fn a_revoked_key_signs_no_more() {
     }
 }
 
-#[tokio::test]
-async fn a_repetition_is_the_same_transaction_and_nobody_burns_anothers() {
-    let network = Network::start().await;
-    let author = Author::enrol(&network, 1).await;
-    let other = Author::enrol(&network, 2).await;
+async fn a_repetition_is_the_same_transaction_and_nobody_burns_anothers(
+    network: &Network,
+    author: &Author,
+) {
+    let other = Author::enrol(network, 2).await;
     let operator = author.operator("Y1");
     let call = author.certification(&operator);
     let mine = author.signer.sign(call.clone());

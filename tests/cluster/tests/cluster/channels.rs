@@ -1,15 +1,12 @@
 //! A channel of two members beside `main`.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::{fs, path::PathBuf};
 
 use precinto_client::{
     Client,
     types::{BatchMode, NewAgreement, RecordFilter, Share},
 };
-use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually, terms};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually, files_with, terms};
 use precinto_protocol::hash::Hash;
 use serde_json::{Value, value::RawValue};
 
@@ -89,27 +86,6 @@ async fn ready(network: &Network, nodes: &[u64]) {
         let ready = async || client.readiness().await.is_ok_and(|it| it.ready).then_some(());
         eventually(&format!("{NAME} at node {node} is ready"), PATIENCE, ready).await;
     }
-}
-
-/// Large files that are the same at every node: zeros, and compiled contracts.
-const SKIPPED: [&str; 2] = ["ballast", "modules"];
-
-/// Files below `directory` in which one of these is.
-fn files_with(directory: &Path, traces: &[&[u8]]) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(directory).unwrap() {
-        let path = entry.unwrap().path();
-        if SKIPPED.iter().any(|name| path.ends_with(name)) {
-            continue;
-        }
-        if path.is_dir() {
-            found.extend(files_with(&path, traces));
-        } else if let Ok(bytes) = fs::read(&path) {
-            let within = |trace: &&[u8]| bytes.windows(trace.len()).any(|it| it == *trace);
-            found.extend(traces.iter().any(within).then_some(path));
-        }
-    }
-    found
 }
 
 /// Brazil gets Uruguay's findings in the channel.

@@ -37,7 +37,7 @@ fn write_model(directory: &Path, engine: &str, weight: u8, record: &Value) {
 
 #[tokio::test]
 async fn a_classifier_is_registered_shown_and_traced() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     network.pool(TYPE, &[2, 1]).await;
     let client = network.client(1);
     let theirs = file_images(&network.client(2), &[vec![1], vec![2]]).await;

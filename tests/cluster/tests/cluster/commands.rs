@@ -121,7 +121,7 @@ async fn the_life_of_an_authorization_by_commands() {
 
 #[tokio::test]
 async fn arrangements_aliases_and_benefits_by_commands() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     json(&network, &CERTIFY);
     let propose = [
         "--account",
@@ -189,26 +189,26 @@ async fn arrangements_aliases_and_benefits_by_commands() {
     let absent = ["aeo", "benefit", "absent", "uy-dna", "uy-rut", RUT, "--proof", proof];
     json(&network, &[&absent[..], &["--role", "importer", "--type", "AEOS"]].concat());
     assert_fails(&network, &["verify", proof, "--check"], 5, &[]);
+
+    keys_are_enrolled_rotated_and_revoked_by_commands(&network);
 }
 
-#[tokio::test]
-async fn keys_are_enrolled_rotated_and_revoked_by_commands() {
-    let network = Network::start().await;
+fn keys_are_enrolled_rotated_and_revoked_by_commands(network: &Network) {
     let file = |name: &str| network.root().join(name).to_str().unwrap().to_owned();
     let (one, two) = (file("one.key"), file("two.key"));
-    json(&network, &["identity", "enrol", "--role", "officer", "--new-key", &one]);
+    json(network, &["identity", "enrol", "--role", "officer", "--new-key", &one]);
     let officers = |network: &Network| {
         let all = json(network, &["identity", "list"]);
         let all = all["identities"].as_array().unwrap().clone();
         let officers = all.into_iter().filter(|it| it["roles"][0] == "officer");
         officers.collect::<Vec<_>>()
     };
-    let enrolled = officers(&network);
+    let enrolled = officers(network);
     let key = enrolled[0]["key_id"].as_str().unwrap();
-    json(&network, &["identity", "rotate", &key[..12], "--new-key", &two, "--overlap-days", "1"]);
-    assert_eq!(officers(&network).len(), 2);
-    json(&network, &["identity", "revoke", &key[..12], "--reason", "lost"]);
-    assert_eq!(json(&network, &["identity", "show", key])["status"], "revoked");
-    assert_fails(&network, &["identity", "show", "00000000"], 1, &["[unknown-identity]"]);
-    assert_fails(&network, &["identity", "list", "--member", "br-rf"], 2, &["\"br-rfb\""]);
+    json(network, &["identity", "rotate", &key[..12], "--new-key", &two, "--overlap-days", "1"]);
+    assert_eq!(officers(network).len(), 2);
+    json(network, &["identity", "revoke", &key[..12], "--reason", "lost"]);
+    assert_eq!(json(network, &["identity", "show", key])["status"], "revoked");
+    assert_fails(network, &["identity", "show", "00000000"], 1, &["[unknown-identity]"]);
+    assert_fails(network, &["identity", "list", "--member", "br-rf"], 2, &["\"br-rfb\""]);
 }

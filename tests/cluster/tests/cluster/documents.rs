@@ -80,7 +80,7 @@ async fn a_bill_of_lading_has_one_holder_and_is_proven_without_any_node() {
 
 #[tokio::test]
 async fn goods_under_a_carnet_come_back_only_after_they_left() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let carnet = file(&network, "carnet.txt", "ATA carnet UY/2026/17: 3 cameras, 1 drone");
     let issue = ["document", "issue", &carnet, "--kind", "ata-carnet", "--items", "3,1"];
     json(&network, &[&issue[..], &["--from", "2026-01-01", "--until", "2026-11-30"]].concat());
@@ -184,7 +184,7 @@ async fn the_node_and_the_verifier_agree_on_random_histories(network: &Network) 
 
 #[tokio::test]
 async fn what_a_document_says_goes_to_partners_as_agreed() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let certificate = file(&network, "certificate.txt", "Certificate of origin CO-2026-5512");
     let issue = ["document", "issue", &certificate, "--kind", "certificate-of-origin"];
     json(&network, &[&issue[..], &["--from", "2026-02-10"]].concat());

@@ -31,7 +31,7 @@ async fn next(events: &mut EventStream, count: usize) -> Vec<TransactionId> {
 
 #[tokio::test]
 async fn events_go_on_after_a_restart_without_gap_or_repetition() {
-    let mut network = Network::start().await;
+    let mut network = Network::start_voters().await;
     let author = Author::enrol(&network, 1).await;
     let filter = EventFilter {
         from: Some("0".into()),

@@ -210,7 +210,7 @@ async fn findings_travel_under_an_agreement_until_they_are_taken_back() {
 
 #[tokio::test]
 async fn images_are_fetched_by_partners_whose_annotators_agree() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
     let mut agreement = agreement();
     agreement.terms.shares[0].record_type = "reference-data".into();
@@ -311,7 +311,7 @@ async fn records_of_partners_leave_room_for_what_a_node_itself_writes() {
 
 #[tokio::test]
 async fn details_of_operators_travel_if_their_authorization_is_of_the_kind_that_was_agreed() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let [chief, partners_chief] = [1, 2].map(|node| network.node(node).client("supervisor"));
     let mut agreement = agreement();
     agreement.terms.shares = vec![Share {

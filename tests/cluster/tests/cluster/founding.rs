@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use precinto_cluster_tests::{Network, Program, contracts, eventually, share_compiled_contracts};
+use precinto_cluster_tests::{Network, Program, contracts, eventually};
 use precinto_protocol::hash::tagged;
 use serde_json::Value;
 
@@ -149,7 +149,6 @@ pub(crate) async fn sealed(network: &Network, version: u64) {
 /// Adds the node in `<dir>/nodes/<id>` to the network, without starting it.
 pub(crate) fn adopt(network: &mut Network, dir: &str, id: u64) {
     let directory = network.root().join(format!("{dir}/nodes/{id}"));
-    share_compiled_contracts(&directory);
     network.adopt(id, directory);
 }
 
@@ -230,7 +229,6 @@ pub(crate) async fn found(installed: &[&str]) -> Network {
     .await;
     adopt(&mut network, BR, 2);
     adopt(&mut network, PE, 3);
-    share_compiled_contracts(&network.root().join("audited"));
     network
 }
 

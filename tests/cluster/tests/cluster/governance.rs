@@ -1,6 +1,6 @@
 //! Members change their network by vote while it is in use.
 
-use std::{fs, time::Duration};
+use std::fs;
 
 use precinto_cluster_tests::{Author, Load, Network, WAIT, audit, contracts};
 use serde_json::{Value, json};
@@ -10,9 +10,6 @@ use crate::founding::{
 };
 
 const CL: &str = "cl-sna";
-
-/// Pause of the writer after each commit.
-const PACE: Duration = Duration::from_millis(100);
 
 /// Opens a proposal of Uruguay, and returns its number.
 pub(crate) fn propose(network: &Network, actions: &str) -> u64 {
@@ -177,7 +174,7 @@ async fn three_founders_change_members_nodes_and_a_contract_under_load() {
     shell(&network).certify_and_prove("BEFORE").await;
     conclude_an_agreement(&network).await;
     let author = Author::enrol(&network, 1).await;
-    let mut load = Load::start_paced(author, vec![network.client(1)], PACE);
+    let mut load = Load::start(author, vec![network.client(1)]);
     load.goes_on(3).await;
 
     admit_chile(&mut network).await;

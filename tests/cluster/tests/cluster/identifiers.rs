@@ -30,7 +30,7 @@ fn saved(network: &Network, document: &Value) -> String {
 
 #[tokio::test]
 async fn real_spellings_are_accepted_and_damaged_ones_are_refused() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     identifiers(&network).await;
     numbers(&network);
     details(&network);

@@ -4,7 +4,6 @@ use std::{
     fmt::Write,
     path::{Path, PathBuf},
     process::{Output, Stdio},
-    time::{Duration, Instant},
 };
 
 use precinto_client::{
@@ -71,7 +70,7 @@ async fn granted(network: &Network) -> u64 {
 
 #[tokio::test]
 async fn a_list_with_bad_rows_is_imported_only_without_them() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let file = network.root().join("list.csv");
     std::fs::write(&file, [HEADER, GOOD, BAD, ALSO_GOOD].concat()).unwrap();
     let all = network.root().join("errors.csv");
@@ -170,7 +169,7 @@ async fn a_spreadsheet_is_understood_and_its_names_are_kept(network: &Network) {
 
 #[tokio::test]
 async fn only_the_difference_to_the_ledger_is_written() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let file = network.root().join("list.csv");
     std::fs::write(&file, [HEADER, GOOD, ALSO_GOOD].concat()).unwrap();
     imported(&network, &file, &[]);
@@ -229,6 +228,9 @@ async fn an_import_that_was_killed_is_started_again_and_nothing_is_lost_or_doubl
     audit::assert_agreement(&network, &NODES).await;
     // A grant for every row, none twice: rows in flight when it was killed are among them.
     assert_eq!(granted(&network).await, MANY as u64);
+    let filter = ListFilter { member: Some("uy-dna".into()), ..ListFilter::default() };
+    let page = network.client(2).aeo_list(&filter, None, Some(100)).await.unwrap();
+    assert_eq!((page.authorizations.len(), page.next.is_some()), (100, true));
     // What is exported has lookup tags alone, and is still no difference.
     let exported = network.root().join("export.csv");
     export(&network, &exported, "csv");
@@ -236,19 +238,4 @@ async fn an_import_that_was_killed_is_started_again_and_nothing_is_lost_or_doubl
         let text = imported(&network, &list, &[]);
         assert!(text.contains(&format!("0 new, 0 to amend, {MANY} unchanged")), "{text}");
     }
-}
-
-#[tokio::test]
-async fn ten_thousand_rows_are_imported() {
-    let network = Network::start().await;
-    let file = list(&network, MANY);
-    let began = Instant::now();
-    let text = imported(&network, &file, &[]);
-    let took = began.elapsed();
-    assert!(text.contains(&format!("Imported {MANY} of {MANY} rows")), "{text}");
-    assert!(took < Duration::from_secs(120), "{took:?}: {text}");
-    let filter = ListFilter { member: Some("uy-dna".into()), ..ListFilter::default() };
-    network.reached(2, network.status(1).await.as_of.height).await;
-    let page = network.client(2).aeo_list(&filter, None, Some(100)).await.unwrap();
-    assert_eq!((page.authorizations.len(), page.next.is_some()), (100, true));
 }

@@ -132,7 +132,7 @@ fn an_export_has_the_details_of_consenting_holders(network: &Network, list: &str
 
 #[tokio::test]
 async fn searches_proxies_large_files_and_json_output() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     for (reference, remarks) in [("A-1", "Behind a TV."), ("A-2", "Behind a radio.")] {
         file(&network.client(1), finding(reference, remarks)).await;
     }

@@ -41,7 +41,7 @@ async fn scans(client: &Client, total: u64) {
 
 #[tokio::test]
 async fn a_partner_views_images_until_they_are_erased() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let (owner, partner) = (network.client(1), network.client(2));
     let images = [b"<script>a file of another format</script>".to_vec(), noise()];
     let id = file_images(&owner, &images).await;

@@ -119,7 +119,6 @@ async fn partners_return_what_they_hold_in_full_and_references_keep_their_ids() 
             admin.display()
         ),
     );
-    precinto_cluster_tests::share_compiled_contracts(&new);
     network.adopt(NEW, new.clone());
     network.boot(NEW);
     let owner = network.client(NEW);

@@ -197,7 +197,7 @@ async fn new_signers_are_sealed_and_remembered() {
 /// yes to who asks about that operator alone.
 #[tokio::test]
 async fn an_alias_does_not_lend_an_operator_the_authorizations_of_another() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let certify = ["aeo", "certify", "uy-rut", RUT, "UY-1", "--types", "AEOS"];
     let terms = ["--roles", "exporter", "--from", "2026-01-01"];
     json(&network, "uy-dna", &[&certify[..], &terms].concat());

@@ -40,7 +40,7 @@ async fn filed(network: &Network, reference: &str) -> Vec<(u32, Value)> {
 
 #[tokio::test]
 async fn tables_are_filed_once_and_never_misread() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let row = |(reference, rest)| {
         format!("{reference};Control;14/03/2026 09:30;Import;1;2022;Random;40;Goods;{rest}\n")
     };

@@ -1,12 +1,12 @@
 //! Private records from an inspector's file to an auditor's laptop.
 
-use std::{fs, path::Path, time::Duration};
+use std::{fs, time::Duration};
 
 use precinto_client::{
     Client, ProofOf,
     types::{BatchMode, Filing, PublishRequest, RecordFilter},
 };
-use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually};
+use precinto_cluster_tests::{NODES, Network, PATIENCE, WAIT, eventually, files_with};
 use precinto_protocol::hash::{Hash, sha256};
 use serde_json::{Value, json, value::RawValue};
 
@@ -28,19 +28,6 @@ fn corrected() -> String {
     record["author"]["remarks"] = "Weighed again.".into();
     record["irregularities"][0]["quantity"]["amount"] = "62.1".into();
     record.to_string()
-}
-
-/// Whether any file below `directory` contains these bytes.
-fn contains(directory: &Path, bytes: &[u8]) -> bool {
-    fs::read_dir(directory).unwrap().any(|file| {
-        let path = file.unwrap().path();
-        if path.is_dir() {
-            return contains(&path, bytes);
-        }
-        // A file that RocksDB has just removed contains nothing.
-        let content = fs::read(path).unwrap_or_default();
-        content.windows(bytes.len()).any(|window| window == bytes)
-    })
 }
 
 #[tokio::test]
@@ -69,10 +56,10 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
     let (another, all) = (network.client(2), RecordFilter::default());
     assert!(another.find_records(TYPE, &all, None, None).await.unwrap().records.is_empty());
     for node in NODES {
-        for private in ["evaporator", "CSQU3054383", "BE/ANR/2026-004711", "Weighed"] {
-            let directory = network.node(node).directory();
-            assert!(!contains(directory, private.as_bytes()), "{private} on the disk of {node}");
-        }
+        let private =
+            ["evaporator", "CSQU3054383", "BE/ANR/2026-004711", "Weighed"].map(str::as_bytes);
+        let found = files_with(network.node(node).directory(), &private);
+        assert!(found.is_empty(), "private text on the disk of {node}: {found:?}");
     }
 
     network.proves(1, &client.record(TYPE, &id, None).await.unwrap().transaction).await;
@@ -94,7 +81,7 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
 
 #[tokio::test]
 async fn a_schema_that_nobody_knows_stops_no_filing() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let (client, supervisor) = (network.client(1), network.node(1).client("supervisor"));
     let request = PublishRequest {
         name: "schema-control-result".into(),

@@ -74,7 +74,6 @@ fn register(network: &Network, member: &str, channel: &str) {
 /// Registers the new node and runs it. From its first response on, the node must not serve the member's record `erased`.
 async fn replace(network: &mut Network, member: &str, erased: &str) {
     register(network, member, "main");
-    precinto_cluster_tests::share_compiled_contracts(&new_directory(network));
     network.adopt(NEW, new_directory(network));
     network.boot(NEW);
     let client = network.client(NEW);

@@ -41,7 +41,7 @@ fn trail_files(node: &Path) -> Vec<String> {
 
 #[tokio::test]
 async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
-    let mut network = Network::start().await;
+    let mut network = Network::start_voters().await;
     let admin = ["--account", "admin", "user"];
     let as_admin = |network: &Network, arguments: &[&str], input: &str| {
         works(network, &[&admin[..], arguments].concat(), input)
@@ -113,7 +113,7 @@ async fn an_officer_gets_an_account_works_with_it_and_loses_it() {
 /// Object level authorization: an officer acts for her own member alone, whatever she asks.
 #[tokio::test]
 async fn an_officer_cannot_act_on_another_members_authorizations() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let list = network.root().join("list.csv");
     std::fs::write(
         &list,

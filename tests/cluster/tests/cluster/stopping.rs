@@ -44,24 +44,6 @@ async fn a_leader_that_is_stopped_hands_over() {
 }
 
 #[tokio::test]
-async fn streams_end_with_a_last_word_when_their_node_stops() {
-    let mut network = Network::start().await;
-    let node = network.node(LEARNER);
-    let token = std::fs::read_to_string(node.directory().join("tokens/officer")).unwrap();
-    let stream = reqwest::Client::new()
-        .get(format!("{}/v1/events", node.url()))
-        .bearer_auth(token.trim())
-        .send()
-        .await
-        .unwrap();
-    assert_eq!(stream.status(), 200);
-    network.terminate(LEARNER);
-    let said = stream.text().await.expect("the stream ends in good order");
-    assert!(said.contains("event: closed") && said.contains("node-stopping"), "{said}");
-    assert_eq!(network.ended(LEARNER).await.code(), Some(0));
-}
-
-#[tokio::test]
 async fn every_node_ends_well_on_sigterm_and_goes_on_where_it_was() {
     let mut network = Network::start().await;
     let author = Author::enrol(&network, 1).await;
@@ -69,9 +51,16 @@ async fn every_node_ends_well_on_sigterm_and_goes_on_where_it_was() {
     load.goes_on(10).await;
     let acknowledged = load.finish().await;
     audit::assert_agreement(&network, &NODES).await;
+    let node = network.node(LEARNER);
+    let token = std::fs::read_to_string(node.directory().join("tokens/officer")).unwrap();
+    let events = reqwest::Client::new().get(format!("{}/v1/events", node.url()));
+    let stream = events.bearer_auth(token.trim()).send().await.unwrap();
+    assert_eq!(stream.status(), 200);
     for id in NODES {
         network.terminate(id);
     }
+    let said = stream.text().await.expect("the stream ends in good order");
+    assert!(said.contains("event: closed") && said.contains("node-stopping"), "{said}");
     for id in NODES {
         assert_eq!(network.ended(id).await.code(), Some(0), "node {id}");
     }

@@ -111,7 +111,7 @@ async fn a_nomenclature_changes_on_a_day_and_records_are_checked_by_it() {
 
 #[tokio::test]
 async fn labels_are_those_of_the_published_taxonomy() {
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     let labels =
         file(&network, "labels.csv", "code,text\nnarcotics.bricks,Bricks\nspare-part,Part\n");
     publish(&network, &labels, "cargo-labels", "labels", ["2026-1", "2026-01-01"]);
@@ -333,7 +333,7 @@ async fn open_tables_are_published_as_they_are() {
             "PRECINTO_DATA names no directory with the public code lists",
         );
     }
-    let network = Network::start().await;
+    let network = Network::start_voters().await;
     publish(&network, &hs, "hs", "nomenclature", ["2022", "2022-01-01"]);
     publish(&network, &countries, "countries", "codes", ["2026", "2026-01-01"]);
     let others = [

@@ -90,7 +90,7 @@ async fn change(network: &Network, suspend: bool) {
 
 #[tokio::test]
 async fn a_national_system_is_told_what_happened_while_it_and_the_node_were_down() {
-    let mut network = Network::start().await;
+    let mut network = Network::start_voters().await;
     let port = localhost_port();
     let url = format!("http://127.0.0.1:{port}/");
     let admin = network.node(TOLD).client("admin");
