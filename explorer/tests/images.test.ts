@@ -392,6 +392,8 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
   await step("the next scan is the next that still matches, and the list has an end", async () => {
     await page.reload();
     await draw(page);
+    // The shortcut does nothing until the image is shown.
+    await see(page, "Window 0 to 4,095");
     await page.keyboard.press("Control+Enter");
     await at(page, 2);
     await press(page, "Skip this scan");
