@@ -172,7 +172,10 @@ main() {
       ;;
     typescript)
       # The tests of the explorer and of the verifier page need a browser.
-      if have apt-get && ! have_browser; then
+      have apt-get && ! have chromium-headless-shell || continue
+      if offers chromium-headless-shell; then
+        missing+=(chromium-headless-shell)
+      elif ! have_browser; then
         offers chromium || fail "this distribution has no package chromium: install Chromium or Google Chrome"
         missing+=(chromium)
       fi

@@ -8,11 +8,11 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { test, type TestContext } from "node:test";
+import { after, test, type TestContext } from "node:test";
 import { promisify } from "node:util";
-import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
 import { parse } from "smol-toml";
+import { lowContrast, otherFindings } from "./accessibility";
 import { BROWSER, PROGRAM } from "./program";
 
 const { EXPLORER_NETWORK, EXPLORER_DIST, SCREENSHOTS } = process.env;
@@ -52,19 +52,22 @@ export interface Users {
   step: (name: string, body: () => Promise<void>) => Promise<void>;
 }
 
+let launched: Promise<Browser> | undefined;
+after(async () => (await launched)?.close());
+
 /**
- * A test with one browser. It fails on a script error, a violation of the CSP or a request to another origin,
+ * A test in the process's browser. It fails on a script error, a violation of the CSP or a request to another origin,
  * except for a visit to the identity provider.
  */
 export function story(name: string, body: (users: Users) => Promise<void>): void {
   test(name, async (t: TestContext) => {
-    const browser = await chromium.launch({ executablePath: BROWSER });
+    const browser = await (launched ??= chromium.launch({ executablePath: BROWSER }));
     const problems: string[] = [];
     try {
       await body({ open: (...args) => open(browser, problems, ...args), step: (name, body) => t.test(name, body) });
       assert.deepEqual(problems, []);
     } finally {
-      await browser.close();
+      await Promise.all(browser.contexts().map((it) => it.close()));
     }
   });
 }
@@ -139,21 +142,16 @@ export const press = (within: Page | Locator, name: string | RegExp): Promise<vo
 /** Checks the loaded page in both themes: no serious accessibility finding, and no sideways scrolling. */
 export async function inspect(page: Page, name: string): Promise<void> {
   await page.locator("[data-loading]").first().waitFor({ state: "detached" });
-  await page.evaluate(axe.source);
+  const findings: string[] = [];
   for (const theme of ["dark", "light"]) {
     await page.evaluate(`document.documentElement.dataset.theme = "${theme}"`);
-    // Only colours differ between the themes.
-    const options = JSON.stringify({
-      resultTypes: ["violations"],
-      runOnly: theme === "dark" ? ["color-contrast"] : undefined,
-    });
-    const violations = await page.evaluate<axe.Result[]>(`axe.run(${options}).then((it) => it.violations)`);
-    const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}-${theme}.png`), fullPage: true });
-    assert.deepEqual(
-      serious.map(({ id, nodes }) => `${name}, ${theme}: ${id}: ${nodes[0]?.html}`),
-      [],
-    );
+    findings.push(...(await lowContrast(page)).map((it) => `${theme}: ${it}`));
   }
+  findings.push(...(await otherFindings(page)));
+  assert.deepEqual(
+    findings.map((it) => `${name}, ${it}`),
+    [],
+  );
   assert(await page.evaluate("document.documentElement.scrollWidth <= innerWidth"), `${name} is wider than the window`);
 }

@@ -5,8 +5,7 @@ import { delimiter, join } from "node:path";
 export const TARGET = process.env.CARGO_TARGET_DIR ?? join(homedir(), ".cache/precinto/target");
 export const PROGRAM = join(TARGET, "debug/precinto");
 
-/** Chromium, if it is on the PATH. */
-export const BROWSER = (process.env.PATH ?? "")
-  .split(delimiter)
-  .flatMap((it) => ["chromium", "chromium-browser", "google-chrome"].map((name) => join(it, name)))
+/** Chromium, if it is on the PATH. The headless shell comes first, because it opens a page with less work. */
+export const BROWSER = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"]
+  .flatMap((name) => (process.env.PATH ?? "").split(delimiter).map((it) => join(it, name)))
   .find(existsSync);

@@ -19,7 +19,7 @@ const all = readdirSync("tests").filter((name) => name.endsWith(".test.ts"));
 const files = process.argv.length > 2 ? process.argv.slice(2) : all.map((name) => join("tests", name));
 
 async function runTests(network: string, files: string[]): Promise<void> {
-  const options = ["--import", "tsx", "--test", "--test-concurrency=1", "--test-reporter=spec"];
+  const options = ["--import", "tsx", "--test-reporter=spec", "tests/together.ts"];
   const tests = spawn(process.execPath, [...options, ...files], {
     stdio: "inherit",
     env: { ...process.env, EXPLORER_NETWORK: network },
@@ -31,7 +31,8 @@ async function runTests(network: string, files: string[]): Promise<void> {
 /** Runs a network while `work` runs. */
 async function withNetwork(options: string[], work: () => Promise<void>): Promise<void> {
   const command = ["network", "run", "--samples", "--contracts", join(TARGET, "contracts"), ...options];
-  const nodes = spawn(PROGRAM, command, { stdio: ["ignore", "pipe", "inherit"] });
+  const env = { ...process.env, PRECINTO_TEST_MODULES: join(TARGET, "test-modules") };
+  const nodes = spawn(PROGRAM, command, { stdio: ["ignore", "pipe", "inherit"], env });
   const exited = once(nodes, "exit");
   try {
     await new Promise<void>((resolve, reject) => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { lowContrast } from "./accessibility";
 import { inspect, login, press, see, story } from "./browser";
 
 story("logging in, languages, roles and a lost connection", async ({ open, step }) => {
@@ -84,4 +85,15 @@ story("the browser loads only the chosen language", async ({ open }) => {
   await see(page, "Não foi possível carregar o idioma");
   await page.getByLabel("Idioma").selectOption("en");
   assert.equal(await page.getByLabel("Account").inputValue(), "half typed");
+});
+
+story("the contrast check finds one faint text among equal ones", async ({ open }) => {
+  const page = await open("br-rfb", null, "/");
+  await page.getByLabel("Account").waitFor();
+  await page.evaluate(`document.body.innerHTML = "<ul>" + "<li><b>Operator</b></li>".repeat(9) + "</ul>"`);
+  assert.deepEqual(await lowContrast(page), []);
+  for (const style of ["color: #ddd", "background: #333", "opacity: 0.1"]) {
+    await page.evaluate(`document.querySelectorAll("li")[4].style.cssText = "${style}"`);
+    assert.equal((await lowContrast(page)).length, 1, style);
+  }
 });

@@ -10,12 +10,12 @@ import { fileOf, lists, repeated, trustFile } from "./lists.js";
 import { type Bundle, bundle, chain, governance, governed, type Json } from "./vectors.js";
 
 const PAGE = new URL("../verify.html", import.meta.url).href;
-const BROWSERS = ["chromium", "chromium-browser", "google-chrome"];
+const BROWSERS = ["chromium-headless-shell", "chromium", "chromium-browser", "google-chrome"];
 
 function find(programs: string[]): string | undefined {
   const directories = (process.env["PATH"] ?? "").split(delimiter);
-  return directories
-    .flatMap((directory) => programs.map((program) => join(directory, program)))
+  return programs
+    .flatMap((program) => directories.map((directory) => join(directory, program)))
     .find((path) => {
       try {
         accessSync(path, constants.X_OK);
