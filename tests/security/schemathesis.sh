@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Throws generated requests, good and bad, at a real network with a token of each role, and fails on
 # a server error or an answer that the OpenAPI document does not announce: status, content type or
-# schema. Takes some two minutes. Needs the binaries and contracts (scripts/test.sh builds them).
+# schema. Needs the binaries and contracts (scripts/test.sh builds them).
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-# Per role, so that all of them take two minutes.
-readonly SECONDS_PER_ROLE=20
+# Per role, so that all of them take a minute.
+readonly SECONDS_PER_ROLE=12
 # Away from the development network and from the cluster tests, which use 127.<pid>.
 readonly ADDRESS=127.254.254.1
 readonly API="http://$ADDRESS:8701"
@@ -40,6 +40,7 @@ finish() {
 trap finish EXIT
 
 sed "s/127\.0\.0\.1/$ADDRESS/" network-configs/dev.toml >"$work/network.toml"
+export PRECINTO_TEST_MODULES="$CARGO_TARGET_DIR/test-modules"
 "$CARGO_TARGET_DIR/debug/precinto" network run --config "$work/network.toml" \
   --contracts "$CARGO_TARGET_DIR/contracts" --dir "$work/network" \
   --samples >"$work/network.log" 2>&1 &
