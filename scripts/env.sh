@@ -37,6 +37,8 @@ if [ "$(cat "$CARGO_TARGET_DIR/clone" 2>/dev/null)" != "$precinto_clone" ]; then
   printf '%s\n' "$precinto_clone" >"$CARGO_TARGET_DIR/clone"
 fi
 
+export RUSTC_WRAPPER="${RUSTC_WRAPPER:-$precinto_clone/scripts/unoptimized-tests.sh}"
+
 PRECINTO_COMMIT="$("$precinto_clone/scripts/commit.sh")"
 export PRECINTO_COMMIT
 unset precinto_clone

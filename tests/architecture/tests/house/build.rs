@@ -39,3 +39,40 @@ fn the_native_tests_of_every_contract_check_for_overflow() {
         }
     }
 }
+
+/// Cargo would skip such a test without a word.
+#[test]
+fn a_library_that_turns_off_a_kind_of_test_has_none() {
+    let sources = sources::all();
+    let libraries = sources.iter().filter(|it| it.path.ends_with("src/lib.rs"));
+    let mut checked = 0;
+    for src in libraries.filter_map(|it| it.path.parent()) {
+        let path = root().join(src).with_file_name("Cargo.toml");
+        let manifest: toml::Table = fs::read_to_string(&path).unwrap().parse().unwrap();
+        let is_off =
+            |kind| manifest.get("lib").and_then(|it| it.get(kind)?.as_bool()) == Some(false);
+        for source in sources.iter().filter(|it| it.path.starts_with(src)) {
+            let has_test = ["#[test]", "#[tokio::test"].iter().any(|it| source.text.contains(it));
+            for (kind, is_there) in [("test", has_test), ("doctest", has_doctest(&source.text))] {
+                let (file, path) = (source.path.display(), path.display());
+                assert!(
+                    !(is_there && is_off(kind)),
+                    "{file} has a {kind}: remove `{kind} = false` from {path}"
+                );
+            }
+        }
+        checked += usize::from(is_off("doctest"));
+    }
+    assert!(checked > 20, "the manifests are not read right");
+    assert!(sources.iter().any(|it| has_doctest(&it.text)), "the comments are not read right");
+}
+
+/// Returns whether a doc comment opens a code block that names no other language than Rust.
+fn has_doctest(text: &str) -> bool {
+    let comments = text
+        .lines()
+        .map(str::trim_start)
+        .filter(|it| it.starts_with("///") || it.starts_with("//!"));
+    let fences = comments.filter_map(|it| it[3..].trim().strip_prefix("```"));
+    fences.step_by(2).any(|language| !["text", "console", "toml", "json", "sh"].contains(&language))
+}
