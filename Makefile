@@ -29,7 +29,7 @@ package: ## build the Debian package and the Python wheel into dist/ (BINARY=pat
 deployment-test: ## follow docs/operating/DEPLOYMENT.md on three containers with the package in dist/ (needs root)
 	@tests/deployment/run.sh
 
-test: ## run all tests (STAGES="cluster python" selects stages)
+test: ## run all tests (STAGES="cluster python" selects stages; CHANGED=1 skips unchanged ones)
 	@scripts/test.sh $(STAGES)
 
 check: ## run the linters and the tests that start no network

@@ -2,6 +2,8 @@
 # The quick check before a commit: formatting, lint, and the tests that start no network of nodes.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# shellcheck source=scripts/progress.sh
+. scripts/progress.sh
 scripts/setup.sh lint ops python typescript
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
@@ -10,6 +12,5 @@ scripts/setup.sh lint ops python typescript
 # shellcheck source=scripts/stages.sh
 . scripts/stages.sh
 
-build_tests
-run_stages 2 rust lint python_without_network typescript doctests
+run_stages 2 rust lint python_without_network typescript house doctests
 report_skips

@@ -18,7 +18,7 @@ ADDRESS = new_address()
 RUN = re.search(r"^exec (.*)", (ROOT / "scripts/run.sh").read_text(), re.DOTALL | re.MULTILINE)[1].strip()
 RUNNING = "... The network is running. ..."
 
-pytestmark = pytest.mark.network
+pytestmark = [pytest.mark.network, pytest.mark.manual]
 
 
 def terminal_in(clone):

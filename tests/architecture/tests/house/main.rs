@@ -10,3 +10,4 @@ mod rust_api;
 mod scripts;
 mod shape;
 mod sources;
+mod stages;

@@ -10,12 +10,12 @@ use proptest::{prelude::*, strategy::ValueTree, test_runner::TestRunner};
 use crate::cargo::root;
 
 /// Runs a command in a copy of the scripts, with empty caches, no package index and a set-up that does nothing.
-fn run(command: &str) -> Output {
+pub(crate) fn run(command: &str) -> Output {
     let copy = tempfile::tempdir().expect("a temporary directory");
     let script = format!(
-        "cp --parents -r scripts .cargo .ci tests/security sdk/python/requirements-dev.txt sdk/typescript/package*.json \"$1\"
+        "cp --parents -r scripts .cargo .ci network-configs tests/security sdk/python/requirements-dev.txt sdk/typescript/package*.json \"$1\"
         cd \"$1\" && echo '#!/bin/sh' >scripts/setup.sh && export XDG_CACHE_HOME=$1 CARGO_TARGET_DIR=$1/target
-        export PIP_NO_INDEX=1 npm_config_offline=true npm_config_cache=$1/npm && {command}"
+        unset CHANGED RUSTC_WRAPPER && export PIP_NO_INDEX=1 npm_config_offline=true npm_config_cache=$1/npm && {command}"
     );
     let mut bash = Command::new("bash");
     bash.args(["-c", &script, "bash"])
@@ -34,51 +34,16 @@ fn a_failed_installation_fails_its_script() {
     }
 }
 
-/// Replaces the build, the stages' scripts, `cargo` and `npm` with scripts that append their command to the file `calls`,
-/// and fail if that command matches `$FAILING`. `cargo metadata` lists three test targets.
-const RECORD_CALLS: &str = r#"mkdir bin && PATH=$PWD/bin:$PATH
-for it in bin/{cargo,npm} scripts/{build,compat,lint,python,typescript}.sh tests/security/schemathesis.sh; do
-  cat >$it <<'END' && chmod +x $it
-#!/bin/bash
-echo "${0##*/} $*" >>calls
-target() { echo "{\"kind\": [\"test\"], \"name\": \"$1\"}"; }
-[ "$1" != metadata ] || echo "{\"packages\": [{\"targets\": [$(target api), $(target cluster), $(target new)]}]}"
-[[ "${0##*/} $*" != $FAILING ]]
-END
-done"#;
-
 #[test]
-fn a_failure_in_any_concurrent_stage_fails_the_tests() {
-    for (script, failing) in [
-        ("test", "python.sh "),
-        ("test", "python.sh --training"),
-        ("test", "typescript.sh *"),
-        ("test", "compat.sh *"),
-        ("test", "schemathesis.sh *"),
-        ("test", "npm *"),
-        ("test", "cargo metadata *"),
-        ("test", "cargo * --lib *"),
-        ("test", "cargo * --doc"),
-        ("test", "cargo * cluster"),
-        ("test", "cargo * rounds"),
-        ("test", "cargo * worlds"),
-        ("test", "build.sh *"),
-        ("test", "nothing"),
-        ("check", "lint.sh *"),
-        ("check", "cargo * --lib *"),
-        ("check", "nothing"),
+fn only_test_binaries_with_debug_assertions_lose_their_optimization() {
+    for (arguments, is_changed) in [
+        ("--crate-name a --test -C opt-level=2 -C debug-assertions=on", true),
+        ("--crate-name a --crate-type lib -C opt-level=2 -C debug-assertions=on", false),
+        ("--crate-name a --test -C opt-level=3", false),
     ] {
-        let output = run(&format!("{RECORD_CALLS}\nFAILING='{failing}' scripts/{script}.sh"));
-        assert_eq!(output.status.success(), failing == "nothing", "{script}: {failing}");
-    }
-}
-
-#[test]
-fn every_rust_test_target_runs_in_one_stage() {
-    let output = run(&format!("{RECORD_CALLS}\nscripts/test.sh >/dev/null && cat calls"));
-    let calls = String::from_utf8_lossy(&output.stdout).replace("--test=", "--test ");
-    for target in ["api", "cluster", "new"] {
-        assert_eq!(calls.matches(&format!("--test {target}")).count(), 1, "{target}: {calls}");
+        let output = run(&format!(". scripts/env.sh; $RUSTC_WRAPPER echo {arguments}"));
+        let added = if is_changed { " -C opt-level=0" } else { "" };
+        assert_eq!(String::from_utf8_lossy(&output.stdout), format!("{arguments}{added}\n"));
     }
 }
 
