@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use precinto_cluster_tests::{Author, Load, Network, audit};
+use precinto_cluster_tests::{Author, Load, Network, PATIENCE, audit, eventually};
 
 use crate::founding::{BR, PE, UY, adopt, certify, found, shell, verify, voters};
 use crate::governance::{enact, propose, write_next_aeo};
@@ -147,6 +147,11 @@ async fn a_network_is_recovered_from_one_of_three_voters() {
     }
     network.ready(&[1, 4, 5]).await;
     voters(&network, &[1, 4, 5]).await;
+    // The nodes are ready before they have ordered the signed statement, and refuse writes until then.
+    eventually("the recovery is complete", PATIENCE, async || {
+        (!network.client(1).governance().await.ok()?.recovery_pending).then_some(())
+    })
+    .await;
 
     shell(&network).certify_and_prove("AFTER").await;
     for (operator, epoch) in [("BEFORE", 0), ("AFTER", 1)] {
