@@ -13,7 +13,7 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
  * reads: the element's kind and font, and the colours and opacities of the element and its ancestors.
  */
 const TEXT_SAMPLES = `(() => {
-  const backdrops = new Map([[document.documentElement.parentElement, ""]]);
+  const backdrops = new Map([[null, ""]]);
   const samples = new Map();
   for (const element of document.querySelectorAll("html, body, body *")) {
     const style = getComputedStyle(element);

@@ -21,7 +21,7 @@ PROGRAM = TARGET / "debug" / "precinto"
 CONTRACTS = TARGET / "contracts"
 READY_SECONDS = 180.0
 
-# Compiling the contracts takes a process many seconds, so all nodes and audits of all tests share the result.
+# Compiling the contracts takes many seconds, so the nodes and audits of all tests share the result.
 SHARED_MODULES = Path(os.environ.setdefault("PRECINTO_TEST_MODULES", str(TARGET / "test-modules")))
 
 NODES = {"uy-dna": 1, "br-rfb": 2, "pe-sunat": 3, "cl-sna": 4}
