@@ -47,7 +47,7 @@ have_libclang() {
 
 have_venv() { python3 -c 'import ensurepip, venv, sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }
 have_node() { node -e 'process.exit(process.versions.node.localeCompare("18.19", "en", { numeric: true }) < 0 ? 1 : 0)' 2>/dev/null; }
-have_browser() { have chromium || have chromium-browser || have google-chrome; }
+have_browser() { have chromium-headless-shell || have chromium || have chromium-browser || have google-chrome; }
 have_torch() { /usr/bin/python3 -c 'import importlib.util as it, sys; sys.exit(not it.find_spec("torchvision"))' 2>/dev/null; }
 have_postgresql() { compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || have initdb; }
 
@@ -172,10 +172,10 @@ main() {
       ;;
     typescript)
       # The tests of the explorer and of the verifier page need a browser.
-      have apt-get && ! have chromium-headless-shell || continue
+      have apt-get && ! have_browser || continue
       if offers chromium-headless-shell; then
         missing+=(chromium-headless-shell)
-      elif ! have_browser; then
+      else
         offers chromium || fail "this distribution has no package chromium: install Chromium or Google Chrome"
         missing+=(chromium)
       fi
