@@ -44,7 +44,8 @@ def first_run(tmp_path_factory):
     clone = tmp_path_factory.mktemp("first-run")
     shown = dict(commands((ROOT / "docs/TOUR.md").read_text()))["make run"]
     with terminal_in(clone) as terminal:
-        terminal.run(f"{RUN} &", shown)
+        # Without the tests' cache, so that one network compiles and shares its contracts as a user's does.
+        terminal.run(f"env -u PRECINTO_TEST_MODULES {RUN} &", shown)
     return clone / "network"
 
 
