@@ -20,6 +20,17 @@ const FILTER: &str = "PRECINTO_LOG";
 /// What commands other than a node log.
 const QUIET: &str = "warn";
 
+/// The directories that group modules by subject, each with its parent module. A log target omits them, so that an
+/// operator's filter does not depend on the directory of a module.
+const GROUPS: [(&str, &str); 6] = [
+    ("precinto_server::node::", "health::"),
+    ("precinto_server::node::", "ledger::"),
+    ("precinto_server::node::", "services::"),
+    ("precinto_api::", "access::"),
+    ("precinto_api::", "http::"),
+    ("precinto_api::", "ports::"),
+];
+
 /// The form of log lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, clap::ValueEnum)]
 pub enum LogFormat {
@@ -87,7 +98,30 @@ pub fn of_command() {
 }
 
 fn filter(otherwise: &str) -> EnvFilter {
-    EnvFilter::try_from_env(FILTER).unwrap_or_else(|_| EnvFilter::new(otherwise))
+    let chosen =
+        std::env::var(FILTER).ok().and_then(|it| EnvFilter::try_new(with_groups(&it)).ok());
+    chosen.unwrap_or_else(|| EnvFilter::new(with_groups(otherwise)))
+}
+
+/// Repeats each directive of a filter for every directory in which its module may be.
+fn with_groups(filter: &str) -> String {
+    let mut directives = vec![filter.to_owned()];
+    for (parent, group) in GROUPS {
+        let modules = filter.split(',').filter_map(|it| it.trim().strip_prefix(parent));
+        directives.extend(modules.map(|rest| format!("{parent}{group}{rest}")));
+    }
+    directives.join(",")
+}
+
+/// Removes the directory from the target of a formatted line.
+fn without_group(line: String, module: &str) -> String {
+    let target = GROUPS.iter().find_map(|(parent, group)| {
+        Some(format!("{parent}{}", module.strip_prefix(parent)?.strip_prefix(group)?))
+    });
+    match target {
+        Some(target) => line.replacen(module, &target, 1),
+        None => line,
+    }
 }
 
 struct Text {
@@ -108,6 +142,7 @@ where
     ) -> fmt::Result {
         let mut line = String::new();
         self.lines.format_event(context, Writer::new(&mut line), event)?;
+        let line = without_group(line, event.metadata().target());
         let Whose { node, member } = &self.whose;
         writeln!(writer, "{} {{node={node} member={member}}}", line.trim_end())
     }
@@ -131,9 +166,37 @@ where
     ) -> fmt::Result {
         let mut line = String::new();
         self.lines.format_event(context, Writer::new(&mut line), event)?;
+        let line = without_group(line, event.metadata().target());
         let Whose { node, member } = &self.whose;
         // A member's id is lower-case letters, digits and hyphens: nothing to escape.
         let rest = line.strip_prefix('{').ok_or(fmt::Error)?;
         write!(writer, "{{\"node\":{node},\"member\":\"{member}\",{rest}")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{Read, Seek};
+
+    use super::*;
+
+    #[test]
+    fn filters_and_lines_name_a_module_without_its_directory() {
+        let mut file = tempfile::tempfile().unwrap();
+        let whose = Whose { node: 1, member: "uy-dna".into() };
+        let log = tracing_subscriber::fmt()
+            .with_writer(file.try_clone().unwrap())
+            .with_env_filter(with_groups("warn,precinto_server::node::raft=debug"))
+            .with_ansi(false)
+            .event_format(Text { lines: format::format().with_ansi(false), whose });
+        tracing::subscriber::with_default(log.finish(), || {
+            tracing::debug!(target: "precinto_server::node::ledger::raft", "shown");
+            tracing::debug!(target: "precinto_server::node::ledger::apply", "hidden");
+        });
+        let mut text = String::new();
+        file.rewind().unwrap();
+        file.read_to_string(&mut text).unwrap();
+        assert!(text.contains(" precinto_server::node::raft: shown"), "{text}");
+        assert_eq!(text.lines().count(), 1, "{text}");
     }
 }

@@ -40,10 +40,12 @@ use tokio::{
 use tracing::Instrument;
 
 use super::{
-    boot::{self, CodeDirectory},
     clients::Clients,
+    ledger::{
+        boot::{self, CodeDirectory},
+        roster::Contacts,
+    },
     owner,
-    roster::Contacts,
     run::Running,
 };
 use crate::{

@@ -10,59 +10,23 @@
 //! Owner threads ([`owner`]) hold all mutable state; tokio tasks serve peers and, on threads of their
 //! own ([`clients`]), clients; they only read. Every queue between them is bounded, by its own length or by the replica's windows.
 
-mod analytics;
-mod apply;
-mod attest;
-pub mod boot;
 mod clients;
-mod clock;
-mod controls;
-mod cursor;
-mod disk;
-pub mod endorse;
-mod exchange;
-mod follower;
-mod governance;
-mod halt;
-mod history;
+mod health;
 mod host;
-mod housekeeping;
-mod introducer;
-mod ledger_state;
-mod library;
-mod loading;
-mod log_writer;
+mod ledger;
 #[doc(hidden)]
 pub mod messages;
-mod metrics;
-mod modules;
-mod offline;
-mod outlet;
-mod own_calls;
 mod owner;
 mod port;
-mod projection;
-mod proposals;
-mod raft;
-mod records;
-mod reporter;
 mod requests;
-mod roster;
 mod run;
-mod seal_watch;
-mod sealer;
-mod search;
-mod signer;
-mod snapshots;
+mod services;
 mod start;
-mod steward;
-mod submit;
-mod tlog;
-pub mod verify;
-mod waiters;
 
-pub use exchange::{Duplicates, Expected, Quota, each_expected};
 pub use host::{ChannelFiles, run};
-pub use offline::OfflineLedger;
+pub use ledger::{boot, endorse, tlog::WitnessAddress, verify};
 pub use owner::{STACK_BYTES, join_all};
-pub use tlog::WitnessAddress;
+pub use services::{
+    exchange::{Duplicates, Expected, Quota, each_expected},
+    offline::OfflineLedger,
+};

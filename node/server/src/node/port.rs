@@ -40,17 +40,19 @@ use zeroize::Zeroizing;
 
 use self::submissions::Submissions;
 use super::{
-    attest::Signed,
-    boot::CodeDirectory,
-    endorse::Collector,
-    halt::Halt,
-    history::History,
-    raft::RaftHandle,
-    reporter::{Docket, Exhibit},
-    roster::Registered,
-    signer::NodeSigner,
-    submit::Submitter,
-    waiters::Waiters,
+    health::halt::Halt,
+    ledger::{
+        attest::Signed,
+        boot::CodeDirectory,
+        endorse::Collector,
+        history::History,
+        raft::RaftHandle,
+        reporter::{Docket, Exhibit},
+        roster::Registered,
+        signer::NodeSigner,
+        submit::Submitter,
+        waiters::Waiters,
+    },
 };
 
 /// How long a linearizable read may wait for the leader.

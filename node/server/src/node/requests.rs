@@ -8,14 +8,12 @@ use precinto_protocol::{cbor, limits::NEWEST_VERSION};
 use tokio::sync::mpsc::Receiver;
 
 use super::{
-    clock::{ClockAnswer, wall_clock_ms},
-    endorse::Endorser,
-    exchange::Exchange,
-    history::History,
+    health::clock::{ClockAnswer, wall_clock_ms},
+    ledger::{
+        endorse::Endorser, history::History, modules::Modules, submit::Submitter, tlog::Tlog,
+    },
     messages::PeerRequest,
-    modules::Modules,
-    submit::Submitter,
-    tlog::Tlog,
+    services::exchange::Exchange,
 };
 
 /// Answers requests until the network ends.

@@ -12,7 +12,7 @@ use precinto_protocol::{
 };
 use precinto_storage::RaftLog;
 
-use super::roster::Contacts;
+use super::ledger::roster::Contacts;
 use crate::{
     files, keyfile,
     node_config::{EPOCH_FILE, NodeConfig},

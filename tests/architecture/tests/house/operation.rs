@@ -56,7 +56,7 @@ fn the_table_of_metrics_names_what_the_sources_register() {
     let sources = sources::all();
     let metrics = sources.iter().filter(|source| {
         let path = source.path.to_string_lossy();
-        path.starts_with("node/server/src/node/metrics")
+        path.starts_with("node/server/src/node/health/metrics")
             || path == "node/api/src/metrics.rs"
             || path == "node/api/src/tls/mod.rs"
     });
@@ -125,7 +125,7 @@ fn literals_after<'a>(text: &'a str, prefix: &'a str) -> impl Iterator<Item = &'
 
 #[test]
 fn every_alarm_kind_starts_at_zero_and_has_an_alert() {
-    let metrics = read("node/server/src/node/metrics.rs");
+    let metrics = read("node/server/src/node/health/metrics.rs");
     let (_, list) = metrics.split_once("const ALARMS").expect("the list of alarm kinds");
     let (list, _) = list.split_once("];").expect("the end of the list");
     let kinds: BTreeSet<&str> = list.split('"').skip(1).step_by(2).collect();

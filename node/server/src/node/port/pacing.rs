@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
 use super::SharedPort;
-use crate::node::attest::Signed;
+use crate::node::ledger::attest::Signed;
 
 /// Leaves without a majority's signatures from which writes are delayed: 8,000 transactions, more than are in transit.
 const MAX_UNSIGNED: u64 = 16_000;

@@ -6,7 +6,10 @@ use precinto_core::{StatePort, intake::IntakeError};
 use precinto_protocol::{statement::OnBehalf, transaction::TransactionId};
 
 use super::{SharedPort, internal};
-use crate::node::{clients::for_each_of, endorse::CollectError, submit::SubmitError};
+use crate::node::{
+    clients::for_each_of,
+    ledger::{endorse::CollectError, submit::SubmitError},
+};
 
 impl SharedPort {
     /// Takes the good ones in.

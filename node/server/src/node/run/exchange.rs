@@ -14,11 +14,10 @@ use tokio::{
 use super::Shared;
 use crate::{
     node::{
-        clock::wall_clock_ms,
-        disk::Disk,
-        exchange::{self, Exchange, IdStore, Quotas},
-        own_calls::OwnCalls,
+        health::{clock::wall_clock_ms, disk::Disk},
+        ledger::own_calls::OwnCalls,
         owner,
+        services::exchange::{self, Exchange, IdStore, Quotas},
     },
     node_config::NodeConfig,
     vault_copy,

@@ -1,0 +1,221 @@
+//! How far this node's clock is from its peers' clocks.
+//!
+//! Every few seconds each connected peer is asked for its time; half of the round trip is taken for
+//! the way back. A clock that is more than [`MAX_OFFSET_MS`] off, to the same side, from those of a
+//! majority of the voters is this node's problem, not theirs: it alarms, and does not lead until it
+//! is right again. Fewer voters prove nothing, so that a node never gives up leading because of a
+//! minority, or of peers it cannot reach; nor does it lead again because one of them is silent.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+};
+
+use futures::future::join_all;
+use minicbor::{Decode, Encode};
+use precinto_network::{NetworkHandle, RequestLane};
+use precinto_protocol::{cbor, identity::NodeId, registry::NodeRole};
+use tokio::time::{MissedTickBehavior, interval, timeout};
+
+use super::{halt::Halt, metrics::Metrics};
+use crate::node::{ledger::roster::Registered, messages::PeerRequest};
+
+/// How far off a leader's clock may be, in milliseconds: a third of what voters tolerate in a block
+/// (`MAX_CLOCK_AHEAD_MS`), so that a leader gives way before its blocks are refused.
+const MAX_OFFSET_MS: i64 = 10_000;
+
+/// How often peers are asked.
+const ASK_EVERY: Duration = Duration::from_secs(2);
+
+/// Returns this node's clock as Unix time in milliseconds. The replica stamps blocks with it when
+/// it leads, and refuses blocks too far ahead of it.
+pub(in crate::node) fn wall_clock_ms() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    let now_ms = since.map_or(0, |elapsed| elapsed.as_millis() as u64);
+    #[cfg(debug_assertions)]
+    let now_ms = shift::apply(now_ms);
+    now_ms
+}
+
+/// How long an answer may take on an idle link.
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+
+/// Longest round trip that is used. On a busy link all the delay may be in one direction, which
+/// falsifies the offset by half of this, a small part of [`MAX_OFFSET_MS`].
+const MAX_ROUND_TRIP: Duration = Duration::from_secs(4);
+
+/// The answer to [`PeerRequest::Clock`].
+#[derive(Debug, Clone, Copy, Encode, Decode)]
+pub(in crate::node) struct ClockAnswer {
+    /// The peer's clock, milliseconds since 1970.
+    #[n(0)]
+    pub now_ms: u64,
+}
+
+/// Compares clocks.
+pub(in crate::node) struct Clocks {
+    /// This node.
+    pub node: NodeId,
+    /// All nodes.
+    pub nodes: Registered,
+    /// The way to the peers.
+    pub network: NetworkHandle,
+    /// Told whether this node's clock is wrong.
+    pub halt: Halt,
+    /// Figures.
+    pub metrics: Arc<Metrics>,
+}
+
+impl Clocks {
+    /// Runs until the node ends.
+    pub(in crate::node) async fn run(self) {
+        let mut timer = interval(ASK_EVERY);
+        timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut off = false;
+        loop {
+            timer.tick().await;
+            let nodes = self.nodes.borrow().clone();
+            let active = || nodes.iter().filter(|node| node.is_active());
+            let offsets = self.offsets(active().map(|node| node.id)).await;
+            self.metrics.clock.observe(&offsets);
+            let voters = active().filter(|node| node.role == NodeRole::Voter).map(|node| node.id);
+            let peers = voters.clone().filter(|id| *id != self.node).collect();
+            off = is_off(voters.count() / 2 + 1, &peers, &offsets, off);
+            self.metrics.clock.off.set(i64::from(off));
+            if self.halt.set_clock_off(off) {
+                match off {
+                    true => {
+                        self.metrics.alarms.with_label_values(&["clock"]).inc();
+                        tracing::error!(
+                            ?offsets,
+                            "this node's clock is wrong; the node does not lead until the clock is corrected"
+                        );
+                    }
+                    false => tracing::info!("this node's clock is right again"),
+                }
+            }
+        }
+    }
+
+    /// By how many milliseconds this node's clock is ahead of each peer that answers.
+    async fn offsets(&self, nodes: impl Iterator<Item = NodeId>) -> BTreeMap<NodeId, i64> {
+        let peers = nodes.filter(|id| *id != self.node);
+        let asked = peers.map(|peer| async move { Some((peer, self.ask(peer).await?)) });
+        join_all(asked).await.into_iter().flatten().collect()
+    }
+
+    async fn ask(&self, peer: NodeId) -> Option<i64> {
+        let (started, now_ms) = (Instant::now(), wall_clock_ms());
+        let body = cbor::encode(&PeerRequest::Clock);
+        let answer = self.network.request(peer, RequestLane::Request, body, ANSWER_WITHIN);
+        let answer = timeout(MAX_ROUND_TRIP, answer).await.ok()?;
+        let answer: ClockAnswer = cbor::decode(&answer.ok()?).ok()?;
+        let half_way_ms = started.elapsed().as_millis() as u64 / 2;
+        Some(ahead(now_ms.saturating_add(half_way_ms), answer.now_ms))
+    }
+}
+
+/// Ours minus theirs; what does not fit is as far as it can be.
+fn ahead(ours_ms: u64, theirs_ms: u64) -> i64 {
+    let signed = |ms: u64| i64::try_from(ms).unwrap_or(i64::MAX);
+    signed(ours_ms).saturating_sub(signed(theirs_ms))
+}
+
+/// Whether a majority of the voters, of which `peers` are the other ones, has clocks far to one side
+/// of this node's. A clock that was wrong before is wrong until so many contradict that the silent
+/// ones do not matter.
+fn is_off(
+    majority: usize,
+    peers: &BTreeSet<NodeId>,
+    offsets: &BTreeMap<NodeId, i64>,
+    was_off: bool,
+) -> bool {
+    let told = || peers.iter().filter_map(|peer| offsets.get(peer));
+    let silent = if was_off { peers.len() - told().count() } else { 0 };
+    let ahead = told().filter(|ms| **ms > MAX_OFFSET_MS).count();
+    let behind = told().filter(|ms| **ms < -MAX_OFFSET_MS).count();
+    ahead.max(behind) + silent >= majority
+}
+
+/// A test moves one node's clock while it runs; a released program has no such thing.
+#[cfg(debug_assertions)]
+mod shift {
+    use std::{
+        sync::{
+            LazyLock,
+            atomic::{AtomicI64, Ordering},
+        },
+        thread,
+        time::Duration,
+    };
+
+    /// Variable that names a file with the milliseconds to add to the clock.
+    const FILE: &str = "PRECINTO_CLOCK_SHIFT_FILE";
+
+    const READ_EVERY: Duration = Duration::from_millis(100);
+
+    static MS: AtomicI64 = AtomicI64::new(0);
+
+    static WATCHED: LazyLock<bool> = LazyLock::new(|| {
+        let Some(file) = std::env::var_os(FILE) else { return false };
+        let read = move || {
+            let text = std::fs::read_to_string(&file).unwrap_or_default();
+            MS.store(text.trim().parse().unwrap_or(0), Ordering::Relaxed);
+        };
+        read();
+        thread::spawn(move || {
+            loop {
+                thread::sleep(READ_EVERY);
+                read();
+            }
+        });
+        true
+    });
+
+    /// `now_ms`, moved.
+    pub(crate) fn apply(now_ms: u64) -> u64 {
+        match *WATCHED {
+            true => now_ms.saturating_add_signed(MS.load(Ordering::Relaxed)),
+            false => now_ms,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HOUR: i64 = 3_600_000;
+
+    /// For one voter of three, of which the others are nodes 2 and 3.
+    fn off(offsets: &[(NodeId, i64)], was_off: bool) -> bool {
+        is_off(2, &[2, 3].into(), &offsets.iter().copied().collect(), was_off)
+    }
+
+    #[test]
+    fn only_a_majority_of_voters_on_one_side_proves_this_clock_wrong() {
+        assert!(off(&[(2, HOUR), (3, HOUR)], false));
+        assert!(off(&[(2, -HOUR), (3, -MAX_OFFSET_MS - 1)], false));
+        assert!(!off(&[(2, HOUR), (3, MAX_OFFSET_MS)], false), "one voter agrees");
+        assert!(!off(&[(2, HOUR), (3, -HOUR)], false), "it lies in between");
+        assert!(!off(&[(2, HOUR)], false), "one voter alone may be the wrong one");
+        assert!(!off(&[(2, HOUR), (4, HOUR)], false), "a learner has no say");
+    }
+
+    #[test]
+    fn a_wrong_clock_is_right_again_once_a_voter_agrees_and_not_because_one_is_silent() {
+        assert!(off(&[(2, HOUR)], true));
+        assert!(off(&[], true));
+        assert!(!off(&[(2, 0)], true));
+        assert!(!off(&[(2, HOUR), (3, 0)], true));
+        assert!(!is_off(1, &BTreeSet::new(), &BTreeMap::new(), true), "it is the only voter now");
+    }
+
+    #[test]
+    fn absurd_clocks_do_not_overflow() {
+        assert_eq!(ahead(5, 3), 2);
+        assert_eq!(ahead(0, u64::MAX), -i64::MAX);
+        assert_eq!(ahead(u64::MAX, 0), i64::MAX);
+    }
+}

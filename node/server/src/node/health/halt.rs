@@ -1,0 +1,318 @@
+//! Whether this node must not go on: it found itself inconsistent, or a majority of the members
+//! signed another history than the one it computed. And, passing by themselves, a full disk and a
+//! wrong clock.
+
+use std::{
+    fs::File,
+    io::{self, Write},
+    path::{Path, PathBuf},
+    sync::{
+        Arc, Mutex, OnceLock, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, bail};
+use precinto_consensus::Fitness;
+use precinto_protocol::{governance, transaction::Transaction};
+
+use crate::node::ledger::boot::HALTED_FILE as FILE;
+
+/// Present in the data directory during a dispute, so that a restart does not end it.
+const DISPUTED_FILE: &str = "DISPUTED";
+
+/// How long a refusal of the leader's log counts. A leader repeats what was refused several times a second.
+const DIVERGED_FOR: Duration = Duration::from_secs(15);
+
+/// The reason of a node that a majority with other blocks contradicts.
+const LOST_BLOCKS: &str = "this node holds acknowledged blocks that a majority of the members has lost, probably because \
+    a voter was restored from a disk copy. Leave this node running, so that it hands over its evidence, and keep its data \
+    directory. Inform the other members, submit the lost transactions again at their nodes, then replace this node and the \
+    restored one (docs/operating/OPERATIONS.md, \"Lost blocks\")";
+
+/// Set once, kept on disk: a restart must not make a node forget that it was wrong.
+#[derive(Clone)]
+pub(in crate::node) struct Halt {
+    directory: PathBuf,
+    reason: Arc<OnceLock<String>>,
+    /// Whether [`LOST_BLOCKS`] has replaced the reason.
+    lost_blocks: Arc<AtomicBool>,
+    disputed: Arc<AtomicBool>,
+    /// When this node last refused entries that contradict its own history.
+    diverged: Arc<Mutex<Option<Instant>>>,
+    disk_full: Arc<AtomicBool>,
+    clock_off: Arc<AtomicBool>,
+}
+
+/// Why a node takes no transactions in.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub(in crate::node) enum WritesStopped {
+    /// It does not execute any more.
+    #[error("the node has halted and no longer executes transactions")]
+    Halted,
+    /// Half of the members signed another history: nobody knows yet whose is true.
+    #[error("half of the members signed a history that differs from this node's")]
+    Disputed,
+    /// There is no room for more on its disk.
+    #[error("this node's disk is full")]
+    DiskFull,
+}
+
+impl Halt {
+    /// Of the channel in `data`. Refuses a channel that halted before, and one of which it cannot
+    /// tell.
+    pub(in crate::node) fn open(data: &Path) -> anyhow::Result<Halt> {
+        let file = data.join(FILE);
+        match std::fs::read(&file) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => {
+                return Err(error).with_context(|| format!("cannot read {}", file.display()));
+            }
+            Ok(reason) => bail!(
+                "this node halted: {}\n\
+                 Compare the evidence with the other members before you remove {} or replace the node",
+                String::from_utf8_lossy(&reason).trim(),
+                file.display()
+            ),
+        }
+        Ok(Halt {
+            directory: data.to_owned(),
+            reason: Arc::default(),
+            lost_blocks: Arc::default(),
+            disputed: Arc::new(data.join(DISPUTED_FILE).exists().into()),
+            diverged: Arc::default(),
+            disk_full: Arc::default(),
+            clock_off: Arc::default(),
+        })
+    }
+
+    /// Why the node halted, if it did.
+    pub(in crate::node) fn reason(&self) -> Option<&str> {
+        let lost = self.lost_blocks.load(Ordering::SeqCst).then_some(LOST_BLOCKS);
+        lost.or(self.reason.get().map(String::as_str))
+    }
+
+    /// Notes whether half of the members contradict this node.
+    pub(in crate::node) fn dispute(&self, disputed: bool) {
+        if self.disputed.swap(disputed, Ordering::Relaxed) == disputed {
+            return;
+        }
+        let file = self.directory.join(DISPUTED_FILE);
+        let stored =
+            if disputed { File::create(file).map(drop) } else { std::fs::remove_file(file) };
+        if let Err(error) = stored {
+            tracing::error!(%error, "failed to store the state of the dispute");
+        }
+    }
+
+    /// Records that the leader's log contradicts this node's history.
+    pub(in crate::node) fn diverge(&self) {
+        *self.diverged.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    }
+
+    /// Whether half of the members, or the leader, have another history than this node.
+    pub(in crate::node) fn is_forked(&self) -> bool {
+        let diverged = *self.diverged.lock().unwrap_or_else(PoisonError::into_inner);
+        self.is_disputed() || diverged.is_some_and(|at| at.elapsed() < DIVERGED_FOR)
+    }
+
+    /// Whether half of the members contradict this node.
+    pub(in crate::node) fn is_disputed(&self) -> bool {
+        self.disputed.load(Ordering::Relaxed)
+    }
+
+    /// Notes whether the disk is full; whether that is news.
+    pub(in crate::node) fn set_disk_full(&self, full: bool) -> bool {
+        self.disk_full.swap(full, Ordering::SeqCst) != full
+    }
+
+    /// Whether the disk is full.
+    pub(in crate::node) fn disk_full(&self) -> bool {
+        self.disk_full.load(Ordering::SeqCst)
+    }
+
+    /// Notes whether this node's clock is wrong; whether that is news.
+    pub(in crate::node) fn set_clock_off(&self, off: bool) -> bool {
+        self.clock_off.swap(off, Ordering::SeqCst) != off
+    }
+
+    /// Whether this node's clock is wrong.
+    pub(in crate::node) fn clock_off(&self) -> bool {
+        self.clock_off.load(Ordering::SeqCst)
+    }
+
+    /// What the replica may do at the moment.
+    pub(in crate::node) fn fitness(&self) -> Fitness {
+        if self.disk_full() {
+            Fitness::Serve
+        } else if self.clock_off() {
+            Fitness::Follow
+        } else if self.reason().is_some() {
+            // It takes no transactions: nobody could write while it led.
+            Fitness::Halted
+        } else {
+            Fitness::Lead
+        }
+    }
+
+    /// Why this node must not take transactions in, if so.
+    pub(in crate::node) fn writes_stopped(&self) -> Option<WritesStopped> {
+        if self.reason().is_some() {
+            return Some(WritesStopped::Halted);
+        }
+        if self.disk_full() {
+            return Some(WritesStopped::DiskFull);
+        }
+        self.is_disputed().then_some(WritesStopped::Disputed)
+    }
+
+    /// Why this node must not take this transaction in, if so. In a dispute, nodes are still replaced: one
+    /// that is wrong for good would keep it up for ever.
+    pub(in crate::node) fn refusal(&self, transaction: &[u8]) -> Option<WritesStopped> {
+        let stopped = self.writes_stopped()?;
+        let taken = stopped == WritesStopped::Disputed && replaces_node(transaction);
+        (!taken).then_some(stopped)
+    }
+
+    /// Halts execution and attestation. The node goes on answering what it knows. The first reason
+    /// stays.
+    pub(in crate::node) fn set(&self, reason: String) {
+        tracing::error!(%reason, "halted");
+        if self.reason().is_none() && self.reason.set(reason.clone()).is_ok() {
+            self.record(&reason);
+        }
+    }
+
+    /// Replaces the reason of a halt, whose cause may become known a few seconds later.
+    pub(in crate::node) fn blame_lost_blocks(&self) {
+        tracing::error!(reason = LOST_BLOCKS, "halted");
+        self.record(LOST_BLOCKS);
+        self.lost_blocks.store(true, Ordering::SeqCst);
+    }
+
+    fn record(&self, reason: &str) {
+        if let Err(error) = self.note(reason) {
+            tracing::error!(%error, "failed to record the halt on disk");
+        }
+    }
+
+    /// Synced, with the directory that names it.
+    fn note(&self, reason: &str) -> io::Result<()> {
+        let mut file = File::create(self.directory.join(FILE))?;
+        file.write_all(reason.as_bytes())?;
+        file.sync_all()?;
+        File::open(&self.directory)?.sync_all()
+    }
+}
+
+fn replaces_node(transaction: &[u8]) -> bool {
+    Transaction::decode(transaction).is_ok_and(|transaction| {
+        let call = transaction.statement.call();
+        call.contract == governance::CONTRACT
+            && ["replace-node", "promote-node"].contains(&call.method.as_str())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{
+        hash::Hash,
+        keys::SigningKey,
+        statement::{Call, Statement},
+    };
+
+    use super::*;
+
+    #[test]
+    fn a_dispute_stops_writes_until_it_is_settled_and_a_halt_for_ever() {
+        let dir = tempfile::tempdir().unwrap();
+        let halt = Halt::open(dir.path()).unwrap();
+        assert_eq!(halt.writes_stopped(), None);
+        halt.dispute(true);
+        assert_eq!(halt.writes_stopped(), Some(WritesStopped::Disputed));
+        assert!(Halt::open(dir.path()).unwrap().is_forked(), "a restart does not settle it");
+        halt.dispute(false);
+        assert!(!Halt::open(dir.path()).unwrap().is_forked());
+        halt.diverge();
+        assert!(halt.is_forked());
+        assert_eq!(halt.writes_stopped(), None);
+        halt.set("roots differ".into());
+        assert_eq!(halt.writes_stopped(), Some(WritesStopped::Halted));
+        assert_eq!(halt.fitness(), Fitness::Halted);
+    }
+
+    #[test]
+    fn in_a_dispute_only_nodes_are_replaced() {
+        let call = |contract: &str, method: &str| {
+            let call = Call {
+                channel: Hash::ZERO,
+                contract: contract.into(),
+                contract_version: 1,
+                method: method.into(),
+                args: Vec::new(),
+                nonce: [0; 16],
+                expires_ms: 1,
+                on_behalf: None,
+            };
+            Transaction::new(Statement::sign(call, &SigningKey::from_seed(&[1; 32]))).encode()
+        };
+        let (replace, promote) =
+            (call("governance", "replace-node"), call("governance", "promote-node"));
+        let others = [call("governance", "enrol"), call("aeo", "replace-node"), Vec::new()];
+        let dir = tempfile::tempdir().unwrap();
+        let halt = Halt::open(dir.path()).unwrap();
+        halt.dispute(true);
+        assert_eq!([&replace, &promote].map(|it| halt.refusal(it)), [None, None]);
+        assert_eq!(others.map(|it| halt.refusal(&it)), [Some(WritesStopped::Disputed); 3]);
+        halt.set_disk_full(true);
+        assert_eq!(halt.refusal(&replace), Some(WritesStopped::DiskFull));
+        halt.set("roots differ".into());
+        assert_eq!(halt.refusal(&replace), Some(WritesStopped::Halted));
+    }
+
+    #[test]
+    fn a_full_disk_and_a_wrong_clock_pass() {
+        let dir = tempfile::tempdir().unwrap();
+        let halt = Halt::open(dir.path()).unwrap();
+        assert_eq!(halt.fitness(), Fitness::Lead);
+        assert!(halt.set_clock_off(true) && !halt.set_clock_off(true), "news once");
+        assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Follow, None));
+        assert!(halt.set_disk_full(true));
+        let stopped = Some(WritesStopped::DiskFull);
+        assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Serve, stopped));
+        assert!(halt.set_disk_full(false) && halt.set_clock_off(false));
+        assert_eq!((halt.fitness(), halt.writes_stopped()), (Fitness::Lead, None));
+    }
+
+    fn refusal(data: &Path) -> String {
+        format!("{:#}", Halt::open(data).err().unwrap())
+    }
+
+    #[test]
+    fn a_halt_survives_a_restart() {
+        let dir = tempfile::tempdir().unwrap();
+        let halt = Halt::open(dir.path()).unwrap();
+        assert_eq!(halt.reason(), None);
+        halt.set("roots differ".into());
+        halt.set("later".into());
+        assert_eq!(halt.reason(), Some("roots differ"));
+        let refused = refusal(dir.path());
+        assert!(refused.contains("roots differ") && !refused.contains("later"), "{refused}");
+        halt.blame_lost_blocks();
+        assert_eq!(halt.reason(), Some(LOST_BLOCKS));
+        assert!(refusal(dir.path()).contains(LOST_BLOCKS));
+    }
+
+    #[test]
+    fn a_note_that_says_nothing_still_halts() {
+        let dir = tempfile::tempdir().unwrap();
+        for garbage in [&b""[..], b"\xff\xfe"] {
+            std::fs::write(dir.path().join(FILE), garbage).unwrap();
+            assert!(refusal(dir.path()).contains("halted"));
+        }
+        std::fs::remove_file(dir.path().join(FILE)).unwrap();
+        std::fs::create_dir(dir.path().join(FILE)).unwrap();
+        assert!(refusal(dir.path()).contains("cannot read"));
+    }
+}

@@ -1,0 +1,235 @@
+//! Figures of the node for Prometheus. `docs/operating/METRICS.md` says of each what it means, what is healthy
+//! and what to do; a test compares that table with the names here.
+
+mod clock;
+mod ledger;
+mod network;
+mod raft;
+mod register;
+mod storage;
+
+use std::sync::Arc;
+
+use precinto_api::Partner;
+use precinto_protocol::{identity::NodeId, registry::Identity};
+use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
+
+use self::{
+    clock::ClockMetrics, ledger::LedgerMetrics, network::NetworkMetrics, raft::RaftMetrics,
+    register::Registrar, storage::StorageMetrics,
+};
+
+/// Kinds of alarms, exported as zero from the start so that Prometheus sees the first one as an increase.
+/// Each needs a rule in `ops/prometheus/alerts.yml`.
+const ALARMS: [&str; 21] = [
+    "raft-message",
+    "block",
+    "two-blocks",
+    "stalled",
+    "snapshot",
+    "no-snapshot",
+    "history",
+    "contradiction",
+    "misconduct",
+    "split",
+    "seal",
+    "missing-module",
+    "bad-checkpoint",
+    "checkpoint-within-block",
+    "malformed-gossip",
+    "disk-full",
+    "clock",
+    "record",
+    "quota",
+    "reading",
+    "vault",
+];
+
+const DAY_MS: f64 = 24.0 * 60.0 * 60.0 * 1000.0;
+
+/// See the module.
+pub(in crate::node) struct Metrics {
+    /// Endorsements that this node was asked for, by what it said.
+    pub endorsements: IntCounterVec,
+    /// Alarms by kind.
+    pub alarms: IntCounterVec,
+    /// Checkpoints of this node.
+    pub checkpoints: IntCounter,
+    /// Leaves that the checkpoints of enough members cover.
+    pub attested_size: IntGauge,
+    /// Whether a change of the signer set cannot be sealed.
+    pub seal_stuck: IntGauge,
+    /// When an outside witness cosigned last.
+    pub witnessed: IntGauge,
+    /// Configured witnesses that did not cosign in the latest round.
+    pub witnesses_missing: IntGauge,
+    /// Kinds of misconduct of which a node is convicted, by node and member.
+    pub misconduct: IntGaugeVec,
+    /// Submissions at this node by what became of them.
+    pub submissions: IntCounterVec,
+    /// Private records that were given to this node, by whether they are the notarized ones.
+    pub received: IntCounterVec,
+    /// Private records that this node gave to others.
+    pub given: IntCounter,
+    /// Bytes of such records and of their files.
+    pub given_bytes: IntCounter,
+    /// Own records that the vault lacks, and records and files that were found damaged.
+    pub vault_defects: IntGaugeVec,
+    /// Training records of the active risk model: all, and those that are no longer covered.
+    model_records: IntGaugeVec,
+    /// Accepted and unfinished transactions.
+    pub pending: IntGauge,
+    /// Blocks and transactions.
+    pub ledger: LedgerMetrics,
+    /// The replica.
+    pub raft: RaftMetrics,
+    /// The peers.
+    pub network: NetworkMetrics,
+    /// Databases and disk.
+    pub storage: StorageMetrics,
+    /// Clocks.
+    pub clock: ClockMetrics,
+    outstanding: IntGaugeVec,
+    outstanding_since: IntGaugeVec,
+    identity_days_left: GaugeVec,
+    info: IntGaugeVec,
+}
+
+impl Metrics {
+    /// Registers everything in `registry`.
+    pub(in crate::node) fn register(registry: &Registry) -> prometheus::Result<Arc<Metrics>> {
+        let to = Registrar(registry);
+        let alarms = to.counters("precinto_alarms_total", "Alarms by kind.", &["kind"])?;
+        for kind in ALARMS {
+            alarms.with_label_values(&[kind]);
+        }
+        let endorsements = to.counters(
+            "precinto_endorsements_total",
+            "Endorsement requests to this node, by answer.",
+            &["answer"],
+        )?;
+        let received = to.counters(
+            "precinto_received_records_total",
+            "Private records received from other nodes, by result: verified, or the defect.",
+            &["result"],
+        )?;
+        // There from the start, so that the first one is seen as an increase.
+        endorsements.with_label_values(&["endorsed"]);
+        received.with_label_values(&["verified"]);
+        #[cfg(target_os = "linux")]
+        to.0.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
+        Ok(Arc::new(Metrics {
+            alarms,
+            checkpoints: to.counter("precinto_checkpoints_total", "Checkpoints signed since startup.")?,
+            attested_size: to.gauge(
+                "precinto_attested_size",
+                "Leaves covered by checkpoints of enough members.",
+            )?,
+            seal_stuck: to.gauge("precinto_seal_stuck", "1 while a change of the signer set cannot be sealed.")?,
+            witnessed: to.gauge(
+                "precinto_witnessed_time_seconds",
+                "Time of the last cosignature by an external witness; 0 if none.",
+            )?,
+            witnesses_missing: to.gauge(
+                "precinto_witnesses_missing",
+                "Configured external witnesses that did not cosign in the latest round.",
+            )?,
+            misconduct: to.gauges(
+                "precinto_misconduct",
+                "Kinds of misconduct for which this node holds evidence.",
+                &["node", "member"],
+            )?,
+            submissions: to.counters(
+                "precinto_submissions_total",
+                "Submissions at this node, by result: accepted, or the error code.",
+                &["result"],
+            )?,
+            received,
+            given: to.counter(
+                "precinto_given_records_total",
+                "Private records delivered to other members' nodes.",
+            )?,
+            given_bytes: to.counter(
+                "precinto_given_bytes_total",
+                "Bytes of private records delivered to other members' nodes, including files.",
+            )?,
+            model_records: to.gauges(
+                "precinto_model_training_records",
+                "Training records of the active risk model: all, and those that are no longer covered.",
+                &["state"],
+            )?,
+            vault_defects: to.gauges(
+                "precinto_vault_defects",
+                "Own records missing from the vault, and records and files found damaged.",
+                &["kind"],
+            )?,
+            pending: to.gauge("precinto_pending_transactions", "Unfinished transactions accepted by this node.")?,
+            ledger: LedgerMetrics::register(&to)?,
+            raft: RaftMetrics::register(&to)?,
+            network: NetworkMetrics::register(&to)?,
+            storage: StorageMetrics::register(&to)?,
+            clock: ClockMetrics::register(&to)?,
+            outstanding: to.gauges(
+                "precinto_outstanding_records",
+                "Private records by partner and state: owed (pending delivery) or lacking (not yet received).",
+                &["partner", "state"],
+            )?,
+            outstanding_since: to.gauges(
+                "precinto_outstanding_time_seconds",
+                "When the ledger recorded the oldest outstanding record; 0 if none.",
+                &["partner", "state"],
+            )?,
+            identity_days_left: to.float_gauges(
+                "precinto_identity_days_left",
+                "Days until a key of this node's member expires.",
+                &["key", "roles"],
+            )?,
+            info: to.gauges(
+                "precinto_info",
+                "Always 1; the labels identify version, network, node and member.",
+                &["version", "network", "node", "member"],
+            )?,
+            endorsements,
+        }))
+    }
+
+    /// Which node this is.
+    pub(in crate::node) fn introduce(&self, network: &str, node: NodeId, member: &str) {
+        let node = node.to_string();
+        let labels = [env!("CARGO_PKG_VERSION"), network, &node, member];
+        self.info.with_label_values(&labels).set(1);
+    }
+
+    /// Sets the training records of the active risk model.
+    pub(in crate::node) fn training_records(&self, all: u64, uncovered: u64) {
+        for (state, count) in [("all", all), ("uncovered", uncovered)] {
+            self.model_records.with_label_values(&[state]).set(count as i64);
+        }
+    }
+
+    /// What is owed to partners, and lacking of them.
+    pub(in crate::node) fn outstanding(&self, partners: &[Partner]) {
+        for Partner { member, total, .. } in partners {
+            let owed = ("owed", total.owed, total.owed_since_ms);
+            let lacking = ("lacking", total.lacking, total.lacking_since_ms);
+            for (state, records, since_ms) in [owed, lacking] {
+                let (labels, since) = ([member.as_str(), state], since_ms.unwrap_or(0) / 1000);
+                self.outstanding.with_label_values(&labels).set(records as i64);
+                self.outstanding_since.with_label_values(&labels).set(since as i64);
+            }
+        }
+    }
+
+    /// The keys of this node's member that are in force or will be, as of `now_ms`.
+    pub(in crate::node) fn identities(&self, identities: &[Identity], now_ms: u64) {
+        self.identity_days_left.reset();
+        for identity in identities {
+            let key = precinto_protocol::identity::KeyId::of(&identity.public_key).to_string();
+            let roles: Vec<String> = identity.roles.iter().map(ToString::to_string).collect();
+            let left_ms = identity.valid_until_ms as f64 - now_ms as f64;
+            // Eight bytes tell the keys of a member apart; the whole would only be longer.
+            let labels = [&key[..16], &roles.join("+")];
+            self.identity_days_left.with_label_values(&labels).set(left_ms / DAY_MS);
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! The apply thread: executes committed entries in order and tells what came of it.
+
+use std::{
+    sync::{Arc, mpsc},
+    thread,
+    time::Duration,
+};
+
+use precinto_core::{
+    apply::{self, ApplyError, Done},
+    evidence,
+    pending::Pending,
+};
+use precinto_execution::{BlockEffects, Ledger as Executor};
+use precinto_protocol::registry::Node;
+use precinto_storage::Ledger;
+use tokio::{runtime::Handle, sync::watch};
+
+use super::{modules::Modules, raft::RaftHandle, waiters::Waiters};
+use crate::node::{
+    health::{disk::Disk, halt::Halt, metrics::Metrics},
+    owner,
+};
+
+/// Blocks between the verify thread and this one: enough to keep both busy.
+pub(in crate::node) const QUEUE: usize = 64;
+
+/// Pause before peers are asked again for a module that the next block needs.
+const FETCH_AGAIN_AFTER: Duration = Duration::from_secs(2);
+
+/// What the apply thread is asked.
+pub(in crate::node) enum Job {
+    /// To execute an entry.
+    Entry {
+        /// The entry.
+        job: apply::Job,
+        /// Bytes of its block.
+        bytes: usize,
+    },
+    /// A snapshot is to become the ledger; everything before it is executed by then.
+    Install(Box<Install>),
+}
+
+/// Replaces the old ledger and rebuilds what execution keeps in memory.
+type Activate = dyn FnOnce(&Ledger) -> anyhow::Result<(Ledger, Executor)> + Send;
+
+/// A staged snapshot.
+pub(in crate::node) struct Install {
+    /// To be called once everything before it is executed.
+    pub activate: Box<Activate>,
+    /// Told when it is in use.
+    pub done: mpsc::Sender<()>,
+}
+
+/// What the apply thread owns and tells.
+pub(in crate::node) struct Applier {
+    /// Executes and commits.
+    pub steps: apply::Applier,
+    /// Told what is applied.
+    pub raft: RaftHandle,
+    /// Told what is finished.
+    pub pending: Arc<Pending>,
+    /// Told what is finished, after that.
+    pub waiters: Arc<Waiters>,
+    /// The applied height, for everybody who waits for news.
+    pub heights: watch::Sender<u64>,
+    /// The registry's nodes, for everybody who deals with them.
+    pub registered: watch::Sender<Arc<Vec<Node>>>,
+    /// Whether this node must not go on.
+    pub halt: Halt,
+    /// Where the ledger is.
+    pub disk: Arc<Disk>,
+    /// Figures.
+    pub metrics: Arc<Metrics>,
+    /// Fetches modules that this node lacks.
+    pub modules: Modules,
+    /// Runs the fetches.
+    pub runtime: Handle,
+}
+
+impl Applier {
+    /// Starts the thread.
+    pub(in crate::node) fn start(mut self, jobs: mpsc::Receiver<Job>) {
+        owner::spawn("apply", move || {
+            for job in jobs {
+                // A halted node keeps what it has and executes nothing more; whoever waits for an
+                // installation learns so from its dropped sender.
+                if self.halt.reason().is_some() {
+                    continue;
+                }
+                match job {
+                    Job::Entry { job, bytes } => {
+                        let started = std::time::Instant::now();
+                        let Some(done) = self.execute(job) else { return };
+                        self.entry(done, bytes, started);
+                    }
+                    Job::Install(install) => self.install(*install),
+                }
+            }
+        });
+    }
+
+    /// Executes an entry, and waits for the modules that it needs. Returns `None` if the node stops meanwhile.
+    fn execute(&mut self, mut job: apply::Job) -> Option<Done> {
+        if let Err(error) = self.disk.before_write() {
+            tracing::error!(%error, "failed to check free disk space");
+        }
+        loop {
+            let hash;
+            (hash, job) = match self.steps.apply(job) {
+                Ok(done) => return Some(done),
+                Err(ApplyError::MissingCode { hash, job }) => (hash, job),
+                Err(error) => owner::halt(&error.to_string()),
+            };
+            if let Err(error) = self.modules.install_blocking(hash, &self.runtime)? {
+                self.metrics.alarms.with_label_values(&["missing-module"]).inc();
+                tracing::error!(%hash, %error, "failed to obtain a contract module; execution waits for it");
+                thread::sleep(FETCH_AGAIN_AFTER);
+            }
+        }
+    }
+
+    fn entry(&mut self, done: Done, bytes: usize, started: std::time::Instant) {
+        match done.change {
+            Some((change, true)) => tracing::info!(?change, "the raft group changed"),
+            Some((change, false)) => {
+                tracing::warn!(
+                    ?change,
+                    "ignored a Raft membership change that the ledger did not request"
+                );
+            }
+            None => {}
+        }
+        if let Some(effects) = &done.effects {
+            self.report_blame(effects);
+            let took = started.elapsed();
+            self.metrics.ledger.block(effects, bytes, took);
+            tracing::debug!(
+                height = effects.height,
+                raft_index = self.steps.last().index,
+                outcomes = effects.outcomes.len(),
+                took_us = took.as_micros() as u64,
+                "executed"
+            );
+        }
+        self.tell(done);
+    }
+
+    fn install(&mut self, install: Install) {
+        let Install { activate, done } = install;
+        let activated = activate(&self.steps.ledger());
+        let (ledger, executor) = match activated {
+            Ok(replacement) => replacement,
+            Err(error) => owner::halt(&format!("failed to activate a snapshot: {error:#}")),
+        };
+        match self.steps.install(ledger, executor) {
+            Ok(done) => self.tell(done),
+            Err(error) => owner::halt(&error.to_string()),
+        }
+        // The log writer waits for it before it resets the Raft log.
+        let _ = done.send(());
+    }
+
+    fn tell(&self, done: Done) {
+        match done.settle(&self.pending) {
+            Ok(ended) => self.waiters.wake(ended),
+            Err(error) => owner::halt(&format!("failed to read the ledger: {error}")),
+        }
+        for input in done.inputs() {
+            self.raft.own(input);
+        }
+        if let Some(nodes) = done.nodes {
+            self.registered.send_replace(Arc::new(nodes));
+        }
+        self.heights.send_replace(done.height);
+    }
+
+    fn report_blame(&self, effects: &BlockEffects) {
+        for (item, reason) in effects.blamed() {
+            tracing::error!(
+                height = effects.height,
+                item,
+                reason = reason.code(),
+                "the leader ordered an invalid item; the block is evidence of misconduct"
+            );
+        }
+        let nodes = self.registered.borrow().clone();
+        if let Err(error) = evidence::keep_blame(&self.steps.ledger(), effects, &nodes) {
+            tracing::error!(%error, "failed to store evidence");
+        }
+    }
+}

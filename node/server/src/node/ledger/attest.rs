@@ -1,0 +1,276 @@
+//! Attestation: its steps ([`precinto_core::attest`]), with this node's clock and network.
+
+use std::{collections::BTreeSet, mem, sync::Arc, time::Duration};
+
+use precinto_core::attest::{Attestation, Attester, Notice, SLOT_MS};
+use precinto_network::{Frame, FrameLane, NetworkHandle};
+use precinto_protocol::{
+    cbor,
+    checkpoint::SignedCheckpoint,
+    identity::NodeId,
+    registry::{Node, NodeRole},
+};
+use precinto_storage::StorageError;
+use tokio::{
+    sync::{mpsc, watch},
+    time::{Instant, MissedTickBehavior, interval, sleep_until},
+};
+
+use super::roster::{Heard, Registered};
+use crate::node::{
+    health::{clock::wall_clock_ms, halt::Halt, metrics::Metrics},
+    messages::Gossip,
+    owner,
+};
+
+/// Without another block for this long, the newest one is signed although it is not the first of its
+/// slot.
+const QUIET: Duration = Duration::from_millis(SLOT_MS);
+
+/// How often the newest checkpoint is told again: a peer may have missed it.
+const TELL_AGAIN: Duration = Duration::from_secs(5);
+
+/// Variable of the environment, for measurements: a node that has it signs no checkpoints.
+const UNSIGNED: &str = "PRECINTO_UNSIGNED";
+
+/// How much members have signed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(in crate::node) struct Signed {
+    /// Leaves of the log that are attested.
+    pub attested: u64,
+    /// Height of the newest state that can be proven.
+    pub proven: u64,
+    /// Leaves of the log that more than half of the members signed.
+    pub by_majority: u64,
+    /// The time at which `by_majority` last grew.
+    pub advanced: Option<std::time::Instant>,
+}
+
+/// What attestation needs of the node.
+pub(in crate::node) struct Surroundings {
+    /// All nodes of the channel.
+    pub nodes: Registered,
+    /// Where peers' word of new nodes goes.
+    pub heard: Heard,
+    /// Where checkpoints are sent.
+    pub network: NetworkHandle,
+    /// How much members have signed, for those who wait for it.
+    pub signed: watch::Sender<Signed>,
+    /// Set when a majority contradicts this node.
+    pub halt: Halt,
+    /// Figures.
+    pub metrics: Arc<Metrics>,
+}
+
+/// Attests until the node ends.
+pub(in crate::node) async fn run(
+    attester: Attester,
+    around: Surroundings,
+    heights: watch::Receiver<u64>,
+    gossip: mpsc::Receiver<Frame>,
+) {
+    let node = attester.node;
+    let steps = Attestation::new(attester, around.nodes.borrow().clone());
+    let steps = or_end(steps);
+    let signs = std::env::var_os(UNSIGNED).is_none();
+    let earlier_dispute = around.halt.is_disputed().then(|| *heights.borrow());
+    Task { node, around, steps, signs, earlier_dispute, logged: BTreeSet::new() }
+        .run(heights, gossip)
+        .await;
+}
+
+/// Attestation under way.
+struct Task {
+    node: NodeId,
+    around: Surroundings,
+    steps: Attestation,
+    /// Whether this node signs at all.
+    signs: bool,
+    /// Height at the start, if the last run ended in a dispute. That dispute is over when a majority has signed this node's
+    /// history up to there, or when a node is replaced.
+    earlier_dispute: Option<u64>,
+    /// Kinds of dropped gossip logged, once per peer: a peer repeats itself at will.
+    logged: BTreeSet<(&'static str, NodeId)>,
+}
+
+impl Task {
+    async fn run(mut self, mut heights: watch::Receiver<u64>, mut gossip: mpsc::Receiver<Frame>) {
+        // What was executed before a restart may not be signed yet.
+        heights.mark_changed();
+        let mut nodes = self.around.nodes.clone();
+        // Set while a block is executed that may not be signed yet.
+        let mut quiet_at = None;
+        let mut again = interval(TELL_AGAIN);
+        again.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                changed = heights.changed() => {
+                    if changed.is_err() {
+                        return;
+                    }
+                    self.attest(false).await;
+                    or_end(self.steps.check_waiting());
+                    quiet_at = Some(Instant::now() + QUIET);
+                }
+                () = sleep_until(quiet_at.unwrap_or_else(Instant::now)), if quiet_at.is_some() => {
+                    self.attest(true).await;
+                    quiet_at = None;
+                }
+                Some(frame) = gossip.recv() => self.hear(&frame),
+                Ok(()) = nodes.changed() => {
+                    self.end_earlier_dispute(u64::MAX);
+                    self.steps.set_nodes(nodes.borrow_and_update().clone());
+                }
+                _ = again.tick() => {
+                    or_end(self.steps.review());
+                    self.tell_block();
+                    if let Some(checkpoint) = self.steps.newest() {
+                        self.tell(checkpoint);
+                    }
+                    self.tell_nodes();
+                }
+            }
+            for (to, message) in or_end(self.steps.take_disputes()) {
+                // A lost message is repeated after the next review.
+                let frame = cbor::encode(&Gossip::Dispute(message));
+                let _ = self.around.network.send(to, FrameLane::Gossip, frame);
+            }
+            for notice in self.steps.take_notices() {
+                self.act(notice);
+            }
+            let attested = or_end(self.steps.attested());
+            self.around.metrics.attested_size.set(attested as i64);
+            let (before, by_majority) =
+                (*self.around.signed.borrow(), or_end(self.steps.signed_by_majority()));
+            let advanced = (by_majority > before.by_majority)
+                .then(std::time::Instant::now)
+                .or(before.advanced);
+            let signed = Signed { attested, proven: self.steps.proven(), by_majority, advanced };
+            self.end_earlier_dispute(signed.proven);
+            self.around.signed.send_if_modified(|before| mem::replace(before, signed) != signed);
+        }
+    }
+
+    fn end_earlier_dispute(&mut self, proven: u64) {
+        if self.earlier_dispute.take_if(|height| proven >= *height).is_some() {
+            self.around.halt.dispute(false);
+        }
+    }
+
+    async fn attest(&mut self, quiet: bool) {
+        if !self.signs || self.around.halt.reason().is_some() {
+            return;
+        }
+        let draft = or_end(self.steps.draft(quiet, wall_clock_ms() / 1000));
+        let Some(draft) = draft else { return };
+        let saved = owner::blocking(|| draft.save()).await;
+        let saved = self.steps.saved(saved);
+        if let Some(signed) = or_end(saved) {
+            self.around.metrics.checkpoints.inc();
+            self.tell(&signed);
+        }
+    }
+
+    fn tell(&self, checkpoint: &SignedCheckpoint) {
+        self.gossip(&Gossip::Checkpoint(*checkpoint));
+    }
+
+    fn tell_block(&self) {
+        if let Some(block) = or_end(self.steps.signed_block()) {
+            self.gossip(&Gossip::Block(block));
+        }
+    }
+
+    fn tell_nodes(&self) {
+        let nodes: Vec<Node> =
+            self.around.nodes.borrow().iter().filter(|node| node.is_active()).cloned().collect();
+        self.gossip(&Gossip::Nodes(nodes));
+    }
+
+    fn gossip(&self, gossip: &Gossip) {
+        let frame = cbor::encode(gossip);
+        let nodes = self.around.nodes.borrow();
+        let others = nodes.iter().filter(|node| node.is_active() && node.id != self.node);
+        for node in others {
+            // Who is away hears the next one.
+            let _ = self.around.network.send(node.id, FrameLane::Gossip, frame.clone());
+        }
+    }
+
+    fn hear(&mut self, frame: &Frame) {
+        match cbor::decode(&frame.bytes) {
+            Ok(Gossip::Checkpoint(signed)) => or_end(self.steps.hear(signed, frame.from)),
+            Ok(Gossip::Nodes(mut nodes)) => {
+                // Only another voter's word counts for the role and the addresses of a known node.
+                let known = self.around.nodes.borrow().clone();
+                let votes =
+                    known.iter().any(|it| it.id == frame.from && it.role == NodeRole::Voter);
+                nodes.retain(|node| votes || known.iter().all(|it| it.id != node.id));
+                // Full: a peer repeats itself.
+                let _ = self.around.heard.try_send(nodes);
+            }
+            Ok(Gossip::Block(theirs)) => or_end(self.steps.hear_block(&theirs, frame.from)),
+            Ok(Gossip::Dispute(message)) => or_end(self.steps.hear_dispute(message, frame.from)),
+            Err(_) => self.dropped("malformed-gossip", frame.from),
+        }
+    }
+
+    fn act(&mut self, notice: Notice) {
+        match notice {
+            Notice::Dropped { kind, node } => self.dropped(kind, node),
+            Notice::Contradiction { signed, first } => {
+                self.alarm("contradiction");
+                if first {
+                    // It may have told others otherwise: they hold the other half of the evidence then.
+                    self.tell(&signed);
+                    let SignedCheckpoint { node, checkpoint, .. } = signed;
+                    let (size, root) = (checkpoint.size, checkpoint.root);
+                    self.tell_block();
+                    if let Some(block) = or_end(self.steps.block_around(size)) {
+                        self.gossip(&Gossip::Block(block));
+                    }
+                    tracing::error!(node, size, %root, "a node signed a different history");
+                }
+            }
+            Notice::Split { size } => {
+                self.earlier_dispute = None;
+                self.around.halt.dispute(true);
+                self.alarm("split");
+                tracing::error!(
+                    size,
+                    "half of the members signed a different history; attestation and writes are stopped"
+                );
+            }
+            Notice::Upheld => {
+                self.around.halt.dispute(false);
+                tracing::info!("the dispute is over: attestation and writes go on");
+            }
+            Notice::LostBlocks => self.around.halt.blame_lost_blocks(),
+            Notice::Halt(reason) => {
+                if self.around.halt.reason().is_none() {
+                    self.around.halt.set(reason);
+                }
+            }
+        }
+    }
+
+    fn alarm(&self, kind: &str) {
+        self.around.metrics.alarms.with_label_values(&[kind]).inc();
+    }
+
+    fn dropped(&mut self, kind: &'static str, node: NodeId) {
+        self.alarm(kind);
+        if self.logged.insert((kind, node)) {
+            tracing::warn!(node, kind, "dropped a gossip message from a peer");
+        }
+    }
+}
+
+fn or_end<T>(result: Result<T, StorageError>) -> T {
+    result.unwrap_or_else(|error| {
+        owner::halt(&format!("failed to read or store checkpoints: {error}"))
+    })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,251 @@
+//! Serves the governance routes from the registry and the node's modules.
+
+use std::{fs, time::Duration};
+
+use anyhow::Context;
+use futures::{FutureExt, future::join_all};
+use precinto_api::{
+    AppliedStatement, GovernancePort, GovernanceState, NodeError, PendingSeal, PortFuture,
+    ProposalPage, ProposalQuery, codes,
+};
+use precinto_core::{
+    LedgerCell, StatePort,
+    boundary::{Boundary, boundary},
+    provable::Provable,
+    root_seal::SealFile,
+};
+use precinto_execution::{Registry, StateView, verify_root_statement};
+use precinto_protocol::{
+    cbor,
+    checkpoint::Checkpoint,
+    governance::{Configuration, RootAction, SignedStatement, code},
+    hash::{Hash, sha256},
+    identity::NodeId,
+    proof::Seal,
+    registry::{Node, RegistryKey},
+    state::RecordLogEntry,
+};
+use tokio::{
+    sync::{Semaphore, watch},
+    time::timeout,
+};
+
+use super::modules::{ModuleError, Modules};
+use crate::node::{owner, port::internal};
+
+/// Proposals that one page examines. A filter with few matches gets a cursor instead of a long scan.
+const MAX_EXAMINED: usize = 1000;
+/// Number of files in the code directory at which uploads are refused: up to a gibibyte.
+const MAX_STORED_MODULES: usize = 1024;
+/// Time for which an upload waits for an earlier one.
+const COMPILER_WAIT: Duration = Duration::from_secs(10);
+
+/// Limits the process to one compilation for clients at a time.
+static COMPILER: Semaphore = Semaphore::const_new(1);
+
+/// The governance of one channel, for clients.
+pub(in crate::node) struct Governance {
+    /// This node.
+    pub node: NodeId,
+    /// Genesis hash of the channel.
+    pub channel: Hash,
+    /// The ledger.
+    pub ledger: LedgerCell,
+    /// Stores modules, and reaches peers.
+    pub modules: Modules,
+    /// The states that members have signed.
+    pub provable: Provable,
+    /// The change of the signer set that awaits its seal.
+    pub seal: watch::Receiver<Option<PendingSeal>>,
+}
+
+impl Governance {
+    async fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&StatePort, Hash) -> anyhow::Result<T> + Send + 'static,
+    ) -> Result<T, NodeError> {
+        let (ledger, channel) = (self.ledger.clone(), self.channel);
+        let result = owner::blocking(move || read(&StatePort(ledger.view()), channel)).await;
+        result.map_err(|error| internal(&error))
+    }
+
+    async fn store(&self, module: Vec<u8>) -> Result<Hash, NodeError> {
+        let Ok(Ok(permit)) = timeout(COMPILER_WAIT, COMPILER.acquire()).await else {
+            let message = "the node is compiling another module";
+            return Err(NodeError::new(codes::OVERLOADED, message).retryable());
+        };
+        let modules = self.modules.clone();
+        owner::blocking(move || {
+            // The compilation continues if the client disconnects, so this thread holds the permit.
+            let _permit = permit;
+            let stored = fs::read_dir(&modules.code.0).map_or(0, Iterator::count);
+            if stored >= MAX_STORED_MODULES && modules.read(&sha256(&[&module])).is_none() {
+                let message = format!(
+                    "the node's code directory has {stored} files; its operator must delete modules that were never installed"
+                );
+                return Err(NodeError::new(codes::MODULE_REFUSED, message));
+            }
+            modules.store(&module).map_err(|error| match error {
+                ModuleError::Storage(_) => internal(&anyhow::Error::new(error)),
+                _ => NodeError::new(codes::MODULE_REFUSED, error.to_string()),
+            })
+        })
+        .await
+    }
+
+    async fn check(&self, signed: SignedStatement) -> Result<(), NodeError> {
+        let action = signed.statement.action.clone();
+        if let RootAction::Recover(_) = action {
+            let message =
+                "a recovery is applied offline, and cannot be submitted to a running node";
+            let hint = "Stop the surviving nodes, and run `precinto root apply` at each.".into();
+            let refused = NodeError::new(code::BAD_ROOT_STATEMENT, message);
+            return Err(NodeError { hint: Some(hint), ..refused });
+        }
+        let node = self.node;
+        let now =
+            self.read(move |state, channel| verify(state, (channel, node), &signed)).await??;
+        if let Some(installation) = action.module() {
+            let (hash, modules) = (installation.code_hash, self.modules.clone());
+            let Some(module) = owner::blocking(move || modules.read(&hash)).await else {
+                let hint = "Submit the statement to the node at which it was drafted.".into();
+                let missing = NodeError::new(
+                    codes::UNKNOWN_MODULE,
+                    format!("this node has no module {hash}"),
+                );
+                return Err(NodeError { hint: Some(hint), ..missing });
+            };
+            self.store(module).await?;
+            let checked = self.modules.check_methods(installation.clone());
+            checked.await.map_err(|it| NodeError::new(codes::MODULE_REFUSED, it.to_string()))?;
+        }
+        if now.protocol >= action.protocol() {
+            return Ok(());
+        }
+        self.check_peers(now.nodes, action.protocol()).await
+    }
+
+    /// A node of an earlier release would reject the statement, and so compute another state.
+    async fn check_peers(&self, mut nodes: Vec<Node>, needed: u32) -> Result<(), NodeError> {
+        nodes.retain(|node| node.is_active() && node.id != self.node);
+        let mut requests = Vec::new();
+        for node in &nodes {
+            requests.push(self.modules.protocol_of(node.id));
+        }
+        let versions = join_all(requests).await;
+        let unready: Vec<String> = nodes
+            .iter()
+            .zip(versions)
+            .filter(|(_, version)| version.is_none_or(|it| it < needed))
+            .map(|(node, _)| format!("node {} ({})", node.id, node.member))
+            .collect();
+        if unready.is_empty() {
+            return Ok(());
+        }
+        let message = format!(
+            "every node must be upgraded and running; no confirmation of protocol version {needed} from {}",
+            unready.join(", ")
+        );
+        Err(NodeError::new(codes::NODES_NOT_READY, message))
+    }
+}
+
+impl GovernancePort for Governance {
+    fn state(&self) -> PortFuture<'_, GovernanceState> {
+        self.read(governance_state).boxed()
+    }
+
+    fn proposals(&self, query: ProposalQuery) -> PortFuture<'_, ProposalPage> {
+        self.read(move |state, channel| page(state, channel, query)).boxed()
+    }
+
+    fn root_statements(&self) -> PortFuture<'_, Vec<AppliedStatement>> {
+        self.read(|state, _| applied_statements(state)).boxed()
+    }
+
+    fn store_module(&self, module: Vec<u8>) -> PortFuture<'_, Hash> {
+        self.store(module).boxed()
+    }
+
+    fn pending_seal(&self) -> Option<PendingSeal> {
+        self.seal.borrow().clone()
+    }
+
+    fn draft_seal(&self) -> PortFuture<'_, Option<Seal>> {
+        let provable = self.provable.clone();
+        self.read(move |state, _| Ok(SealFile::draft(&state.0, &provable)?.map(|it| it.seal)))
+            .boxed()
+    }
+
+    fn check_statement(&self, signed: SignedStatement) -> PortFuture<'_, ()> {
+        self.check(signed).boxed()
+    }
+}
+
+fn governance_state(state: &StatePort, genesis: Hash) -> anyhow::Result<GovernanceState> {
+    let head = state.0.head()?.context("the ledger has no genesis block")?.block;
+    let registry = Registry::new(state);
+    let epoch = registry.epoch()?.into();
+    Ok(GovernanceState {
+        height: head.height,
+        time_ms: head.time_ms,
+        checkpoint: Checkpoint { genesis, epoch, size: head.log_size, root: head.log_root },
+        configuration: registry.configuration()?,
+        pending: registry.pending_ids()?,
+        recovery_pending: registry.recovery()?.is_some(),
+    })
+}
+
+fn page(state: &StatePort, channel: Hash, query: ProposalQuery) -> anyhow::Result<ProposalPage> {
+    let registry = Registry::new(state);
+    let end = registry.proposal_count()?.saturating_add(1).min(query.before.unwrap_or(u64::MAX));
+    let (mut proposals, mut next) = (Vec::new(), None);
+    for id in (1..end).rev().take(MAX_EXAMINED) {
+        let proposal = registry.proposal(id)?;
+        proposals.extend(proposal.filter(|it| query.status.is_none_or(|only| it.status == only)));
+        next = (id > 1).then_some(id);
+        if proposals.len() >= query.limit {
+            break;
+        }
+    }
+    Ok(ProposalPage { state: governance_state(state, channel)?, proposals, next })
+}
+
+fn applied_statements(state: &StatePort) -> anyhow::Result<Vec<AppliedStatement>> {
+    let (key, mut statements) = (RegistryKey::root_statements(), Vec::new());
+    while let Some(bytes) = state.record_log_entry(&key, statements.len() as u64)? {
+        let entry: RecordLogEntry = cbor::decode(&bytes)?;
+        let signed = cbor::decode(&entry.payload)?;
+        statements.push(AppliedStatement { signed, height: entry.height, time_ms: entry.time_ms });
+    }
+    Ok(statements)
+}
+
+/// Checks a statement that an admin submits at `node` against the state and the history, and returns the configuration.
+fn verify(
+    state: &StatePort,
+    (channel, node): (Hash, NodeId),
+    signed: &SignedStatement,
+) -> anyhow::Result<Result<Configuration, NodeError>> {
+    let now = governance_state(state, channel)?;
+    let member = now.configuration.node(node).map(|it| it.member.as_str());
+    if let Err(it) =
+        verify_root_statement(&cbor::encode(signed), member, state, &channel, now.time_ms)?
+    {
+        return Ok(Err(NodeError::new(it.code, it.message)));
+    }
+    let named = &signed.statement.checkpoint;
+    let cause = match boundary(&state.0, named.size)? {
+        Boundary::At(block)
+            if block.log_root == named.root && named.epoch == now.checkpoint.epoch =>
+        {
+            return Ok(Ok(now.configuration));
+        }
+        Boundary::At(_) | Boundary::Within => "the statement was drafted from another history",
+        Boundary::Ahead => "this node has not reached it",
+        Boundary::Unknown => "this node has not fetched that part yet, so use another node",
+    };
+    let message =
+        format!("the checkpoint of size {} is not in this node's history: {cause}", named.size);
+    Ok(Err(NodeError::new(code::BAD_ROOT_STATEMENT, message)))
+}

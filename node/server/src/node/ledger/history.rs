@@ -1,0 +1,303 @@
+//! The history thread, which drives the [backfill](precinto_core::backfill), and the polls by which nodes know who holds what.
+//!
+//! Consensus comes first. The thread rests as long as it has worked or waited for a reply, so it uses at most half of one core
+//! and half of one link. It has one request in flight, sized so that the reply delays a heartbeat only briefly.
+
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+        mpsc::{self, RecvTimeoutError},
+    },
+    time::{Duration, Instant},
+};
+
+use futures::future::join_all;
+use precinto_core::{
+    LedgerCell, Whole,
+    backfill::{Backfill, Holders, Step},
+    whole_blocks,
+};
+use precinto_network::{NetworkHandle, Request, RequestError, RequestLane};
+use precinto_protocol::{block::ExecutedBlock, cbor, identity::NodeId};
+use tokio::{
+    runtime::Handle,
+    time::{sleep, timeout},
+};
+
+use super::{modules::Modules, raft::RaftHandle, roster::Registered};
+use crate::node::{
+    health::{disk::Disk, halt::Halt, metrics::Metrics},
+    messages::{PeerRequest, SnapshotRequest},
+    owner,
+};
+
+/// Pause between polls of the peers.
+const POLL_EVERY: Duration = Duration::from_secs(1);
+/// The same for a peer that refused, until it reconnects: an earlier release logs a warning for each poll.
+const POLL_REFUSED_EVERY: Duration = Duration::from_secs(300);
+/// Time for a peer's reply. The network extends it while blocks arrive.
+const REPLY_WITHIN: Duration = Duration::from_secs(5);
+
+/// Pause while there is nothing to do. After a failure it doubles, up to [`LONGEST_PAUSE`].
+const PAUSE: Duration = Duration::from_millis(500);
+const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+/// Work after which the thread rests.
+const SLICE: Duration = Duration::from_millis(20);
+/// Time without progress after which the backfill counts as stalled.
+const STALLED_AFTER: Duration = Duration::from_secs(15);
+/// Committed and unexecuted entries from which the backfill leaves the processor to them.
+const MAX_LAG: u64 = 64;
+
+/// Limits of the bytes of blocks in one reply, which has at least one block.
+const MIN_REPLY_BYTES: u32 = 8 * 1024;
+const MAX_REPLY_BYTES: u32 = 1024 * 1024;
+/// Time for which a reply should occupy the link.
+const TRANSFER: Duration = Duration::from_millis(100);
+
+/// What a peer last reported.
+#[derive(Clone, Copy)]
+struct Report {
+    history_from: Option<u64>,
+    /// The shortest round trip so far.
+    round_trip: Duration,
+}
+
+/// Who holds which part of a channel's history.
+pub(in crate::node) struct History {
+    node: NodeId,
+    ledger: LedgerCell,
+    registered: Registered,
+    network: NetworkHandle,
+    reports: Mutex<BTreeMap<NodeId, Report>>,
+    is_stalled: AtomicBool,
+}
+
+impl History {
+    pub(in crate::node) fn new(
+        node: NodeId,
+        ledger: LedgerCell,
+        registered: Registered,
+        network: NetworkHandle,
+    ) -> Arc<History> {
+        let (reports, is_stalled) = Default::default();
+        Arc::new(History { node, ledger, registered, network, reports, is_stalled })
+    }
+
+    /// Returns this node's `history_from`; `None` before the ledger has reached the node's registration, because the empty
+    /// ledger of a new node is not the whole history.
+    pub(in crate::node) fn own(&self) -> Option<u64> {
+        let has_joined = self.registered.borrow().iter().any(|it| it.id == self.node);
+        self.ledger.view().history_from().ok().filter(|_| has_joined)
+    }
+
+    /// Returns a node's `history_from`; for a peer, as last reported.
+    pub(in crate::node) fn of(&self, node: NodeId) -> Option<u64> {
+        if node == self.node { self.own() } else { self.reports().get(&node)?.history_from }
+    }
+
+    /// Whether missing history is not expected soon.
+    pub(in crate::node) fn is_stalled(&self) -> bool {
+        self.is_stalled.load(Ordering::Relaxed)
+    }
+
+    fn holders(&self) -> Holders {
+        let connected = self.network.peers().into_iter().filter(|peer| peer.connected);
+        connected.filter_map(|peer| Some((peer.node, self.of(peer.node)?))).collect()
+    }
+
+    async fn poll(&self) {
+        let mut refused = BTreeMap::<NodeId, Instant>::new();
+        loop {
+            let mut peers = self.network.peers();
+            self.reports().retain(|node, _| peers.iter().any(|it| it.node == *node));
+            peers.retain(|it| it.connected);
+            refused.retain(|node, at| {
+                at.elapsed() < POLL_REFUSED_EVERY && peers.iter().any(|it| it.node == *node)
+            });
+            peers.retain(|it| !refused.contains_key(&it.node));
+            let results =
+                join_all(peers.iter().map(|it| timeout(REPLY_WITHIN, self.ask(it.node)))).await;
+            for (peer, result) in peers.iter().zip(results) {
+                // A peer that has replied before is only busy.
+                if matches!(result, Ok(Err(RequestError::Refused)))
+                    && self.reports().remove(&peer.node).is_none()
+                {
+                    refused.insert(peer.node, Instant::now());
+                }
+            }
+            sleep(POLL_EVERY).await;
+        }
+    }
+
+    async fn ask(&self, node: NodeId) -> Result<(), RequestError> {
+        let (request, sent) = (cbor::encode(&PeerRequest::History), Instant::now());
+        let reply = self.network.request(node, RequestLane::Request, request, REPLY_WITHIN).await?;
+        let (mut reports, took) = (self.reports(), sent.elapsed());
+        let round_trip = reports.get(&node).map_or(took, |it| it.round_trip.min(took));
+        reports
+            .insert(node, Report { history_from: cbor::decode(&reply).ok().flatten(), round_trip });
+        Ok(())
+    }
+
+    fn reports(&self) -> MutexGuard<'_, BTreeMap<NodeId, Report>> {
+        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Replies to [`SnapshotRequest::Blocks`]. A request that is dropped counts as refused.
+pub(in crate::node) fn serve(ledger: &LedgerCell, request: Request, from: u64, max_bytes: u32) {
+    match whole_blocks(&ledger.view(), from, max_bytes.min(MAX_REPLY_BYTES) as usize) {
+        Ok(Whole::Here(range)) => drop(request.respond.respond(cbor::encode(&range.blocks))),
+        Ok(Whole::Elsewhere { .. }) => {}
+        Err(error) => tracing::error!(%error, from, "failed to read blocks for a peer"),
+    }
+}
+
+/// The parts of the history thread.
+pub(in crate::node) struct Fetcher {
+    pub history: Arc<History>,
+    pub backfill: Backfill,
+    pub modules: Modules,
+    pub raft: RaftHandle,
+    pub halt: Halt,
+    pub disk: Arc<Disk>,
+    pub metrics: Arc<Metrics>,
+    pub runtime: Handle,
+}
+
+impl Fetcher {
+    /// Starts the polls and the thread. Both end with the channel's runtime.
+    pub(in crate::node) fn start(self) {
+        let ((running, stopped), history) = (mpsc::channel::<()>(), self.history.clone());
+        owner::spawn_task("history polls", async move {
+            let _running = running;
+            history.poll().await;
+        });
+        owner::spawn("history", move || {
+            self.run(&|pause| stopped.recv_timeout(pause) == Err(RecvTimeoutError::Timeout));
+        });
+    }
+
+    /// `rest` waits, and returns whether the channel still runs.
+    fn run(mut self, rest: &dyn Fn(Duration) -> bool) {
+        let (mut pause, mut backoff, mut sizes) = (Duration::ZERO, PAUSE, BTreeMap::new());
+        let (mut position, mut moved) = ((0, 0), Instant::now());
+        while rest(pause) {
+            let started = Instant::now();
+            let step = self.work(&mut sizes, rest);
+            let missing = self.history.ledger.view().base().unwrap_or(position.0);
+            match (position.0, missing) {
+                (0, 1..) => tracing::info!(blocks = missing, "fetching the earlier history"),
+                (1.., 0) => tracing::info!("the history is complete"),
+                _ => {}
+            }
+            if missing < position.0 {
+                backoff = PAUSE;
+            }
+            let reached = (missing, self.backfill.replayed());
+            if missing == 0 || reached != position {
+                (position, moved) = (reached, Instant::now());
+            }
+            self.metrics.ledger.history(position.0, position.1);
+            let is_stalled = moved.elapsed() >= STALLED_AFTER;
+            let was_stalled = self.history.is_stalled.swap(is_stalled, Ordering::Relaxed);
+            if is_stalled && !was_stalled {
+                let reason = if let Ok(Step::Waiting(it)) = step { it } else { "the sources fail" };
+                tracing::warn!(reason, missing, "the earlier history is not arriving");
+            }
+            pause = match step {
+                Ok(Step::Complete | Step::Waiting(_)) => PAUSE,
+                Ok(_) => started.elapsed(),
+                Err(_) if !rest(Duration::ZERO) => return,
+                Err(error) => {
+                    self.metrics.alarms.with_label_values(&["history"]).inc();
+                    tracing::error!(%error, "failed to fetch the earlier history");
+                    backoff = (backoff * 2).min(LONGEST_PAUSE);
+                    backoff
+                }
+            };
+        }
+    }
+
+    /// Takes steps for one [`SLICE`], and returns the last. `sizes` has the bytes to request from each peer.
+    fn work(
+        &mut self,
+        sizes: &mut BTreeMap<NodeId, u32>,
+        rest: &dyn Fn(Duration) -> bool,
+    ) -> anyhow::Result<Step> {
+        let (started, ledger, raft) =
+            (Instant::now(), self.history.ledger.get(), self.raft.status());
+        if self.halt.reason().is_some() {
+            return Ok(Step::Waiting("the node has halted"));
+        }
+        if raft.commit.saturating_sub(raft.applied) >= MAX_LAG || ledger.figures().write_stalled {
+            return Ok(Step::Waiting("the node is busy with new blocks"));
+        }
+        let holders = self.history.holders();
+        // A stop also ends the copying of a large state.
+        let has_room = || self.disk.has_spare_room() && rest(Duration::ZERO);
+        loop {
+            let step = self.backfill.step(&ledger, &holders, &has_room)?;
+            match step {
+                Step::Complete | Step::Waiting(_) => return Ok(step),
+                Step::Worked => {}
+                Step::Fetch { peer, from } => {
+                    let blocks =
+                        self.fetch(peer, from, sizes.entry(peer).or_insert(MIN_REPLY_BYTES));
+                    self.backfill.receive(blocks.unwrap_or_default());
+                }
+                Step::Module(hash) => {
+                    if let Some(Err(error)) = self.modules.install_blocking(hash, &self.runtime) {
+                        self.backfill.receive(Vec::new());
+                        anyhow::bail!("cannot obtain module {hash}: {error}");
+                    }
+                }
+            }
+            if started.elapsed() >= SLICE {
+                return Ok(step);
+            }
+        }
+    }
+
+    /// Requests `size` bytes of blocks, and adapts `size` to the link.
+    fn fetch(&self, peer: NodeId, from: u64, size: &mut u32) -> Option<Vec<ExecutedBlock>> {
+        let request = cbor::encode(&SnapshotRequest::Blocks { from, max_bytes: *size });
+        let (network, (sender, replied)) = (self.history.network.clone(), mpsc::channel());
+        let sent = Instant::now();
+        self.runtime.spawn(async move {
+            sender.send(network.request(peer, RequestLane::Snapshot, request, REPLY_WITHIN).await)
+        });
+        let reply = replied.recv().ok()?.ok();
+        let round_trip = self.history.reports().get(&peer)?.round_trip;
+        let bytes = reply.as_ref().map_or(0, |it| it.len());
+        *size = next_size(*size, bytes, sent.elapsed().saturating_sub(round_trip));
+        cbor::decode(&reply?).ok()
+    }
+}
+
+/// Returns the bytes that a link carries in [`TRANSFER`] if it carried `bytes` in `took`, but at most twice `size`.
+fn next_size(size: u32, bytes: usize, took: Duration) -> u32 {
+    let fitting = bytes as u128 * TRANSFER.as_micros() / took.as_micros().max(1);
+    (fitting.min(u128::from(size) * 2) as u32).clamp(MIN_REPLY_BYTES, MAX_REPLY_BYTES)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn replies_settle_at_a_tenth_of_a_second_of_the_link() {
+        for (bytes_per_s, expected) in
+            [(1_000, MIN_REPLY_BYTES), (250_000, 25_000), (1 << 30, MAX_REPLY_BYTES)]
+        {
+            for start in [MIN_REPLY_BYTES, MAX_REPLY_BYTES] {
+                let next = |size: u32, _| {
+                    next_size(size, size as usize, Duration::from_secs(size.into()) / bytes_per_s)
+                };
+                assert_eq!((0..8).fold(start, next), expected);
+            }
+        }
+    }
+}

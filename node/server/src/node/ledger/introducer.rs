@@ -1,0 +1,101 @@
+//! Lets a node rejoin after all its peers were replaced: the new peers dial it, and prove the registry's nodes
+//! ([`precinto_core::introduction`]).
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use precinto_core::{LedgerCell, introduction, provable::Provable};
+use precinto_network::{Introductions, NetworkHandle};
+use precinto_protocol::{block::Origin, identity::NodeId, registry::RegistryKey};
+use tokio::{
+    sync::mpsc,
+    time::{Instant, MissedTickBehavior, interval},
+};
+
+use super::{raft::RaftHandle, roster::Heard};
+use crate::node::owner;
+
+/// Interval between two updates of the network's [`Introductions`].
+const UPDATE_EVERY: Duration = Duration::from_secs(1);
+
+/// Time without a reachable leader after which unknown peers may introduce themselves. Longer than a usual election.
+const LEADERLESS_FOR: Duration = Duration::from_secs(5);
+
+/// Keeps this node's introduction current, and verifies those of unknown peers.
+pub(in crate::node) struct Introducer {
+    /// This node.
+    pub node: NodeId,
+    /// Ledger and epoch.
+    pub origin: Origin,
+    /// Holds the signer set that this node trusts.
+    pub ledger: LedgerCell,
+    /// The source of this node's introduction.
+    pub provable: Provable,
+    /// Carries the introductions.
+    pub network: NetworkHandle,
+    /// Reports the leader.
+    pub raft: RaftHandle,
+    /// Receives the proven nodes.
+    pub heard: Heard,
+}
+
+impl Introducer {
+    /// Runs until the network stops.
+    pub(in crate::node) async fn run(self) {
+        let (sender, mut received) = mpsc::channel(1);
+        let (mut own, mut built_for, mut led_at) = (Bytes::new(), None, Instant::now());
+        let mut timer = interval(UPDATE_EVERY);
+        timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                _ = timer.tick() => {}
+                Some(bytes) = received.recv() => self.verify(bytes).await,
+            }
+            if let Some(signed) = self.provable.proven() {
+                let keys = [RegistryKey::nodes(), RegistryKey::signer_set()];
+                let state = keys.map(|key| signed.version.trie.prefix_hash(&key));
+                if built_for.replace(state) != Some(state) {
+                    match owner::blocking(move || introduction::build(&signed)).await {
+                        Ok(built) => own = built.into(),
+                        Err(error) => {
+                            // A ledger from a snapshot may lack a leaf until its next block.
+                            tracing::debug!(%error, "failed to prove the channel's nodes");
+                            built_for = None;
+                        }
+                    }
+                }
+            }
+            if self.reaches_leader() {
+                led_at = Instant::now();
+            }
+            let wanted = (led_at.elapsed() >= LEADERLESS_FOR).then(|| sender.clone());
+            if self
+                .network
+                .set_introductions(Introductions { own: own.clone(), wanted })
+                .await
+                .is_err()
+            {
+                return;
+            }
+        }
+    }
+
+    fn reaches_leader(&self) -> bool {
+        self.raft.status().leader.is_some_and(|leader| {
+            leader == self.node
+                || self.network.peers().iter().any(|it| it.node == leader && it.connected)
+        })
+    }
+
+    async fn verify(&self, bytes: Bytes) {
+        let (origin, view) = (self.origin, self.ledger.view());
+        match owner::blocking(move || introduction::verify(&bytes, origin, &view)).await {
+            Ok(nodes) => {
+                tracing::info!("an unknown peer proved a newer list of the channel's nodes");
+                // The receiver ends only with the node.
+                let _ = self.heard.send(nodes).await;
+            }
+            Err(error) => tracing::warn!(%error, "refused the introduction of an unknown peer"),
+        }
+    }
+}

@@ -1,0 +1,181 @@
+//! Where the replica's outputs go.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, mpsc},
+    time::{Duration, Instant},
+};
+
+use precinto_consensus::{
+    Alarm, BlockRefusal, Committed, MessageRefusal, Output, Returned, Traffic, WriteTask,
+};
+use precinto_core::{LedgerCell, evidence};
+use precinto_network::{FrameLane, NetworkHandle};
+use precinto_protocol::{block::SignedHeader, identity::NodeId};
+
+use super::{
+    log_writer::LogJob, raft::Outlet, roster::Registered, snapshots::Snapshots, verify::Work,
+};
+use crate::node::{
+    health::{halt::Halt, metrics::Metrics},
+    owner,
+};
+
+/// See the module.
+pub(in crate::node) struct NodeOutlet {
+    /// The peers.
+    pub network: NetworkHandle,
+    /// The log writer.
+    pub log: mpsc::Sender<LogJob>,
+    /// The way to the apply thread.
+    pub work: mpsc::Sender<Work>,
+    /// Makes and fetches snapshots.
+    pub snapshots: Arc<Snapshots>,
+    /// Figures.
+    pub metrics: Arc<Metrics>,
+    /// Where snapshot work runs.
+    pub runtime: tokio::runtime::Handle,
+    /// This node.
+    pub node: NodeId,
+    /// Where evidence is kept.
+    pub ledger: LedgerCell,
+    /// Set when a leader shows that this node has lost a part of its log.
+    pub halt: Halt,
+    /// All nodes of the channel.
+    pub nodes: Registered,
+    /// When an alarm of a kind about a node was logged last; bounded by kinds and peers.
+    pub logged: BTreeMap<(&'static str, NodeId), Instant>,
+}
+
+/// Pause between two log lines of one kind of alarm about one node.
+const ALARM_PAUSE: Duration = Duration::from_secs(10);
+
+impl Outlet for NodeOutlet {
+    fn send(&mut self, to: NodeId, bytes: Vec<u8>) -> bool {
+        self.network.send(to, FrameLane::Raft, bytes).is_ok()
+    }
+
+    fn traffic(&self, period: Duration) -> Traffic {
+        Traffic {
+            received: self.network.bulk_received(period),
+            sent: self.network.bulk_sent(period),
+        }
+    }
+
+    fn write(&mut self, task: WriteTask) {
+        if self.log.send(LogJob::Write(task)).is_err() {
+            owner::halt("the log writer thread stopped unexpectedly");
+        }
+    }
+
+    fn apply(&mut self, entry: Committed) {
+        if self.work.send(Work::Entry(entry)).is_err() {
+            owner::halt("the verify thread stopped unexpectedly");
+        }
+    }
+
+    fn rest(&mut self, output: Output) {
+        let runtime = self.runtime.clone();
+        let _runtime = runtime.enter();
+        for returned in &output.returned {
+            self.returned(returned);
+        }
+        if let Some(leadership) = output.leadership {
+            let (term, leader) = (leadership.term, leadership.leader);
+            self.metrics.raft.leadership(&leadership);
+            tracing::info!(role = ?leadership.role, term, ?leader, "leadership");
+        }
+        if !output.snapshot_wanted.is_empty() {
+            self.snapshots.build();
+        }
+        if let Some(offer) = output.snapshot_offer {
+            self.snapshots.fetch(offer);
+        }
+        if let Some(index) = output.snapshot_discarded {
+            self.snapshots.discard(index);
+        }
+        if let Some(mark) = output.compact
+            && self.log.send(LogJob::Compact(mark)).is_err()
+        {
+            owner::halt("the log writer thread stopped unexpectedly");
+        }
+        for alarm in &output.alarms {
+            self.alarm(alarm);
+        }
+    }
+}
+
+impl NodeOutlet {
+    /// The transaction stays pending at the node that accepted it, which sends it again.
+    fn returned(&self, returned: &Returned) {
+        tracing::debug!(reason = ?returned.reason, "a transaction was not taken into the log");
+    }
+
+    /// Keeps two blocks for one place as evidence, if one leader signed both.
+    fn accuse(&self, blocks: [SignedHeader; 2]) {
+        let (ledger, nodes) = (self.ledger.get(), self.nodes.borrow().clone());
+        self.runtime.spawn_blocking(move || {
+            if let Err(error) = evidence::keep_two_blocks(&ledger, blocks, &nodes) {
+                tracing::error!(%error, "failed to store evidence");
+            }
+        });
+    }
+
+    /// Counts every alarm; logs one of a kind and peer at a time, because a peer repeats what is
+    /// refused with every heartbeat.
+    fn alarm(&mut self, alarm: &Alarm) {
+        let (kind, from) = match alarm {
+            Alarm::Message { from, .. } => ("raft-message", *from),
+            Alarm::Block { from, .. } => ("block", *from),
+            Alarm::TwoBlocks { from, .. } => ("two-blocks", *from),
+            Alarm::Stalled { .. } => ("stalled", self.node),
+        };
+        self.metrics.alarms.with_label_values(&[kind]).inc();
+        if let Alarm::Message { reason: MessageRefusal::LogLost { claimed, last_index }, .. } =
+            alarm
+        {
+            return self.halt.set(format!(
+                "this node acknowledged Raft entry {claimed} to node {from}, but its log ends at {last_index}: \
+                 its disk was restored from a copy or has lost data. The node no longer votes; replace this node \
+                 (`precinto node prepare`, then `precinto node replace`)"
+            ));
+        }
+        if matches!(
+            alarm,
+            Alarm::Block { reason: BlockRefusal::BrokenChain, .. }
+                | Alarm::TwoBlocks { .. }
+                | Alarm::Message { reason: MessageRefusal::CommittedConflict(_), .. }
+        ) {
+            self.halt.diverge();
+        }
+        let now = Instant::now();
+        let logged = self.logged.get(&(kind, from));
+        if logged.is_some_and(|at| now - *at < ALARM_PAUSE) {
+            return;
+        }
+        self.logged.insert((kind, from), now);
+        match alarm {
+            Alarm::Message { reason, .. } => {
+                tracing::warn!(from, %reason, "dropped a Raft message");
+            }
+            Alarm::Block { index, reason, .. } => {
+                tracing::error!(from, index, %reason, "refused to append a block");
+            }
+            Alarm::TwoBlocks { blocks, .. } => {
+                let index = blocks[0].header.raft_index;
+                tracing::error!(
+                    from,
+                    index,
+                    "received two different blocks for the same Raft index"
+                );
+                self.accuse(**blocks);
+            }
+            Alarm::Stalled { uncommitted } => {
+                tracing::error!(
+                    uncommitted,
+                    "the voters refuse this leader's blocks; stepping down"
+                );
+            }
+        }
+    }
+}

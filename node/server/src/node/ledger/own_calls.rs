@@ -1,0 +1,35 @@
+//! Calls that a node makes by itself, in its own name.
+
+use std::sync::Arc;
+
+use precinto_api::OfficerCall;
+use precinto_core::{LedgerCell, StatePort};
+
+use super::{signer::NodeSigner, submit::Submitter};
+
+/// Signs and submits them. Cheap to clone.
+#[derive(Clone)]
+pub(in crate::node) struct OwnCalls {
+    /// Signs the transactions.
+    pub signer: Arc<NodeSigner>,
+    /// Whose state says which version of a contract is called.
+    pub ledger: LedgerCell,
+    /// Takes the transactions.
+    pub submitter: Submitter,
+}
+
+impl OwnCalls {
+    /// Submits a call. Whether it has an effect, the ledger will show; blocks for the signature.
+    pub(in crate::node) fn submit(&self, contract: &str, method: &str, args: Vec<u8>) {
+        let call = OfficerCall { contract: contract.into(), method: method.into(), args };
+        let transaction = match self.signer.sign(None, call, &StatePort(self.ledger.view())) {
+            Ok(transaction) => transaction,
+            Err(error) => return tracing::error!(%error, method, "failed to sign a call"),
+        };
+        match self.submitter.submit_own(vec![transaction]).pop() {
+            Some(Ok(id)) => tracing::info!(method, %id, "called by itself"),
+            Some(Err(error)) => tracing::warn!(method, %error, "failed to submit a call"),
+            None => {}
+        }
+    }
+}

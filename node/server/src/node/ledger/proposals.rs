@@ -1,0 +1,200 @@
+//! The node's own part in governance: it installs what proposals name, advances proposals, completes a recovery, and
+//! exports the configuration for offline tools.
+
+use std::{collections::BTreeMap, fs, path::PathBuf, time::Duration};
+
+use precinto_core::{LedgerCell, StatePort, prove::ProveError, recovery::StatementFile};
+use precinto_execution::{Registry, StateView, ViewError};
+use precinto_protocol::{
+    cbor,
+    governance::{
+        Action, CONTRACT, Installed, MAX_PROBLEM_BYTES, Proposal, ProposalId, ROOT_STATEMENT,
+    },
+    hash::Hash,
+    identity::{KeyId, MemberId, NodeId, Role},
+    limits::NEWEST_VERSION,
+    registry::{Identity, RegistryKey},
+};
+use precinto_storage::LedgerView;
+use tokio::time::{Instant, MissedTickBehavior, interval};
+
+use super::{
+    modules::{ModuleError, Modules},
+    own_calls::OwnCalls,
+    steward::{Due, Duty, GovernanceCall},
+};
+use crate::{
+    files,
+    node::owner,
+    node_config::{ADMINS_FILE, CONFIGURATION_FILE},
+};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Pause before a failed installation is tried again, or a report that is not on the ledger is sent again.
+const AGAIN_AFTER: Duration = Duration::from_secs(10);
+
+/// Enacts or closes the proposals whose time has come.
+pub(in crate::node) struct Advancer;
+
+impl Duty for Advancer {
+    fn due(&self, view: &LedgerView) -> Result<Due, ProveError> {
+        let state = StatePort(view.clone());
+        let registry = Registry::new(&state);
+        let pending = registry.pending_proposals()?;
+        let Some(head) = view.head()?.filter(|_| !pending.is_empty()) else {
+            return Ok(Due::Nothing);
+        };
+        let configuration = registry.configuration()?;
+        let due = pending
+            .iter()
+            .find(|it| it.is_due(&configuration, head.block.time_ms, head.block.height));
+        let call = |it: &Proposal| {
+            Due::Call(GovernanceCall { method: "advance", args: cbor::encode(&it.id) })
+        };
+        Ok(due.map_or(Due::Nothing, call))
+    }
+}
+
+/// Puts the signatures of a recovery on the ledger, from the file that the node's administrator applied.
+pub(in crate::node) struct Recoverer(pub PathBuf);
+
+impl Duty for Recoverer {
+    fn due(&self, view: &LedgerView) -> Result<Due, ProveError> {
+        let Some(digest) = Registry::new(&StatePort(view.clone())).recovery()? else {
+            return Ok(Due::Nothing);
+        };
+        let file = files::read_small(&self.0)
+            .ok()
+            .and_then(|bytes| cbor::decode::<StatementFile>(&bytes).ok());
+        Ok(match file.filter(|file| file.signed.statement.digest() == digest) {
+            Some(file) => Due::Call(GovernanceCall {
+                method: ROOT_STATEMENT,
+                args: cbor::encode(&file.signed),
+            }),
+            None => Due::NotYet,
+        })
+    }
+}
+
+/// Installs what pending proposals name, and reports the result on the ledger.
+pub(in crate::node) struct Installer {
+    /// This node.
+    pub node: NodeId,
+    /// The ledger.
+    pub ledger: LedgerCell,
+    /// Fetches and admits modules.
+    pub modules: Modules,
+    /// Submits the reports.
+    pub calls: OwnCalls,
+}
+
+impl Installer {
+    /// Runs until the node ends.
+    pub(in crate::node) async fn run(self) {
+        let mut timer = interval(LOOK_EVERY);
+        timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut tried: BTreeMap<ProposalId, Instant> = BTreeMap::new();
+        loop {
+            timer.tick().await;
+            tried.retain(|_, at| at.elapsed() < AGAIN_AFTER);
+            let view = self.ledger.view();
+            let pending =
+                owner::blocking(move || Registry::new(&StatePort(view)).pending_proposals()).await;
+            let pending = pending.unwrap_or_else(|error| {
+                tracing::error!(%error, "failed to read the pending proposals");
+                Vec::new()
+            });
+            for proposal in pending.iter().filter(|it| it.needs_installs()) {
+                let reported = proposal.installs.iter().find(|report| report.node == self.node);
+                let reported = reported.map(|report| &report.problem);
+                if reported == Some(&None) || tried.contains_key(&proposal.id) {
+                    continue;
+                }
+                let problem = self.install(proposal).await.err();
+                tried.insert(proposal.id, Instant::now());
+                if reported != Some(&problem) {
+                    let (calls, report) =
+                        (self.calls.clone(), Installed { proposal: proposal.id, problem });
+                    owner::blocking(move || {
+                        calls.submit(CONTRACT, "installed", cbor::encode(&report))
+                    })
+                    .await;
+                }
+            }
+        }
+    }
+
+    /// Fails with the problem to report: one short line.
+    async fn install(&self, proposal: &Proposal) -> Result<(), String> {
+        if proposal.protocol().is_some_and(|version| version > NEWEST_VERSION) {
+            return Err(format!(
+                "the node's binary executes protocol versions up to {NEWEST_VERSION}"
+            ));
+        }
+        let problem = |error: ModuleError| {
+            let line = error.to_string().replace(char::is_control, " ");
+            line[..line.floor_char_boundary(MAX_PROBLEM_BYTES)].to_owned()
+        };
+        for action in &proposal.terms.actions {
+            if let Action::InstallContract(it) = action {
+                self.modules.install(it.code_hash).await.map_err(problem)?;
+                self.modules.check_methods(it.clone()).await.map_err(problem)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Keeps the channel's configuration and the admin keys of `member` in `dir`, for tools that work on the directory of a
+/// running node.
+pub(in crate::node) async fn export_configuration(
+    ledger: LedgerCell,
+    member: MemberId,
+    dir: PathBuf,
+) {
+    let mut timer = interval(LOOK_EVERY);
+    timer.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    let mut exported = Vec::new();
+    loop {
+        timer.tick().await;
+        let (state, member, dir) = (StatePort(ledger.view()), member.clone(), dir.clone());
+        let export = move || -> Result<_, ViewError> {
+            let current = vec![
+                (CONFIGURATION_FILE, cbor::encode(&Registry::new(&state).configuration()?)),
+                (ADMINS_FILE, cbor::encode(&admins(&state, &member)?)),
+            ];
+            for (name, bytes) in current.iter().filter(|it| !exported.contains(*it)) {
+                let file = dir.join(name);
+                let draft = file.with_extension("draft");
+                if let Err(error) =
+                    fs::write(&draft, bytes).and_then(|()| files::publish(&draft, &file))
+                {
+                    tracing::error!(%error, file = %file.display(), "failed to export the channel's configuration");
+                }
+            }
+            Ok(current)
+        };
+        exported = owner::blocking(export).await.unwrap_or_default();
+    }
+}
+
+/// Reads a member's admin identities through its index, which maps key ids to roles.
+fn admins(state: &dyn StateView, member: &str) -> Result<Vec<Identity>, ViewError> {
+    const PAGE: usize = 256;
+    let (mut found, mut after) = (Vec::new(), None);
+    let Ok(index) = RegistryKey::member_identities(member) else { return Ok(found) };
+    loop {
+        let mut page = state.scan(&index, after.as_ref(), PAGE)?;
+        for (key, roles) in &page {
+            if cbor::decode::<Vec<Role>>(roles).is_ok_and(|it| it.contains(&Role::Admin))
+                && let Some(Ok(id)) = key.components().last().map(TryInto::try_into)
+            {
+                found.extend(Registry::new(state).identity(&KeyId(Hash(id)))?);
+            }
+        }
+        if page.len() < PAGE {
+            return Ok(found);
+        }
+        after = page.pop().map(|(key, _)| key);
+    }
+}

@@ -1,0 +1,68 @@
+//! Detects a change of the signer set that is not sealed. Writes continue meanwhile, so nothing else would show it.
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_api::PendingSeal;
+use precinto_core::{LedgerCell, StatePort};
+use precinto_execution::{Registry, ViewError};
+use precinto_network::NetworkHandle;
+use precinto_protocol::identity::NodeId;
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep},
+};
+
+use crate::node::{health::metrics::Metrics, owner};
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+
+/// Starts the task that watches the channel of `node`, and returns its findings.
+pub(in crate::node) fn start(
+    node: NodeId,
+    ledger: LedgerCell,
+    network: NetworkHandle,
+    metrics: Arc<Metrics>,
+) -> watch::Receiver<Option<PendingSeal>> {
+    let (sender, receiver) = watch::channel(None::<PendingSeal>);
+    owner::spawn_task("seal watch", async move {
+        let mut since = Instant::now();
+        loop {
+            sleep(LOOK_EVERY).await;
+            let peers = network.peers().into_iter().filter(|it| it.connected);
+            let connected: Vec<NodeId> = peers.map(|it| it.node).chain([node]).collect();
+            let state = StatePort(ledger.view());
+            let mut seal = match owner::blocking(move || pending(&state, &connected)).await {
+                Ok(seal) => seal,
+                Err(error) => {
+                    tracing::error!(%error, "failed to read the signer set");
+                    continue;
+                }
+            };
+            if let Some(seal) = &mut seal {
+                let earlier = sender.borrow().clone().filter(|it| it.version == seal.version);
+                if earlier.is_none() {
+                    since = Instant::now();
+                }
+                seal.stuck = since.elapsed() >= seal.patience();
+                if seal.stuck && !earlier.is_some_and(|it| it.stuck) {
+                    metrics.alarms.with_label_values(&["seal"]).inc();
+                    tracing::error!(
+                        ?seal,
+                        "failed to seal the next signer set; `precinto status` names the remedy"
+                    );
+                }
+            }
+            metrics.seal_stuck.set(seal.as_ref().is_some_and(|it| it.stuck).into());
+            sender.send_replace(seal);
+        }
+    });
+    receiver
+}
+
+fn pending(state: &StatePort, connected: &[NodeId]) -> Result<Option<PendingSeal>, ViewError> {
+    let registry = Registry::new(state);
+    if registry.next_signer_set()?.is_none() {
+        return Ok(None);
+    }
+    Ok(Some(PendingSeal::of(&registry.configuration()?, connected)))
+}

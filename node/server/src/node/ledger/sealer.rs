@@ -1,0 +1,66 @@
+//! Puts the signer set in force that the registry asks for, once enough members have signed a state
+//! that says so.
+
+use std::time::Duration;
+
+use precinto_core::{
+    StatePort,
+    provable::Provable,
+    prove::{ProveError, Sealing},
+};
+use precinto_execution::Registry;
+use precinto_protocol::{
+    cbor,
+    governance::{CONTRACT, START_SIGNING},
+    identity::MemberId,
+    proof::Seal,
+};
+use precinto_storage::LedgerView;
+use tokio::time::sleep;
+
+use super::{
+    own_calls::OwnCalls,
+    steward::{Due, Duty, GovernanceCall},
+};
+use crate::node::owner;
+
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Pause before a call that had no effect is repeated.
+const AGAIN_AFTER: Duration = Duration::from_secs(5);
+
+/// What sealing needs of the node.
+pub(in crate::node) struct Sealer {
+    /// What members have signed.
+    pub provable: Provable,
+}
+
+impl Duty for Sealer {
+    fn due(&self, view: &LedgerView) -> Result<Due, ProveError> {
+        let call = |seal: &Seal| GovernanceCall { method: "seal", args: cbor::encode(seal) };
+        Ok(match Sealing::of(view, &self.provable)? {
+            Sealing::Nothing => Due::Nothing,
+            Sealing::NotYet => Due::NotYet,
+            Sealing::Incomplete(seal) => Due::Soon(call(&seal)),
+            Sealing::Due(seal) => Due::Call(call(&seal)),
+        })
+    }
+}
+
+/// Makes this node's member a signer, whenever the ledger awaits that member. Runs until the node ends.
+pub(in crate::node) async fn start_signing(member: MemberId, calls: OwnCalls) {
+    loop {
+        let (member, calls) = (member.clone(), calls.clone());
+        let look = move || match Registry::new(&StatePort(calls.ledger.view())).awaited_members() {
+            Ok(awaited) if awaited.contains(&member) => {
+                calls.submit(CONTRACT, START_SIGNING, cbor::encode(&()));
+                AGAIN_AFTER
+            }
+            Ok(_) => LOOK_EVERY,
+            Err(error) => {
+                tracing::error!(%error, "failed to read the awaited members");
+                AGAIN_AFTER
+            }
+        };
+        sleep(owner::blocking(look).await).await;
+    }
+}

@@ -1,0 +1,58 @@
+//! Signing with the node's identity: for itself, and for officers who are logged in.
+
+use precinto_api::{NodeError, OfficerCall};
+use precinto_execution::{Registry, StateView};
+use precinto_protocol::{
+    hash::Hash,
+    keys::SigningKey,
+    outcome::code,
+    statement::{Call, OnBehalf, Statement},
+    transaction::Transaction,
+};
+
+use crate::{keyfile, node::health::clock::wall_clock_ms};
+
+/// How long an officer's call may take until it is executed: half of what the channel allows at
+/// least, so that a node whose clock is ahead is not refused.
+const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;
+
+/// The node's identity key.
+pub(in crate::node) struct NodeSigner {
+    channel: Hash,
+    key: SigningKey,
+}
+
+impl NodeSigner {
+    /// Signs with the node's identity `key` on `channel`.
+    pub(in crate::node) fn new(channel: Hash, key: SigningKey) -> NodeSigner {
+        NodeSigner { channel, key }
+    }
+
+    /// An encoded transaction with `call`, for the active version of its contract; on behalf of
+    /// `officer`, or the node's own.
+    pub(in crate::node) fn sign(
+        &self,
+        officer: Option<OnBehalf>,
+        call: OfficerCall,
+        state: &dyn StateView,
+    ) -> Result<Vec<u8>, NodeError> {
+        let contract = Registry::new(state).contract(&call.contract);
+        let contract = contract
+            .map_err(|error| NodeError::new(precinto_api::codes::INTERNAL, error.to_string()))?;
+        let Some(contract) = contract else {
+            let message = format!("no contract {:?} is active", call.contract);
+            return Err(NodeError::new(code::UNKNOWN_CONTRACT, message));
+        };
+        let call = Call {
+            channel: self.channel,
+            contract: call.contract,
+            contract_version: contract.version,
+            method: call.method,
+            args: call.args,
+            nonce: keyfile::random(),
+            expires_ms: wall_clock_ms() + EXPIRES_AFTER_MS,
+            on_behalf: officer,
+        };
+        Ok(Transaction::new(Statement::sign(call, &self.key)).encode())
+    }
+}

@@ -1,0 +1,315 @@
+//! Snapshots: made for followers that fell behind, fetched by a node that did.
+
+mod chunks;
+mod serving;
+mod staging;
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+        mpsc,
+    },
+    time::Duration,
+};
+
+use anyhow::ensure;
+use precinto_consensus::{Applied, Input, SnapshotMark, SnapshotOffer};
+use precinto_core::{
+    LedgerCell,
+    open::{self, Tools},
+};
+use precinto_execution::Ledger as Executor;
+use precinto_network::{NetworkHandle, Request};
+use precinto_protocol::{cbor, genesis::Genesis, hash::Hash, identity::NodeId};
+use precinto_storage::{
+    ChannelDirectory, Ledger, RaftLog, StorageError,
+    snapshot::{Manifest, SNAPSHOT_CHUNK_BYTES},
+};
+use tokio::{
+    task::spawn_blocking,
+    time::{interval, sleep},
+};
+
+use self::{
+    chunks::Chunks,
+    serving::{Served, Serving},
+    staging::{GRACE, Refused, Staged, Staging},
+};
+use super::{apply::Install, history, modules::Modules, raft::RaftHandle, verify::Work};
+use crate::node::{
+    health::{disk::Disk, halt::Halt, metrics::Metrics},
+    messages::SnapshotRequest,
+    owner,
+};
+
+/// Pause after a snapshot that could not be made: a follower asks for it ten times a second.
+const BUILD_AGAIN_AFTER: Duration = Duration::from_secs(60);
+
+/// What snapshots are made from and go to.
+pub(in crate::node) struct Snapshots {
+    /// The channel's directory.
+    pub directory: ChannelDirectory,
+    /// The channel's Raft log.
+    pub raft_log: RaftLog,
+    /// The ledger in use.
+    pub ledger: LedgerCell,
+    /// The channel's genesis.
+    pub genesis: Genesis,
+    /// What execution needs.
+    pub tools: Tools,
+    /// Fetches the modules of the snapshot's contracts.
+    pub modules: Modules,
+    /// The peers.
+    pub network: NetworkHandle,
+    /// The replica.
+    pub raft: RaftHandle,
+    /// Where snapshots go.
+    pub disk: Arc<Disk>,
+    /// Whether this node takes no snapshot any more.
+    pub halt: Halt,
+    /// Figures.
+    pub metrics: Arc<Metrics>,
+    /// The way to the apply thread.
+    pub work: mpsc::Sender<Work>,
+    /// What changes.
+    pub state: SnapshotState,
+}
+
+/// What changes about [`Snapshots`].
+#[derive(Default)]
+pub(in crate::node) struct SnapshotState {
+    building: AtomicBool,
+    serving: Serving,
+    staging: Staging<Executor>,
+    refused: Refused,
+}
+
+impl Snapshots {
+    /// Builds a snapshot of the ledger as it is, unless one is being built, and offers it to the
+    /// replica.
+    pub(in crate::node) fn build(self: &Arc<Self>) {
+        if self.state.building.swap(true, Ordering::AcqRel) {
+            return;
+        }
+        let this = self.clone();
+        owner::spawn_task("snapshot build", async move {
+            if !this.blocking(Self::build_now).await {
+                // Another voter may have more room.
+                this.raft.own(Input::TransferLeadership);
+                sleep(BUILD_AGAIN_AFTER).await;
+            }
+            this.state.building.store(false, Ordering::Release);
+        });
+    }
+
+    /// Whether there is one now.
+    fn build_now(self: &Arc<Self>) -> bool {
+        let (parent, view) = (self.directory.snapshots(), self.ledger.view());
+        let has_room = |bytes| self.disk.has_room_for(bytes);
+        match self.state.serving.build(&parent, &view, has_room) {
+            Ok(source) => {
+                tracing::info!(index = source.mark.index, "made a snapshot");
+                self.raft.own(Input::SnapshotReady(source));
+                true
+            }
+            Err(error) => {
+                self.metrics.alarms.with_label_values(&["no-snapshot"]).inc();
+                tracing::error!(%error, "failed to create a snapshot");
+                false
+            }
+        }
+    }
+
+    /// Answers peers' requests for chunks until the node ends, one at a time: a chunk is a mebibyte
+    /// in memory, and read in milliseconds.
+    pub(in crate::node) async fn serve(
+        self: Arc<Self>,
+        mut requests: tokio::sync::mpsc::Receiver<Request>,
+    ) {
+        self.blocking(Self::reopen).await;
+        let mut sweep = interval(GRACE);
+        loop {
+            tokio::select! {
+                request = requests.recv() => {
+                    let Some(request) = request else { return };
+                    self.blocking(|this| this.answer(request)).await;
+                }
+                _ = sweep.tick() => self.blocking(Self::sweep).await,
+            }
+        }
+    }
+
+    fn reopen(self: &Arc<Self>) {
+        match self.state.serving.reopen(&self.directory.snapshots()) {
+            Ok(Some(source)) => self.raft.own(Input::SnapshotReady(source)),
+            Ok(None) => {}
+            Err(error) => tracing::warn!(%error, "failed to reopen an earlier snapshot"),
+        }
+    }
+
+    fn sweep(self: &Arc<Self>) {
+        if let Err(error) = self.state.staging.sweep(&self.directory, GRACE) {
+            tracing::error!(%error, "failed to remove an obsolete ledger");
+        }
+    }
+
+    fn answer(self: &Arc<Self>, request: Request) {
+        let (index, chunk) = match cbor::decode(&request.body) {
+            Ok(SnapshotRequest::Chunk { index, chunk }) => (index, chunk),
+            Ok(SnapshotRequest::Blocks { from, max_bytes }) => {
+                return history::serve(&self.ledger, request, from, max_bytes);
+            }
+            Err(_) => {
+                return tracing::warn!(node = request.from, "dropped a malformed snapshot request");
+            }
+        };
+        match self.state.serving.chunk(index, chunk as usize) {
+            Ok(Served::Chunk { bytes, last }) => {
+                // A peer that went away asks again.
+                if request.respond.respond(bytes).is_ok() && last {
+                    self.delivered(request.from, true);
+                }
+            }
+            Ok(Served::Gone) => {
+                // An empty answer says so; the peer is to be offered another.
+                let _ = request.respond.respond(Vec::new());
+                self.delivered(request.from, false);
+            }
+            Err(error) => {
+                tracing::error!(%error, index, "failed to serve a snapshot");
+                self.delivered(request.from, false);
+                self.build();
+            }
+        }
+    }
+
+    fn delivered(&self, node: NodeId, complete: bool) {
+        self.raft.own(Input::SnapshotDelivered { node, complete });
+    }
+
+    /// Fetches an offered snapshot and tells the replica.
+    pub(in crate::node) fn fetch(self: &Arc<Self>, offer: SnapshotOffer) {
+        let this = self.clone();
+        owner::spawn_task("snapshot download", async move {
+            let index = offer.mark.index;
+            tracing::info!(index, from = offer.from, "fetching a snapshot");
+            match this.fetch_now(&offer).await {
+                Ok((applied, staged)) => {
+                    this.state.staging.stage(offer.mark, staged);
+                    this.raft.own(Input::SnapshotStaged(applied));
+                }
+                Err(error) => {
+                    this.failed(&offer, &error);
+                    this.raft.own(Input::SnapshotFailed(index));
+                }
+            }
+        });
+    }
+
+    /// A snapshot that is false is somebody's lie, or the damage of a disk: an operator should know
+    /// whose. Any other failure passes.
+    fn failed(&self, offer: &SnapshotOffer, error: &anyhow::Error) {
+        self.state.staging.failed();
+        let (index, from) = (offer.mark.index, offer.from);
+        let text = format!("{error:#}");
+        if matches!(error.downcast_ref(), Some(StorageError::BadSnapshot(_))) {
+            self.state.refused.note(from);
+            self.metrics.alarms.with_label_values(&["snapshot"]).inc();
+            tracing::error!(index, from, error = text, "refused a peer's snapshot");
+        } else {
+            tracing::warn!(index, from, error = text, "failed to fetch a snapshot");
+        }
+    }
+
+    async fn fetch_now(
+        self: &Arc<Self>,
+        offer: &SnapshotOffer,
+    ) -> anyhow::Result<(Applied, Staged<Executor>)> {
+        ensure!(self.halt.reason().is_none(), "this node halted");
+        ensure!(!self.state.refused.lately(offer.from), "this peer's last snapshot was refused");
+        let manifest = manifest_of(offer)?;
+        let bytes = manifest.chunks.len() as u64 * SNAPSHOT_CHUNK_BYTES as u64;
+        ensure!(self.disk.has_room_for(bytes), "not enough free disk space for {bytes} bytes");
+        let SnapshotMark { index, term } = offer.mark;
+        let (content, time_ms) = (manifest.block.content, manifest.block.time_ms);
+        let this = self.clone();
+        let mut install = spawn_blocking(move || {
+            let identity = *this.raft_log.identity();
+            this.state.staging.begin(&this.directory, identity, manifest)
+        })
+        .await??;
+        let chunks = Chunks { network: &self.network, from: offer.from, index };
+        while let Some(chunk) = install.loader().next_chunk() {
+            ensure!(self.disk.has_room_for(0), "the disk is full");
+            let bytes = chunks.fetch(chunk as u32).await?;
+            let put = spawn_blocking(move || install.loader().put_chunk(&bytes).map(|()| install));
+            install = put.await??;
+        }
+        let (genesis, tools) = (self.genesis.clone(), self.tools.clone());
+        let (modules, runtime) = (self.modules.clone(), tokio::runtime::Handle::current());
+        // The verification names a module that is still missing afterwards.
+        let fetch = move |hash: &Hash| drop(modules.install_blocking(*hash, &runtime));
+        let verified =
+            spawn_blocking(move || open::verify_fetching(install, &genesis, &tools, &fetch))
+                .await??;
+        let (ledger, executor) = verified;
+        Ok((Applied { index, term, content, time_ms }, Staged { ledger, executor }))
+    }
+
+    /// Drops a staged snapshot that is not needed any more.
+    pub(in crate::node) fn discard(&self, index: u64) {
+        self.state.staging.discard(index);
+    }
+
+    /// Makes the staged snapshot the ledger; returns once it is in use. For the log writer.
+    ///
+    /// # Errors
+    /// [`NotInstalled`]: the log must not start anew after it.
+    pub(in crate::node) fn install(&self, mark: SnapshotMark) -> Result<(), NotInstalled> {
+        let Some(Staged { ledger, executor }) = self.state.staging.take(mark) else {
+            owner::halt("cannot install a snapshot that was not staged");
+        };
+        let raft_log = self.raft_log.clone();
+        let (done, installed) = mpsc::channel();
+        let activate = move |old: &Ledger| Ok((ledger.activate(&raft_log, old)?, executor));
+        let work = Work::Install(Box::new(Install { activate: Box::new(activate), done }));
+        if self.work.send(work).is_err() {
+            owner::halt("the apply thread stopped before a snapshot was installed");
+        }
+        // A halted node's apply thread drops what it is asked.
+        installed.recv().map_err(|_| NotInstalled)?;
+        self.state.staging.installed();
+        tracing::info!(index = mark.index, "a snapshot took over");
+        Ok(())
+    }
+
+    /// Does work that reads or writes files.
+    async fn blocking<T: Send + 'static>(
+        self: &Arc<Self>,
+        work: impl FnOnce(&Arc<Self>) -> T + Send + 'static,
+    ) -> T {
+        let this = self.clone();
+        owner::blocking(move || work(&this)).await
+    }
+}
+
+/// The node halted before the snapshot became its ledger: it keeps the ledger and the log it has.
+#[derive(Debug)]
+pub(in crate::node) struct NotInstalled;
+
+/// The manifest of an offer, if it is of what was offered.
+fn manifest_of(offer: &SnapshotOffer) -> Result<Manifest, StorageError> {
+    let manifest = Manifest::decode(&offer.manifest)?;
+    let mark = SnapshotMark { index: manifest.applied.index, term: manifest.applied.term };
+    let same = mark == offer.mark && manifest.membership == cbor::encode(&offer.membership);
+    let bad = || {
+        StorageError::BadSnapshot(
+            "the manifest does not match the offered entry or membership".into(),
+        )
+    };
+    same.then_some(manifest).ok_or_else(bad)
+}
+
+#[cfg(test)]
+mod tests;

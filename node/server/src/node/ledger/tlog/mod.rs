@@ -1,0 +1,118 @@
+//! What this node proves of the log to programs that know nothing of us.
+//!
+//! Everything is proven under a checkpoint that the node has cosigned and persisted before, so that
+//! nothing it gives away binds it to more than its checkpoints do.
+
+mod notes;
+mod receipts;
+mod tiles;
+mod witness;
+
+use std::sync::Arc;
+
+use futures::FutureExt;
+use precinto_api::{BoxFuture, NodeError, Tile, TlogPort, codes};
+use precinto_core::{LedgerCell, LookUp, log_path, pending::Pending, provable::Provable};
+use precinto_network::NetworkHandle;
+use precinto_protocol::{
+    block::Origin,
+    cbor,
+    checkpoint::{Checkpoint, SignedCheckpoint},
+    hash::Hash,
+    identity::NodeId,
+    keys::SigningKey,
+    log::LogProofError,
+    transaction::TransactionId,
+};
+use precinto_storage::LedgerView;
+use tokio::sync::watch;
+
+pub use witness::WitnessAddress;
+pub(in crate::node) use witness::{Rounds, Witnessed};
+
+use super::roster::Registered;
+use crate::node::port::internal;
+
+/// See the module.
+pub(in crate::node) struct Tlog {
+    /// This node.
+    pub node: NodeId,
+    /// Ledger and epoch.
+    pub origin: Origin,
+    /// The attestation key.
+    pub key: SigningKey,
+    /// What is proven.
+    pub ledger: LedgerCell,
+    /// Accepted and unfinished transactions.
+    pub pending: Arc<Pending>,
+    /// What most members signed.
+    pub provable: Provable,
+    /// All nodes of the channel.
+    pub nodes: Registered,
+    /// Connections to them, for their receipts.
+    pub network: NetworkHandle,
+    /// What outside witnesses cosigned last.
+    pub witnessed: watch::Sender<Option<Witnessed>>,
+}
+
+impl TlogPort for Tlog {
+    fn receipt(&self, id: TransactionId) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
+        async move { self.receipt_of(id) }.boxed()
+    }
+
+    fn receipts(&self, id: TransactionId) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
+        self.receipts_of(id).boxed()
+    }
+
+    fn consistency(&self, from: u64) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
+        async move { self.receipt_since(from) }.boxed()
+    }
+
+    fn proof(&self, id: TransactionId) -> BoxFuture<'_, Result<String, NodeError>> {
+        async move { self.proof_of(id) }.boxed()
+    }
+
+    fn checkpoint(&self) -> BoxFuture<'_, Result<String, NodeError>> {
+        async move { Ok(self.convincing(0)?.note.to_string()) }.boxed()
+    }
+
+    fn policy(&self) -> BoxFuture<'_, Result<String, NodeError>> {
+        async move { self.trust_policy() }.boxed()
+    }
+
+    fn tile(&self, tile: Tile) -> BoxFuture<'_, Result<Vec<u8>, NodeError>> {
+        async move { self.tile_of(tile) }.boxed()
+    }
+}
+
+impl Tlog {
+    /// This node's newest checkpoint, if it covers leaf `index`.
+    fn checkpoint_over(&self, index: u64) -> Result<Checkpoint, NodeError> {
+        let stored = or_internal(self.ledger.get().own_checkpoint())?;
+        let newest = stored.map(|stored| cbor::decode::<SignedCheckpoint>(&stored.bytes));
+        let newest = or_internal(newest.transpose())?.map(|signed| signed.checkpoint);
+        newest.filter(|checkpoint| checkpoint.size > index).ok_or_else(|| {
+            let message =
+                "this node has not yet signed a checkpoint that covers this position in the log";
+            NodeError::new(codes::NO_CHECKPOINT, message).retryable()
+        })
+    }
+}
+
+/// A path through the log's tree.
+fn path(
+    view: &LedgerView,
+    make: impl FnOnce(LookUp<'_>) -> Result<Vec<Hash>, LogProofError>,
+) -> Result<Vec<Hash>, NodeError> {
+    or_internal(log_path(view, make))?.ok_or_else(not_held)
+}
+
+/// The log's older part is missing: this node joined by a snapshot.
+fn not_held() -> NodeError {
+    NodeError::new(codes::HISTORY_NOT_HELD, "this node does not have that older part of the log")
+}
+
+/// A failure of the node itself: logged, not told.
+fn or_internal<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError> {
+    result.map_err(|error| internal(&error.into()))
+}

@@ -1,0 +1,288 @@
+//! Outside witnesses (C2SP tlog-witness): others who vouch that the log only grew.
+//!
+//! Once a minute the newest checkpoint that most members signed goes to every witness, with a proof that it
+//! continues what that witness saw last. A witness that fails is left alone for longer and longer. Nothing
+//! else waits for any of this.
+
+use std::{path::PathBuf, str::FromStr, sync::Arc, time::Duration};
+
+use anyhow::{Context, bail, ensure};
+use futures::future::join_all;
+use precinto_api::Outbound;
+use precinto_protocol::{
+    checkpoint::{Checkpoint, KeyKind, Note, NoteSignature, VerifierKey},
+    log::consistency_proof,
+};
+use prometheus::IntGauge;
+use reqwest::{StatusCode, Url};
+use tokio::{fs, sync::watch, task::spawn_blocking, time::sleep};
+
+use super::{
+    Tlog,
+    notes::{Noted, hash_lines},
+    path,
+};
+use crate::{node::health::clock::wall_clock_ms, node_config::NodeConfig};
+
+/// Time between two rounds: cosignatures are for those who look back, not for those who wait.
+const EVERY: Duration = Duration::from_secs(60);
+
+/// Time between two looks for a first checkpoint.
+const FIRST: Duration = Duration::from_secs(1);
+
+/// How long a cosigned checkpoint is preferred to newer ones: some rounds may fail.
+const RECENT_S: u64 = 5 * 60;
+
+/// The longest answer that is read, in bytes: some signature lines.
+const MAX_ANSWER: usize = 16 * 1024;
+
+/// A witness is left alone for 1, 3, 7 and so on rounds, up to 31 after this many failures.
+const MOST_FAILURES: u32 = 5;
+
+/// Where a witness is and how its signatures are known. Its text is `<verifier key> <URL>`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WitnessAddress {
+    key: VerifierKey,
+    url: Url,
+}
+
+impl FromStr for WitnessAddress {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<WitnessAddress, &'static str> {
+        let (key, url) = text.split_once(' ').ok_or("expected \"<verifier key> <URL>\"")?;
+        let key: VerifierKey = key.parse().map_err(|_| "not an Ed25519 verifier key")?;
+        if key.kind != KeyKind::Cosigner {
+            return Err("the key is a log key, not a witness key");
+        }
+        let url = format!("{}/add-checkpoint", url.trim_end_matches('/')).parse().ok();
+        let url = url.filter(|url: &Url| matches!(url.scheme(), "http" | "https"));
+        Ok(WitnessAddress { key, url: url.ok_or("not an http or https URL")? })
+    }
+}
+
+/// A checkpoint that outside witnesses cosigned.
+#[derive(Clone)]
+pub(in crate::node) struct Witnessed {
+    pub(super) noted: Noted,
+    /// When the last of them did, by its clock, seconds since 1970.
+    time_s: u64,
+}
+
+impl Witnessed {
+    /// Whether it still tells what the log is like.
+    pub(super) fn is_recent(&self) -> bool {
+        self.time_s.saturating_add(RECENT_S) > wall_clock_ms() / 1000
+    }
+
+    /// What was kept before this start, if those who cosigned it are still witnesses.
+    pub(in crate::node) fn recall(config: &NodeConfig, epoch: u32) -> Option<Witnessed> {
+        let witnessed =
+            Self::read(&std::fs::read_to_string(&config.witnessed).ok()?, &config.witnesses);
+        witnessed.filter(|it| it.noted.checkpoint.epoch == u64::from(epoch))
+    }
+
+    /// What a note says, if one of `witnesses` cosigned it.
+    fn read(note: &str, witnesses: &[WitnessAddress]) -> Option<Witnessed> {
+        let note = Note::parse(note).ok()?;
+        let checkpoint = Checkpoint::parse_body(&note.text).ok()?;
+        let times = witnesses.iter().filter_map(|it| checkpoint.cosigned(&it.key, &note));
+        Some(Witnessed { time_s: times.max()?, noted: Noted { checkpoint, note } })
+    }
+}
+
+/// The rounds.
+pub(in crate::node) struct Rounds {
+    tlog: Arc<Tlog>,
+    witnesses: Vec<WitnessAddress>,
+    http: Outbound,
+    /// Where the newest note that they cosigned is kept.
+    file: PathBuf,
+    /// When the last of them cosigned.
+    time: IntGauge,
+    /// How many did not cosign in the latest round; all of them before the first.
+    missing: IntGauge,
+}
+
+impl Rounds {
+    /// Of the witnesses that the configuration names; `time` shows when the last of them cosigned.
+    pub(in crate::node) fn new(
+        tlog: &Arc<Tlog>,
+        config: &NodeConfig,
+        time: IntGauge,
+        missing: IntGauge,
+        http: Outbound,
+    ) -> anyhow::Result<Rounds> {
+        if let Some(witnessed) = &*tlog.witnessed.borrow() {
+            time.set(witnessed.time_s as i64);
+        }
+        missing.set(config.witnesses.len() as i64);
+        Ok(Rounds {
+            tlog: tlog.clone(),
+            witnesses: config.witnesses.clone(),
+            http,
+            file: config.witnessed.clone(),
+            time,
+            missing,
+        })
+    }
+
+    pub(in crate::node) async fn run(self, mut heights: watch::Receiver<u64>) {
+        let mut sessions: Vec<Session<'_>> = self.witnesses.iter().map(Session::new).collect();
+        loop {
+            while let Err(error) = self.round(&mut sessions).await {
+                tracing::debug!(error = format!("{error:#}"), "nothing to be witnessed yet");
+                sleep(FIRST).await;
+            }
+            sleep(EVERY).await;
+            // An idle network has a block a minute.
+            if heights.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Asks every witness. Fails if there is no checkpoint that convinces others without them.
+    async fn round(&self, sessions: &mut [Session<'_>]) -> anyhow::Result<()> {
+        let tlog = self.tlog.clone();
+        let signed = spawn_blocking(move || tlog.signed_by_most(0)).await??;
+        let Noted { checkpoint, mut note } = signed.context("too few members have signed")?;
+        let asked = sessions.iter_mut().map(|session| session.ask(self, &checkpoint, &note));
+        let lines = join_all(asked).await;
+        self.missing.set(lines.iter().filter(|it| it.is_none()).count() as i64);
+        note.signatures.extend(lines.into_iter().flatten());
+        let note = note.to_string();
+        if let Some(witnessed) = Witnessed::read(&note, &self.witnesses) {
+            self.time.set(witnessed.time_s as i64);
+            self.tlog.witnessed.send_replace(Some(witnessed));
+            if let Err(error) = self.keep(&note).await {
+                tracing::warn!(%error, "failed to store the cosigned checkpoint");
+            }
+        }
+        Ok(())
+    }
+
+    async fn keep(&self, note: &str) -> std::io::Result<()> {
+        let beside = self.file.with_extension("new");
+        fs::write(&beside, note).await?;
+        fs::rename(&beside, &self.file).await
+    }
+}
+
+/// What is known of a witness while the node runs.
+struct Session<'a> {
+    witness: &'a WitnessAddress,
+    /// Size of the log that it cosigned last, as far as this node knows.
+    seen: u64,
+    /// Failures since it cosigned, up to [`MOST_FAILURES`].
+    failures: u32,
+    /// Rounds for which it is left alone.
+    rest: u32,
+}
+
+impl Session<'_> {
+    fn new(witness: &WitnessAddress) -> Session<'_> {
+        Session { witness, seen: 0, failures: 0, rest: 0 }
+    }
+
+    /// Its cosignature, if it gives one.
+    async fn ask(
+        &mut self,
+        rounds: &Rounds,
+        checkpoint: &Checkpoint,
+        note: &Note,
+    ) -> Option<NoteSignature> {
+        if self.rest > 0 {
+            self.rest -= 1;
+            return None;
+        }
+        match self.submit(rounds, checkpoint, note).await {
+            Ok(cosignature) => {
+                self.failures = 0;
+                cosignature
+            }
+            Err(error) => {
+                self.failures = (self.failures + 1).min(MOST_FAILURES);
+                self.rest = (1 << self.failures) - 1;
+                let (witness, error) = (&self.witness.key.name, format!("{error:#}"));
+                tracing::warn!(witness, error, rest = self.rest, "a witness did not cosign");
+                None
+            }
+        }
+    }
+
+    /// `None` if another node was there before with a larger log.
+    async fn submit(
+        &mut self,
+        rounds: &Rounds,
+        checkpoint: &Checkpoint,
+        note: &Note,
+    ) -> anyhow::Result<Option<NoteSignature>> {
+        // Once more with the size that the witness names.
+        for _ in 0..2 {
+            if self.seen > checkpoint.size {
+                return Ok(None);
+            }
+            let proof = continuation(rounds.tlog.clone(), self.seen, checkpoint.size).await?;
+            let body = format!("old {}\n{proof}\n{note}", self.seen);
+            let (status, answer) = post(&rounds.http, &self.witness.url, body).await?;
+            match status {
+                StatusCode::OK => {
+                    let answer = Note::parse(&format!("{}\n{answer}", note.text))?;
+                    let time = checkpoint.cosigned(&self.witness.key, &answer);
+                    ensure!(
+                        time.is_some(),
+                        "the witness's response has no valid signature by its key"
+                    );
+                    self.seen = checkpoint.size;
+                    return Ok(self.witness.key.line(&answer).cloned());
+                }
+                StatusCode::CONFLICT => {
+                    let size = answer.trim_end().parse();
+                    self.seen =
+                        size.context("the witness did not report the last size that it saw")?;
+                }
+                status => bail!("the witness responded with {status}"),
+            }
+        }
+        bail!("the witness reports a different size each time")
+    }
+}
+
+/// Lines that prove the log of `new` leaves to continue that of `old` leaves.
+async fn continuation(tlog: Arc<Tlog>, old: u64, new: u64) -> anyhow::Result<String> {
+    let prove = move || path(&tlog.ledger.view(), |node| consistency_proof(old, new, node));
+    Ok(hash_lines(&spawn_blocking(prove).await??))
+}
+
+async fn post(http: &Outbound, url: &Url, body: String) -> anyhow::Result<(StatusCode, String)> {
+    let mut response = http.post(url.as_str()).body(body).send().await?;
+    let mut answer = Vec::new();
+    while let Some(chunk) = response.chunk().await? {
+        answer.extend_from_slice(&chunk);
+        ensure!(answer.len() <= MAX_ANSWER, "the witness's response exceeds {MAX_ANSWER} bytes");
+    }
+    Ok((response.status(), String::from_utf8(answer)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_is_a_cosigners_key_and_a_url() {
+        let key = |kind| VerifierKey { name: "witness.example/w1".into(), kind, key: [7; 32] };
+        let text = format!("{} https://witness.example/w1/", key(KeyKind::Cosigner));
+        let address: WitnessAddress = text.parse().unwrap();
+        assert_eq!(address.url.as_str(), "https://witness.example/w1/add-checkpoint");
+        for bad in [
+            key(KeyKind::Cosigner).to_string(),
+            format!("{} https://witness.example", key(KeyKind::Log)),
+            format!("{} witness.example", key(KeyKind::Cosigner)),
+            format!("{} file:///etc", key(KeyKind::Cosigner)),
+            "witness.example/w1+00000000+BAcH https://witness.example".into(),
+        ] {
+            assert!(bad.parse::<WitnessAddress>().is_err(), "{bad}");
+        }
+    }
+}

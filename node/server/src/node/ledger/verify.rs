@@ -1,0 +1,130 @@
+//! The verify thread: decodes committed blocks and checks their signatures, ahead of the apply
+//! thread and on all cores.
+
+use std::{
+    num::NonZero,
+    sync::{Arc, LazyLock, mpsc},
+    thread,
+};
+
+use minicbor::bytes::ByteVec;
+use precinto_consensus::Committed;
+use precinto_core::apply;
+use precinto_execution::{KeyCache, Prechecked, PreparedBlock, precheck};
+use precinto_protocol::block::{Block, BlockError};
+use rayon::{ThreadPool, ThreadPoolBuilder};
+
+use super::apply::{Install, Job};
+use crate::node::owner;
+
+/// Minimum number of items per thread: fewer do not repay waking a thread.
+const ITEMS_PER_THREAD: usize = 16;
+
+/// Helpers of the verify threads of all channels, one for each further core. Contracts are compiled
+/// on rayon's global pool, where a compilation would delay blocks.
+static HELPERS: LazyLock<ThreadPool> = LazyLock::new(|| {
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    ThreadPoolBuilder::new()
+        .num_threads((cores - 1).max(1))
+        .thread_name(|_| "verify".into())
+        .build()
+        .expect("a system that cannot start a thread cannot run a node")
+});
+
+/// What is on its way to the apply thread, in order.
+pub(in crate::node) enum Work {
+    /// A committed entry.
+    Entry(Committed),
+    /// A snapshot to be installed once the entries before it are executed.
+    Install(Box<Install>),
+}
+
+/// Starts the thread between the raft thread and the apply thread.
+pub(in crate::node) fn start(
+    keys: Arc<KeyCache>,
+    work: mpsc::Receiver<Work>,
+    jobs: mpsc::SyncSender<Job>,
+) {
+    owner::spawn("verify", move || {
+        for work in work {
+            let job = match work {
+                Work::Entry(entry) => prepare(entry, &keys),
+                Work::Install(install) => Job::Install(install),
+            };
+            if jobs.send(job).is_err() {
+                return;
+            }
+        }
+    });
+}
+
+fn prepare(entry: Committed, keys: &KeyCache) -> Job {
+    let bytes = entry.block.len();
+    Job::Entry { job: apply::prepare(entry, |items| check(items, keys)), bytes }
+}
+
+/// Decodes a block that is to be executed again, and checks the signatures of its items.
+pub fn prepare_again(bytes: &[u8], keys: &KeyCache) -> Result<PreparedBlock, BlockError> {
+    let block = Block::decode(bytes)?;
+    Ok(PreparedBlock::prechecked_by(block, |items| check(items, keys)))
+}
+
+/// Prechecks the first share of the items on this thread, and the other shares on [`HELPERS`].
+fn check(items: &[ByteVec], keys: &KeyCache) -> Vec<Prechecked> {
+    let each = |items: &[ByteVec]| -> Vec<Prechecked> {
+        items.iter().map(|item| precheck(item, keys)).collect()
+    };
+    let threads = (items.len() / ITEMS_PER_THREAD).min(HELPERS.current_num_threads() + 1);
+    if threads < 2 {
+        return each(items);
+    }
+    let share = items.len().div_ceil(threads);
+    let (own, rest) = items.split_at(share);
+    let mut helped: Vec<Vec<Prechecked>> = rest.chunks(share).map(|_| Vec::new()).collect();
+    let mut checked = HELPERS.in_place_scope(|scope| {
+        for (items, checked) in rest.chunks(share).zip(&mut helped) {
+            scope.spawn(move |_| *checked = each(items));
+        }
+        each(own)
+    });
+    checked.extend(helped.into_iter().flatten());
+    checked
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{
+        hash::Hash,
+        keys::SigningKey,
+        statement::{Call, Statement},
+        transaction::Transaction,
+    };
+
+    use super::*;
+
+    #[test]
+    fn every_item_is_checked_in_the_order_of_the_block() {
+        let (key, keys) = (SigningKey::from_seed(&[1; 32]), KeyCache::new());
+        let item = |nonce: u8| -> ByteVec {
+            let call = Call {
+                channel: Hash::ZERO,
+                contract: "aeo".into(),
+                contract_version: 1,
+                method: "certify".into(),
+                args: vec![],
+                nonce: [nonce; 16],
+                expires_ms: 0,
+                on_behalf: None,
+            };
+            Transaction::new(Statement::sign(call, &key)).encode().into()
+        };
+        let items: Vec<ByteVec> = (0..101).map(item).collect();
+        for count in [0, 1, 31, 32, 33, 101] {
+            let checked: Vec<ByteVec> = check(&items[..count], &keys)
+                .iter()
+                .map(|item| item.transaction().unwrap().1.encode().into())
+                .collect();
+            assert_eq!(checked, items[..count]);
+        }
+    }
+}

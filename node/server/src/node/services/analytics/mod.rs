@@ -1,0 +1,301 @@
+//! Analytics at a node: the purpose-bound read of control results, and scoring with live rates.
+//!
+//! Training runs in another process. The node only loads validated models ([`models`]) and keeps the
+//! rates of all usable results in memory ([`rates`]), counted by the published [`tables`]. Neither
+//! rates nor declarations are ever written to disk.
+
+mod answers;
+mod lineage;
+mod models;
+mod rates;
+mod results;
+mod tables;
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use precinto_analytics::Consignment;
+use precinto_api::{
+    AnalyticsPort, ModelHealth, ModelWarning, NodeError, PortFuture, ResultsPage, ResultsQuery,
+    ScoreRequest, Scores, codes,
+};
+use precinto_exchange::IdKeys;
+use precinto_protocol::{outcome::code::UNKNOWN_CONTRACT, records::RecordId};
+use precinto_records::{RecordType, read_declaration};
+use serde_json::Value;
+use tokio::{
+    sync::{OwnedRwLockReadGuard, Semaphore},
+    time::{interval, timeout},
+};
+
+pub(in crate::node) use self::rates::Rates;
+use self::{
+    lineage::Lineages,
+    models::{Loaded, Models},
+    tables::Tables,
+};
+use super::{
+    controls::Controls,
+    exchange::Exchange,
+    follower::{Follower, Live, Tracker},
+    ledger_state::Notarized,
+};
+use crate::node::{owner, port::internal};
+
+/// Interval at which the rates follow the ledger while nobody asks for a score.
+const FOLLOW_EVERY: Duration = Duration::from_millis(500);
+
+/// Longest wait of a request for current rates, and for its turn.
+const WAIT: Duration = Duration::from_secs(15);
+
+/// Requests that are scored concurrently. Others wait, so that scoring cannot starve consensus.
+const CONCURRENT_REQUESTS: usize = 4;
+
+/// Limit of a request with reasons: declarations times nodes of the overall head, some seconds of work.
+const MAX_EXPLAINED_NODES: usize = 10_000_000;
+
+const WITHOUT_REGISTRY: &str =
+    "This network has no model registry. Use `precinto score --model-file`.";
+
+/// Read access to the rates, which do not change meanwhile.
+type HeldRates = OwnedRwLockReadGuard<Follower<Controls>, Rates>;
+
+/// The analytics of one channel at a node.
+pub(in crate::node) struct Analytics {
+    exchange: Arc<Exchange>,
+    models: Arc<Models>,
+    lineages: Arc<Lineages>,
+    tables: Tables,
+    controls: Arc<Live<Controls>>,
+    /// Whether the rates have been requested since the node started.
+    has_rates: AtomicBool,
+    turns: Arc<Semaphore>,
+}
+
+impl Analytics {
+    /// Starts following the ledger. The rates are built only when a model is active or is used.
+    pub(in crate::node) fn start(
+        exchange: Arc<Exchange>,
+        controls: Arc<Live<Controls>>,
+    ) -> Arc<Analytics> {
+        let models = Arc::new(Models::new(exchange.clone()));
+        let analytics = Arc::new(Analytics {
+            lineages: Arc::new(Lineages::new(models.clone())),
+            models,
+            tables: Tables::new(exchange.clone()),
+            controls,
+            has_rates: AtomicBool::default(),
+            turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),
+            exchange,
+        });
+        owner::spawn_task("rates", analytics.clone().follow());
+        analytics
+    }
+
+    async fn follow(self: Arc<Self>) {
+        let mut timer = interval(FOLLOW_EVERY);
+        timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        loop {
+            timer.tick().await;
+            let exchange = self.exchange.clone();
+            let active = owner::blocking(move || active_model(&exchange)).await.ok();
+            if active.is_none() {
+                self.exchange.metrics.training_records(0, 0);
+            }
+            let is_needed = active.is_some() || self.has_rates.load(Ordering::Relaxed);
+            if !is_needed || self.exchange.check_caught_up().await.is_err() {
+                continue;
+            }
+            // First, so that a request for the counters does not begin a pass without the rates.
+            if let Err(error) = self.begin_rates().await {
+                tracing::error!(%error, "failed to read the tables for scoring");
+                continue;
+            }
+            let lineage = match active {
+                Some(id) => self.lineages.of(id).await.ok(),
+                None => None,
+            };
+            match self.current_rates().await {
+                Ok((rates, _)) => {
+                    let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
+                    let (all, uncovered) = health.map_or((0, 0), |it| (it.records, it.uncovered));
+                    self.exchange.metrics.training_records(all, uncovered);
+                }
+                Err(error) => tracing::error!(%error, "failed to update the rates for scoring"),
+            }
+        }
+    }
+
+    /// Returns the rates of the results that the node has now, counted by the tables that are published now.
+    async fn current_rates(&self) -> Result<(HeldRates, Arc<tables::Loaded>), NodeError> {
+        self.begin_rates().await?;
+        loop {
+            let tables = self.tables.current().await?;
+            let controls = self.controls.current().await?;
+            if Arc::ptr_eq(controls.rates.history.references(), &tables.references) {
+                return Ok((OwnedRwLockReadGuard::map(controls, |it| &*it.rates), tables));
+            }
+            drop(controls);
+            self.count_by_tables().await?;
+        }
+    }
+
+    /// Sets the tables before the first result is counted, so that no result is counted twice.
+    async fn begin_rates(&self) -> Result<(), NodeError> {
+        if !self.has_rates.load(Ordering::Acquire) {
+            self.count_by_tables().await?;
+            self.has_rates.store(true, Ordering::Release);
+        }
+        Ok(())
+    }
+
+    async fn count_by_tables(&self) -> Result<(), NodeError> {
+        let references = self.tables.current().await?.references.clone();
+        let recount = move |controls: &mut Controls| {
+            // Another request may have counted meanwhile.
+            if !Arc::ptr_eq(controls.rates.history.references(), &references) {
+                controls.rates.history.set_references(references);
+            }
+            !std::mem::replace(&mut controls.has_rates, true)
+        };
+        self.controls.change(recount).await;
+        Ok(())
+    }
+
+    /// Waits for something that the node loads after a start.
+    async fn patiently<T>(
+        &self,
+        loading: impl Future<Output = Result<T, NodeError>>,
+    ) -> Result<T, NodeError> {
+        let message = "the rates are not ready yet";
+        let late = |_| self.exchange.loading.error(Controls::NAME, codes::RATES_LOADING, message);
+        timeout(WAIT, loading).await.map_err(late)?
+    }
+
+    async fn model(&self, keys: &IdKeys, name: Option<&str>) -> Result<Arc<Loaded>, NodeError> {
+        let loaded = match name {
+            Some(name) => {
+                let ledger = Notarized::newest(&self.exchange.ledger);
+                match ledger
+                    .and_then(|it| self.exchange.locate((&it, keys), RecordType::Model, name))
+                {
+                    Ok(located) => self.models.load(located.record.id, name).await,
+                    Err(error) => Err(error),
+                }
+            }
+            None => match active_model(&self.exchange) {
+                Ok(id) => self.models.load(id, &id.to_string()).await,
+                Err(error) => Err(error),
+            },
+        };
+        loaded.map_err(|error| match error.code.as_str() {
+            UNKNOWN_CONTRACT => NodeError { hint: Some(WITHOUT_REGISTRY.into()), ..error },
+            _ => error,
+        })
+    }
+
+    async fn score_all(&self, request: ScoreRequest) -> Result<Scores, NodeError> {
+        self.exchange.check_caught_up().await?;
+        let keys = self.exchange.id_keys().await?;
+        let loaded = self.model(&keys, request.model.as_deref()).await?;
+        let most = MAX_EXPLAINED_NODES / loaded.model.overall().nodes();
+        if request.reasons > 0 && request.declarations.len() > most {
+            let message = format!("this model can explain at most {most} declarations at a time");
+            let hint = Some("Send fewer declarations, or do not request reasons.".into());
+            return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
+        }
+        let lineage = self.patiently(self.lineages.of(loaded.id)).await;
+        let turn = timeout(WAIT, self.turns.clone().acquire_owned()).await;
+        let turn = turn.map_err(|_| {
+            NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
+        })?;
+        let (rates, tables) = self.patiently(self.current_rates()).await?;
+        let member = self.exchange.member.clone();
+        // Dropped with the request, which stops the work.
+        let waiting = Arc::new(());
+        let client = Arc::downgrade(&waiting);
+        let scores = owner::blocking(move || {
+            let _turn = turn;
+            let scorer = rates.history.scorer(&loaded.model, &member);
+            let score = |text: &String| {
+                let declaration = read_declaration(text.as_bytes())?;
+                let consignment = Consignment::of_declaration(&declaration, &member);
+                let reference = declaration["reference"].as_str().unwrap_or_default();
+                let random = keys.draw(reference).is_some_and(|it| it < request.random_share);
+                Ok(answers::scored(
+                    reference,
+                    random,
+                    scorer.score(&loaded.model, &consignment, request.reasons),
+                ))
+            };
+            let wanted = request.declarations.iter().take_while(|_| client.strong_count() > 0);
+            let scores = wanted.map(score).collect();
+            let mut warnings = match lineage {
+                Ok(lineage) => answers::health(lineage.health(&rates)).warnings,
+                Err(error) => vec![warning(
+                    "coverage-unknown",
+                    "check whether the training data is still covered",
+                    &error.message,
+                )],
+            };
+            if let Some(cause) =
+                tables.tables.unusable.first().filter(|_| loaded.model.feature_version() > 1)
+            {
+                warnings.push(warning("unusable-table", "use a published table", cause));
+            }
+            Scores { model: loaded.name.clone(), results: scorer.results(), warnings, scores }
+        });
+        Ok(scores.await)
+    }
+}
+
+fn active_model(exchange: &Exchange) -> Result<RecordId, NodeError> {
+    Notarized::newest(&exchange.ledger)?.active_model(&exchange.member)?.ok_or_else(|| {
+        NodeError::new(codes::NO_ACTIVE_MODEL, format!("{} has no active model", exchange.member))
+    })
+}
+
+fn warning(code: &str, operation: &str, cause: &str) -> ModelWarning {
+    ModelWarning { code: code.into(), message: format!("The node cannot {operation}: {cause}.") }
+}
+
+impl AnalyticsPort for Analytics {
+    fn results(&self, query: ResultsQuery) -> PortFuture<'_, ResultsPage> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let exchange = self.exchange.clone();
+            owner::blocking(move || results::page(&exchange, &query)).await
+        })
+    }
+
+    fn score(&self, request: ScoreRequest) -> PortFuture<'_, Scores> {
+        Box::pin(self.score_all(request))
+    }
+
+    fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let (lineage, (rates, _)) = self
+                .patiently(async { Ok((self.lineages.of(id).await?, self.current_rates().await?)) })
+                .await?;
+            Ok(answers::health(owner::blocking(move || lineage.health(&rates)).await))
+        })
+    }
+
+    fn tables(&self) -> PortFuture<'_, Value> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let loaded = self.patiently(self.tables.current()).await?;
+            serde_json::to_value(&loaded.tables).map_err(|error| internal(&error.into()))
+        })
+    }
+
+    fn check_model(&self, id: RecordId) -> PortFuture<'_, ()> {
+        Box::pin(async move { self.models.load(id, &id.to_string()).await.map(drop) })
+    }
+}

@@ -1,0 +1,174 @@
+//! Loading the member's registered models from the vault.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use precinto_analytics::{
+    FEATURE_VERSION, MAX_MODEL_BYTES, Model,
+    card::{Card, File},
+    classifier::AnyCard,
+};
+use precinto_api::{NodeError, codes};
+use precinto_exchange::CHUNK_BYTES;
+use precinto_protocol::{
+    agreements::RecordRef,
+    hash::{Hash, sha256},
+    records::RecordId,
+};
+use precinto_records::RecordType;
+use tokio::sync::Mutex as Turn;
+
+use crate::node::{
+    owner,
+    services::{exchange::Exchange, ledger_state::Notarized},
+};
+
+/// Models kept in memory: the active one, and a few that are being compared with it.
+const CACHED: usize = 4;
+
+/// A model that is ready to score.
+pub(super) struct Loaded {
+    /// Commitment of the model's card.
+    card: Hash,
+    pub(super) id: RecordId,
+    pub(super) name: String,
+    pub(super) model: Model,
+}
+
+pub(super) struct Models {
+    exchange: Arc<Exchange>,
+    /// The most recently loaded model first.
+    cache: Mutex<VecDeque<Arc<Loaded>>>,
+    /// Held while a file is read, so that concurrent requests do not multiply the memory.
+    turn: Arc<Turn<()>>,
+}
+
+impl Models {
+    pub(super) fn new(exchange: Arc<Exchange>) -> Models {
+        Models { exchange, cache: Mutex::default(), turn: Arc::default() }
+    }
+
+    /// Returns a model's record and the commitment of its card, unless the model is withdrawn. Errors call it `name`.
+    pub(super) fn locate(&self, id: RecordId, name: &str) -> Result<(RecordRef, Hash), NodeError> {
+        let owner = self.exchange.member.clone();
+        let record = RecordRef { owner, record_type: RecordType::Model, id };
+        let version = Notarized::newest(&self.exchange.ledger)?.version(&record)?;
+        let version = version.filter(|it| it.withdrawn.is_none()).ok_or_else(|| {
+            let message = format!("{} has no model {name:?}, or has withdrawn it", record.owner);
+            NodeError::new(codes::UNKNOWN_MODEL, message)
+        })?;
+        Ok((record, version.commitment))
+    }
+
+    /// Returns a model of the member that is not withdrawn. Errors call it `name`.
+    pub(super) async fn load(
+        self: &Arc<Self>,
+        id: RecordId,
+        name: &str,
+    ) -> Result<Arc<Loaded>, NodeError> {
+        let (record, commitment) = self.locate(id, name)?;
+        let cached = || self.cache().iter().find(|it| it.card == commitment).cloned();
+        if let Some(loaded) = cached() {
+            return Ok(loaded);
+        }
+        let turn = self.turn.clone().lock_owned().await;
+        if let Some(loaded) = cached() {
+            return Ok(loaded);
+        }
+        // The load outlives its request, or a client with a short timeout would start it again and again.
+        let this = self.clone();
+        let loading = tokio::spawn(async move {
+            let _turn = turn;
+            let loaded = Arc::new(this.read(record, commitment).await?);
+            let mut cache = this.cache();
+            cache.push_front(loaded.clone());
+            cache.truncate(CACHED);
+            Ok(loaded)
+        });
+        loading.await.map_err(|error| {
+            NodeError::new(codes::INVALID_MODEL, format!("failed to load model {id}: {error}"))
+        })?
+    }
+
+    async fn read(&self, record: RecordRef, commitment: Hash) -> Result<Loaded, NodeError> {
+        let card = self.card(&record, &commitment)?;
+        let version = card.feature_version;
+        if version > FEATURE_VERSION {
+            let problem = format!(
+                "the model needs feature version {version}, but this node has version {FEATURE_VERSION}"
+            );
+            return Err(invalid(&record, &problem));
+        }
+        let file = self.file(&record, &card.file, MAX_MODEL_BYTES as u64).await?;
+        let model = owner::blocking(move || Model::read(&file)).await;
+        let model = model.map_err(|error| invalid(&record, &error))?.or_in(card.currency);
+        if model.feature_version() != version {
+            let problem = format!(
+                "the model file does not have the features of version {version}, which its card names"
+            );
+            return Err(invalid(&record, &problem));
+        }
+        Ok(Loaded { card: commitment, id: record.id, name: card.reference, model })
+    }
+
+    /// Returns the card of a risk model.
+    pub(super) fn card(&self, record: &RecordRef, commitment: &Hash) -> Result<Card, NodeError> {
+        let entry = self.exchange.readable(commitment)?.ok_or_else(|| {
+            if self.exchange.vault.is_lost(record, commitment) {
+                return invalid(
+                    record,
+                    &"the model was lost with a vault; train or import a model again",
+                );
+            }
+            let message = format!("the card of model {} has not reached this node", record.id);
+            NodeError::new(codes::FILE_NOT_HERE, message).retryable()
+        })?;
+        match AnyCard::read(&entry.text).map_err(|error| invalid(record, &error))? {
+            AnyCard::Risk(card) => Ok(*card),
+            AnyCard::Classifier(card) => {
+                let message = format!(
+                    "model {} is an image classifier: it cannot score declarations or be activated",
+                    card.reference
+                );
+                let hint = "Specify a risk model. A classifier needs no activation: download its \
+                            weights with `precinto model show NAME --model-file FILE`.";
+                let error = NodeError::new(codes::INVALID_MODEL, message);
+                Err(NodeError { hint: Some(hint.into()), ..error })
+            }
+        }
+    }
+
+    /// Returns a file that a card lists, if it has at most `most` bytes.
+    pub(super) async fn file(
+        &self,
+        record: &RecordRef,
+        listed: &File,
+        most: u64,
+    ) -> Result<Vec<u8>, NodeError> {
+        if listed.bytes > most {
+            return Err(invalid(record, &format!("a file of the model exceeds {most} bytes")));
+        }
+        let digest: Hash = listed.sha256.parse().map_err(|error| invalid(record, &error))?;
+        let mut file = Vec::new();
+        for index in 0..listed.bytes.div_ceil(CHUNK_BYTES as u64) as u32 {
+            file.extend(self.exchange.chunk(record.clone(), digest, index).await?);
+        }
+        if sha256(&[&file]) != digest {
+            return Err(invalid(
+                record,
+                &"a file of the model does not match the digest on its card",
+            ));
+        }
+        Ok(file)
+    }
+
+    fn cache(&self) -> MutexGuard<'_, VecDeque<Arc<Loaded>>> {
+        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn invalid(record: &RecordRef, problem: &dyn std::fmt::Display) -> NodeError {
+    NodeError::new(codes::INVALID_MODEL, format!("failed to load model {}: {problem}", record.id))
+}

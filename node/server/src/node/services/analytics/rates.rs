@@ -1,0 +1,57 @@
+//! Live rates: the history of all control results that may be used for training now.
+
+use std::sync::Arc;
+
+use precinto_analytics::{ControlResult, Fingerprint, History};
+use precinto_api::NodeError;
+use precinto_protocol::records::Version;
+use precinto_records::{Facts, RecordType};
+use serde_json::Value;
+
+use super::results::training_basis;
+use crate::node::services::{
+    exchange::{Agreed, Basis, Exchange},
+    projection::Projection,
+    search::Counters,
+};
+
+#[derive(Default)]
+pub(in crate::node) struct Rates {
+    pub(super) history: History,
+    /// Results that were added since the node started.
+    pub(super) added: u64,
+    /// Results that were removed since then.
+    pub(super) removed: u64,
+}
+
+impl Projection for Rates {
+    const NAME: &str = Counters::NAME;
+    const TYPE: RecordType = RecordType::ControlResult;
+
+    type Read = Arc<ControlResult>;
+    type Item = Fingerprint;
+
+    fn basis<'a>(
+        exchange: &Exchange,
+        agreed: &'a Agreed,
+        version: &Version<Facts>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        Ok(training_basis(exchange, agreed, version)?.filter(|it| !it.findings_only()))
+    }
+
+    fn read(version: &Version<Facts>, document: &Value) -> Self::Read {
+        Arc::new(ControlResult::read(document, &version.member, version.recorded_ms))
+    }
+
+    fn include(&mut self, version: &Version<Facts>, result: Self::Read) -> Fingerprint {
+        let record = Fingerprint::new(&version.member, version.id);
+        self.history.insert(record, result);
+        self.added += 1;
+        record
+    }
+
+    fn exclude(&mut self, _: &str, record: Fingerprint) {
+        self.history.remove(record);
+        self.removed += 1;
+    }
+}

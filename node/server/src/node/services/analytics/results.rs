@@ -1,0 +1,67 @@
+//! Pages of the control results that may be used for training.
+
+use precinto_api::{NodeError, ResultsPage, ResultsQuery, TrainingResult};
+use precinto_protocol::{agreements::Purpose, records::Version};
+use precinto_records::{Facts, RecordType};
+
+use crate::node::services::{
+    cursor::RecordKey,
+    exchange::{Agreed, Basis, Exchange},
+};
+
+/// Records that one page examines, usable or not.
+const MAX_EXAMINED: usize = 20_000;
+
+/// Size of the documents after which a page ends, in bytes.
+const MAX_PAGE_BYTES: usize = 8 * 1024 * 1024;
+
+/// Returns the basis for training on the newest version of a control result, if there is one now.
+pub(super) fn training_basis<'a>(
+    exchange: &Exchange,
+    agreed: &'a Agreed,
+    version: &Version<Facts>,
+) -> Result<Option<Basis<'a>>, NodeError> {
+    if version.withdrawn.is_some() {
+        return Ok(None);
+    }
+    exchange.basis(agreed, (RecordType::ControlResult, version), Some(Purpose::RiskModels))
+}
+
+pub(super) fn page(exchange: &Exchange, query: &ResultsQuery) -> Result<ResultsPage, NodeError> {
+    let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
+    let after: Option<RecordKey> = query.after.as_deref().map(str::parse).transpose()?;
+    let (mut page, mut examined, mut bytes) =
+        (ResultsPage { results: Vec::new(), next: None }, 0, 0);
+    let member = query.member.as_deref();
+    agreed.ledger.each_after(RecordType::ControlResult, member, after.as_ref(), |version| {
+        let key = RecordKey::of(&version);
+        if let Some(result) = usable(exchange, &agreed, version, query.outline)? {
+            bytes += result.document.as_ref().map_or(0, String::len);
+            page.results.push(result);
+        }
+        examined += 1;
+        if page.results.len() == query.limit || examined == MAX_EXAMINED || bytes > MAX_PAGE_BYTES {
+            page.next = Some(key.to_string());
+        }
+        Ok(page.next.is_none())
+    })?;
+    Ok(page)
+}
+
+fn usable(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    version: Version<Facts>,
+    outline: bool,
+) -> Result<Option<TrainingResult>, NodeError> {
+    let Some(basis) = training_basis(exchange, agreed, &version)? else { return Ok(None) };
+    let Some(mut entry) = exchange.copy_of(&version)? else { return Ok(None) };
+    let document = if outline {
+        None
+    } else {
+        basis.restrict(&mut entry)?;
+        Some(entry.text)
+    };
+    let (agreement, findings_only) = (basis.agreement(), basis.findings_only());
+    Ok(Some(TrainingResult { version, agreement, findings_only, document }))
+}

@@ -1,0 +1,187 @@
+//! The published tables that risk models use: exchange rates, and correlations between HS editions.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use precinto_analytics::{Correlation, ExchangeRates, PublishedTables, References};
+use precinto_api::{NodeError, codes};
+use precinto_decoder::Job;
+use precinto_import::tables;
+use precinto_protocol::{
+    hash::Hash,
+    tables::{COMMON, Table, TableKind, TableVersion},
+};
+use serde::de::DeserializeOwned;
+use tokio::sync::Mutex;
+
+use crate::{
+    node::{
+        owner,
+        port::internal,
+        services::{exchange::Exchange, ledger_state::Notarized, records::tables::read},
+    },
+    table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
+};
+
+/// The newest versions of the exchange rates, of which each is used.
+const DAILY_VERSIONS: usize = 100;
+
+/// Months before those, of which only the first version is used.
+const MONTHLY_VERSIONS: usize = 240;
+
+/// Largest file that is read, in bytes.
+const MAX_FILE_BYTES: u64 = 32 << 20;
+
+/// Pause before the node looks again for a file that it lacks.
+const RETRY_AFTER: Duration = Duration::from_secs(1);
+
+/// The tables, as they are served and as they are used.
+#[derive(Default)]
+pub(super) struct Loaded {
+    pub(super) tables: PublishedTables,
+    pub(super) references: Arc<References>,
+}
+
+pub(super) struct Tables {
+    exchange: Arc<Exchange>,
+    known: Mutex<Known>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// The tables on the ledger, with the times of their last changes.
+    listed: Vec<Table>,
+    loaded: Arc<Loaded>,
+    /// The time of the next attempt, if a file was missing.
+    retry: Option<Instant>,
+    /// The decoded exchange rates by digest and source, so that a new version costs one file.
+    decoded: BTreeMap<(Hash, String), Arc<tables::ExchangeRates>>,
+}
+
+impl Tables {
+    pub(super) fn new(exchange: Arc<Exchange>) -> Tables {
+        Tables { exchange, known: Mutex::default() }
+    }
+
+    /// Returns the tables that are published now. An interrupted call keeps the files that it has decoded.
+    pub(super) async fn current(&self) -> Result<Arc<Loaded>, NodeError> {
+        let mut known = self.known.lock().await;
+        let ledger = Notarized::newest(&self.exchange.ledger)?;
+        let mut listed = ledger.tables(&self.exchange.member)?;
+        listed.extend(ledger.tables(COMMON)?);
+        listed.retain(|it| is_exchange_rates(it) || editions(it).is_some());
+        if listed == known.listed && known.retry.is_none_or(|at| Instant::now() < at) {
+            return Ok(known.loaded.clone());
+        }
+        let versions = versions(&ledger, &listed)?;
+        drop(ledger);
+        let (mut tables, mut may_arrive) = (PublishedTables::default(), false);
+        for (version, editions) in &versions {
+            let (digest, source) = (version.edition.digest, version.edition.source.clone());
+            let added = if let Some(editions) = *editions {
+                let read = self.decode(&CORRELATIONS, digest, ReadCorrelation { source, editions });
+                let correlation = |it: Arc<tables::Correlation>| Correlation {
+                    editions,
+                    changes: it.changes().clone(),
+                };
+                read.await.map(|it| tables.correlations.push(correlation(it)))
+            } else {
+                let key = (digest, source.clone());
+                let read = match known.decoded.get(&key) {
+                    Some(rates) => Ok(rates.clone()),
+                    None => {
+                        self.decode(&EXCHANGE_RATES, digest, ReadExchangeRates { source }).await
+                    }
+                };
+                tables.exchange_rates.push(ExchangeRates {
+                    from: version.edition.effective.to_string(),
+                    base: read.as_ref().ok().map(|it| it.base.clone()),
+                    in_base: read.as_ref().map(|it| it.in_base.clone()).unwrap_or_default(),
+                });
+                read.map(|rates| drop(known.decoded.insert(key, rates)))
+            };
+            if let Err(error) = added {
+                may_arrive |= error.retryable;
+                let TableVersion { owner, name, edition, .. } = version;
+                tables
+                    .unusable
+                    .push(format!("{owner}/{name} {}: {}", edition.label, error.message));
+            }
+        }
+        known
+            .decoded
+            .retain(|(digest, _), _| versions.iter().any(|it| it.0.edition.digest == *digest));
+        (known.listed, known.retry) = (listed, may_arrive.then(|| Instant::now() + RETRY_AFTER));
+        if tables != known.loaded.tables {
+            known.loaded =
+                Arc::new(Loaded { references: Arc::new(References::new(&tables)), tables });
+        }
+        Ok(known.loaded.clone())
+    }
+
+    /// Decodes a file of the vault in a child process.
+    async fn decode<J, T>(
+        &self,
+        cache: &'static Cache<J, T>,
+        file: Hash,
+        job: J,
+    ) -> Result<Arc<T>, NodeError>
+    where
+        J: Job + Clone + PartialEq + Sync,
+        T: DeserializeOwned + Send + Sync + 'static,
+    {
+        let exchange = self.exchange.clone();
+        let content = move || match exchange.stored_bytes(&file) {
+            None => Err(NodeError::new(codes::FILE_NOT_HERE, "the file has not reached this node")
+                .retryable()),
+            Some(bytes) if bytes > MAX_FILE_BYTES => {
+                let message = format!("the file exceeds {} MiB", MAX_FILE_BYTES >> 20);
+                Err(NodeError::new(codes::TOO_MANY_ITEMS, message))
+            }
+            Some(_) => read(&exchange.vault, &file).map_err(|error| internal(&error)),
+        };
+        cache.get((file, job), async { owner::blocking(content).await }).await
+    }
+}
+
+fn is_exchange_rates(table: &Table) -> bool {
+    table.kind == TableKind::ExchangeRates && table.name == tables::ExchangeRates::NAME
+}
+
+/// Returns the editions of a correlation table that is named like `hs-2017-2022`.
+fn editions(table: &Table) -> Option<[u16; 2]> {
+    let (older, newer) = table.name.strip_prefix("hs-")?.split_once('-')?;
+    let editions = [older.parse().ok()?, newer.parse().ok()?];
+    (table.kind == TableKind::Correlation && editions[0] < editions[1]).then_some(editions)
+}
+
+/// A version of a table, with its editions if it is a correlation.
+type Version = (TableVersion, Option<[u16; 2]>);
+
+/// Returns the versions to load. Of two tables with one name, the first that has a version counts.
+fn versions(ledger: &Notarized, tables: &[Table]) -> Result<Vec<Version>, NodeError> {
+    let mut all: Vec<Version> = Vec::new();
+    for table in tables {
+        if all.iter().any(|it| it.0.name == table.name) {
+            continue;
+        }
+        let (editions, mut days, mut months) = (editions(table), BTreeSet::new(), BTreeMap::new());
+        ledger.each_edition(&table.owner, &table.name, |version| {
+            let day = version.edition.effective;
+            // The newest version of a day comes first, and the first day of a month last.
+            if days.insert(day) {
+                if days.len() <= DAILY_VERSIONS {
+                    all.push((version, editions));
+                } else {
+                    months.insert((day.civil().0, day.civil().1), (version, editions));
+                }
+            }
+            editions.is_none() && months.len() < MONTHLY_VERSIONS
+        })?;
+        all.extend(months.into_values());
+    }
+    Ok(all)
+}

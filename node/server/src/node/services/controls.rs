@@ -1,0 +1,56 @@
+//! The two projections of control results, which read each document once for both.
+
+use precinto_api::NodeError;
+use precinto_protocol::records::Version;
+use precinto_records::{Facts, RecordType};
+
+use super::{
+    analytics::Rates,
+    exchange::{Agreed, Exchange},
+    follower::{Schedule, Tracker},
+    projection::{Projected, Projection, Reading, each_document},
+    search::Counters,
+};
+
+#[derive(Default)]
+pub(in crate::node) struct Controls {
+    pub(in crate::node) counters: Projected<Counters>,
+    pub(in crate::node) rates: Projected<Rates>,
+    /// Whether the rates are built. They take far more memory than the counters, and only scoring needs them.
+    pub(in crate::node) has_rates: bool,
+}
+
+impl Tracker for Controls {
+    const NAME: &str = Counters::NAME;
+    const TYPES: &[RecordType] = &[RecordType::ControlResult];
+    const FOLLOWS_DELIVERIES: bool = false;
+
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        (_, versions): (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError> {
+        let mut schedule = Schedule::new();
+        let counted = self.counters.review(exchange, agreed, versions, &mut schedule)?;
+        let rated = match self.has_rates {
+            true => self.rates.review(exchange, agreed, versions, &mut schedule)?,
+            false => vec![None; versions.len()],
+        };
+        schedule.extend(each_document(
+            exchange,
+            versions,
+            |at| counted[at].is_some() || rated[at].is_some(),
+            |at, copy| {
+                let counted = counted[at].map(|basis| Reading::new(basis, &versions[at], copy));
+                (counted, rated[at].map(|basis| Reading::new(basis, &versions[at], copy)))
+            },
+            |at, (counted, rated)| {
+                let counted = counted.and_then(|it| self.counters.add(&versions[at], it));
+                let rated = rated.and_then(|it| self.rates.add(&versions[at], it));
+                counted.into_iter().chain(rated).min()
+            },
+        )?);
+        Ok(schedule)
+    }
+}

@@ -1,0 +1,175 @@
+//! The one decision on a read of a record: which fields the reader gets, and what the owner's access report says.
+//!
+//! The fields that an agreement in force withholds are removed, also from a copy that a wider agreement delivered. A copy that
+//! no agreement covers stays readable, but not for a purpose. Projections and training include only
+//! covered records, through the same [`Basis`].
+
+use std::collections::BTreeSet;
+
+use precinto_api::{NodeError, Reader, Sharing, codes};
+use precinto_exchange::Entry;
+use precinto_protocol::{
+    agreements::{Grant, Purpose, Reads, RecordRef, reading::Content},
+    identity::Role,
+    records::{Version, WithdrawalReason},
+};
+use precinto_records::{Facts, RecordType};
+
+use super::{Agreed, Basis, Exchange, vault_error};
+use crate::node::{health::clock::wall_clock_ms, services::cursor::RecordKey};
+
+/// The terms of one read of a partner's copy.
+struct Terms<'a> {
+    /// The agreement whose withheld fields apply.
+    basis: Option<Basis<'a>>,
+    /// The agreements that share every field that is read.
+    grants: Vec<Grant<'a>>,
+}
+
+impl Terms<'_> {
+    fn purposes(&self) -> BTreeSet<Purpose> {
+        self.grants.iter().flat_map(|it| &it.agreement.terms.purposes).copied().collect()
+    }
+}
+
+/// The part of a copy that may be read.
+pub(in crate::node) struct Access {
+    /// The copy without the withheld fields and their files.
+    pub entry: Entry,
+    /// The terms of use; `None` for an own record.
+    pub sharing: Option<Sharing>,
+}
+
+impl Exchange {
+    /// Decides on a read of a partner's copy that lacks the fields `lacking`; `None` refuses the read.
+    fn terms<'a>(
+        &self,
+        agreed: &'a Agreed,
+        (record_type, version): (RecordType, &Version<Facts>),
+        lacking: &[String],
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Terms<'a>>, NodeError> {
+        let covering = |it: &Version<Facts>| {
+            agreed.ledger.grants(&agreed.agreements, &self.member, record_type, it)
+        };
+        let mut grants = covering(version)?;
+        // An earlier version that is out of an agreement's scope must not show what the agreement withholds of the newest.
+        if grants.is_empty()
+            && let Some(newest) = agreed.version(&RecordKey::of(version).with(record_type))?
+        {
+            grants = covering(&newest)?;
+        }
+        let basis = Basis::among(&grants, purpose);
+        if (purpose.is_some() && basis.is_none())
+            || agreed.bars_copy(&self.member, version, lacking)?
+        {
+            return Ok(None);
+        }
+        // Either party can suspend or leave an agreement, which must not undo a narrowing.
+        let basis = basis.or_else(|| {
+            let agreement = agreed
+                .signed_with(&version.member, record_type)
+                .filter(|it| it.terms.replaces.is_some())?;
+            let share = agreement.terms.shares.iter().find(|it| it.record_type == record_type)?;
+            Basis::among(&[Grant { agreement, share }], None)
+        });
+        let is_hidden = |field| {
+            lacking.contains(field) || basis.is_some_and(|it| it.withheld().contains(field))
+        };
+        grants.retain(|it| it.share.withheld.iter().all(is_hidden));
+        Ok(Some(Terms { basis, grants }))
+    }
+
+    /// Returns what may be read of a version's copy, for one purpose or for any.
+    pub(in crate::node) fn access(
+        &self,
+        agreed: &Agreed,
+        record @ (_, version): (RecordType, &Version<Facts>),
+        mut entry: Entry,
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Access>, NodeError> {
+        // Any member can notarize the commitment of another member's record.
+        if version.withdrawn == Some(WithdrawalReason::Rights) || entry.member != version.member {
+            return Ok(None);
+        }
+        if version.member == self.member {
+            return Ok(Some(Access { entry, sharing: None }));
+        }
+        let Some(terms) = self.terms(agreed, record, &entry.withheld, purpose)? else {
+            return Ok(None);
+        };
+        terms.basis.map_or(Ok(()), |it| it.restrict(&mut entry))?;
+        let ends = terms
+            .grants
+            .iter()
+            .filter_map(|it| Some(version.recorded_ms + it.agreement.terms.kept_ms()?));
+        let sharing = Sharing {
+            agreements: terms.grants.iter().map(|it| it.agreement.id.clone()).collect(),
+            purposes: terms.purposes().into_iter().map(Purpose::name).collect(),
+            keep_until_ms: ends.chain(entry.keep_until_ms).min(),
+        };
+        Ok(Some(Access { entry, sharing: Some(sharing) }))
+    }
+
+    /// Counts one read of each record for its owner's next access report. Refuses a file whose record is not shared for the
+    /// reader's purpose.
+    pub(in crate::node) fn note_reads(
+        &self,
+        reader: &Reader,
+        content: Content,
+        mut records: Vec<RecordRef>,
+    ) -> Result<(), NodeError> {
+        records.retain(|it| it.owner != self.member);
+        if records.is_empty() {
+            return Ok(());
+        }
+        // The ledger and the vault are read faster in the order of their keys.
+        records.sort_unstable();
+        let (agreed, mut read) = (Agreed::newest(&self.ledger, &self.member)?, Vec::new());
+        for record in records {
+            let (mut purposes, mut roles) = (Vec::new(), reader.roles.clone());
+            if let Some(version) = agreed.version(&record)? {
+                let of = (record.record_type, &version);
+                let lacking = self.vault.withheld(&version.commitment).map_err(vault_error)?;
+                if let (Content::Attachment, Some(purpose)) = (content, reader.purpose)
+                    && self.terms(&agreed, of, &lacking, reader.purpose)?.is_none()
+                {
+                    let message =
+                        format!("no agreement in force shares record {} for {purpose}", record.id);
+                    return Err(NodeError::new(codes::UNKNOWN_FILE, message));
+                }
+                if let Some(purpose) = reader.purpose
+                    && self.terms(&agreed, of, &lacking, reader.purpose)?.is_some()
+                    && (content == Content::Document
+                        || self.shares_files_for(&agreed, of, purpose)?)
+                {
+                    purposes.push(purpose);
+                    // The marker of `Reads::training`.
+                    if reader.trains && roles.contains(&Role::Analyst) {
+                        roles.clear();
+                    }
+                } else if let Some(terms) = self.terms(&agreed, of, &lacking, None)? {
+                    purposes.extend(terms.purposes());
+                }
+            }
+            let RecordRef { owner, record_type, id } = record;
+            read.push((owner, Reads { record_type, id, content, roles, purposes, count: 1 }));
+        }
+        self.vault.note_reads(&read, wall_clock_ms()).map_err(vault_error)
+    }
+
+    /// Whether every readable file of a record is shared for a purpose. A download is not limited to one purpose.
+    fn shares_files_for(
+        &self,
+        agreed: &Agreed,
+        record: (RecordType, &Version<Facts>),
+        purpose: Purpose,
+    ) -> Result<bool, NodeError> {
+        let Some(entry) = self.readable(&record.1.commitment)? else { return Ok(false) };
+        let files = |purpose| {
+            self.access(agreed, record, entry.clone(), purpose)
+                .map(|it| it.map(|it| it.entry.files))
+        };
+        Ok(files(Some(purpose))? == files(None)?)
+    }
+}

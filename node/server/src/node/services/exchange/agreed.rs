@@ -1,0 +1,105 @@
+//! The ledger as the exchange goes by it.
+
+use precinto_api::NodeError;
+use precinto_core::LedgerCell;
+use precinto_exchange::Ledger;
+use precinto_protocol::{
+    agreements::{Agreement, Grant, Obstacle, RecordRef},
+    outcome::code::UNKNOWN_CONTRACT,
+    records::Version,
+};
+use precinto_records::{Facts, RecordType};
+
+use crate::node::{
+    port::internal,
+    services::ledger_state::{Notarized, is_for_recognition, is_limited_by_authorization},
+};
+
+/// Records and a member's agreements in one state.
+pub(in crate::node) struct Agreed {
+    pub ledger: Notarized,
+    pub agreements: Vec<Agreement>,
+}
+
+impl Agreed {
+    /// As of the newest state.
+    pub(in crate::node) fn newest(ledger: &LedgerCell, member: &str) -> Result<Agreed, NodeError> {
+        let ledger = Notarized::newest(ledger)?;
+        Ok(Agreed { agreements: ledger.agreements(member)?, ledger })
+    }
+
+    /// Returns the newest version of a record. A peer may name a type whose contract the network does not have.
+    pub(in crate::node) fn version(
+        &self,
+        record: &RecordRef,
+    ) -> Result<Option<Version<Facts>>, NodeError> {
+        match self.ledger.version(record) {
+            Err(error) if error.code == UNKNOWN_CONTRACT => Ok(None),
+            version => version,
+        }
+    }
+
+    /// Returns the agreement for a type that `partner` signed last, whether or not it is still in force.
+    pub(super) fn signed_with(&self, partner: &str, record_type: RecordType) -> Option<&Agreement> {
+        let of_type =
+            |it: &&Agreement| it.terms.shares.iter().any(|it| it.record_type == record_type);
+        let signed = self
+            .agreements
+            .iter()
+            .filter(of_type)
+            .filter_map(|it| Some((it.party(partner)?.signed_ms?, it)));
+        signed.max_by_key(|(signed_ms, _)| *signed_ms).map(|(_, it)| it)
+    }
+
+    /// Whether a new version can change the delivery counters: it is a withdrawal, or an agreement shares its type.
+    pub(in crate::node) fn affects_deliveries(
+        &self,
+        (record_type, version): &(RecordType, Version<Facts>),
+    ) -> bool {
+        let mut shares = self.agreements.iter().flat_map(|it| &it.terms.shares);
+        version.withdrawn.is_some() || shares.any(|it| it.record_type == *record_type)
+    }
+
+    /// Whether an agreement shares operators' details by the types, the roles or the consent of their authorization.
+    pub(in crate::node) fn depends_on_authorizations(&self) -> bool {
+        self.agreements.iter().any(|it| is_limited_by_authorization(it) || is_for_recognition(it))
+    }
+
+    /// Whether `receiver` must neither use nor retain a copy that lacks the fields `withheld`: the operator does not consent, and
+    /// no agreement for another purpose shares all that the copy has.
+    pub(in crate::node) fn bars_copy(
+        &self,
+        receiver: &str,
+        version: &Version<Facts>,
+        withheld: &[String],
+    ) -> Result<bool, NodeError> {
+        if self.ledger.lacks_consent_since(&self.agreements, receiver, version)?.is_none() {
+            return Ok(false);
+        }
+        let grants = self.ledger.grants(&self.agreements, receiver, RecordType::Aeo, version)?;
+        Ok(!grants.iter().any(|it| it.share.withheld.iter().all(|it| withheld.contains(it))))
+    }
+}
+
+impl Ledger for Agreed {
+    type Facts = Facts;
+    type Error = anyhow::Error;
+
+    fn version(&self, record: &RecordRef) -> anyhow::Result<Option<Version<Facts>>> {
+        Ok(Agreed::version(self, record)?)
+    }
+
+    fn grant(
+        &self,
+        receiver: &str,
+        record_type: RecordType,
+        version: &Version<Facts>,
+    ) -> anyhow::Result<Result<Grant<'_>, Obstacle>> {
+        Ok(self.ledger.grant(&self.agreements, receiver, record_type, version)?)
+    }
+}
+
+/// An error of the exchange's decisions: the ledger's as it is, any other as one of this node.
+pub(super) fn undecided(error: anyhow::Error) -> NodeError {
+    error.downcast().unwrap_or_else(|error| internal(&error))
+}

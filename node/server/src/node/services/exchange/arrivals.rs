@@ -1,0 +1,60 @@
+//! Records of others that have come, as events: for national systems that are told of them.
+
+use precinto_api::{Cursor, EventView, NodeError};
+use precinto_exchange::Arrival;
+use precinto_protocol::{agreements::RecordRef, outcome::Event};
+use precinto_records::{contract, encode_version};
+
+use super::{Exchange, vault_error};
+use crate::node::services::ledger_state::Notarized;
+
+impl Exchange {
+    /// At most `limit` of these events from a place on. The height of each is the number of the arrival.
+    pub(in crate::node) fn received(
+        &self,
+        from: Cursor,
+        limit: usize,
+    ) -> Result<Vec<EventView>, NodeError> {
+        let ledger = Notarized::newest(&self.ledger)?;
+        let first = first_number(from, self.vault.newest_arrival());
+        let arrivals = self.vault.arrivals(first, limit).map_err(vault_error)?;
+        let mut events = Vec::with_capacity(arrivals.len());
+        for Arrival { number, owner, record, arrived_ms } in arrivals {
+            let record_type = record.record_type;
+            let of = RecordRef { owner: owner.clone(), record_type, id: record.id };
+            let (Some((version, transaction)), Some(contract)) =
+                (ledger.record(&of)?, contract(record_type))
+            else {
+                continue;
+            };
+            let topic = format!("{contract}.received");
+            events.push(EventView {
+                cursor: Cursor { height: number, index: 0 },
+                time_ms: arrived_ms,
+                transaction,
+                member: owner,
+                event: Event { contract: contract.into(), topic, payload: encode_version(version) },
+            });
+        }
+        Ok(events)
+    }
+}
+
+/// Number of the first arrival from a place on. A place beyond the next arrival is one of a vault that was lost since: this
+/// one has begun to count anew, and all that is in it is news.
+fn first_number(from: Cursor, newest: u64) -> u64 {
+    let first = from.height.saturating_add(u64::from(from.index > 0));
+    if first > newest.saturating_add(1) { 0 } else { first }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_place_in_a_vault_that_was_lost_is_before_all_that_came_since() {
+        let first = |height, index| first_number(Cursor { height, index }, 7);
+        assert_eq!([first(0, 0), first(7, 0), first(7, 1), first(8, 0)], [0, 7, 8, 8]);
+        assert_eq!([first(8, 1), first(5_000, 0), first(u64::MAX, 1)], [0, 0, 0]);
+    }
+}

@@ -1,0 +1,298 @@
+//! Counters of deliveries and of outstanding erasures.
+//!
+//! Records with the same status at every partner form a class. There are few classes, so a report adds up classes
+//! instead of reading records.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use precinto_api::{Deliveries, NodeError, OutstandingErasures, Partner, UnerasedRecord};
+use precinto_exchange::Release;
+use precinto_protocol::{
+    agreements::Grant,
+    identity::MemberId,
+    records::{RecordId, Version, WithdrawalReason},
+};
+use precinto_records::{FILED, Facts, RecordType};
+
+use super::{Agreed, Exchange, holders::erased_ms, vault_error};
+use crate::node::services::{
+    cursor::RecordKey,
+    follower::{Again, Schedule, Tracker},
+};
+
+/// Number of records that a report of outstanding erasures or of losses names for each member.
+pub(super) const LISTED: usize = 20;
+
+/// The status of a record at one partner, under one agreement.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Delivery {
+    partner: MemberId,
+    agreement: String,
+    state: State,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum State {
+    Unsent,
+    Sent,
+    Refused,
+    Verified,
+    /// A partner's record that this node holds.
+    Held,
+    /// A partner's record that this node may receive.
+    Missing,
+}
+
+type Class = Arc<[Delivery]>;
+
+/// A record among those of one owner.
+type Key = (RecordType, RecordId);
+
+/// The records of one class.
+#[derive(Default)]
+struct Tally {
+    count: u64,
+    /// Number of records by recorded time, only in a class with an outstanding delivery.
+    times: BTreeMap<u64, u64>,
+}
+
+#[derive(Default)]
+pub(super) struct Counters {
+    classes: BTreeMap<Class, Tally>,
+    /// Class and recorded time of each shared record, by owner.
+    records: BTreeMap<MemberId, BTreeMap<Key, (Class, u64)>>,
+    /// For each partner, the own records that it has yet to erase, with the time since which it must.
+    unerased: BTreeMap<MemberId, BTreeMap<Key, u64>>,
+}
+
+impl Tracker for Counters {
+    const NAME: &str = "deliveries";
+    const TYPES: &[RecordType] = &FILED;
+    const FOLLOWS_DELIVERIES: bool = true;
+
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        (record_type, versions): (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError> {
+        let mut schedule = Schedule::new();
+        for (at, version) in versions.iter().enumerate() {
+            let end_ms = self.count(exchange, agreed, (record_type, version))?;
+            schedule.extend(end_ms.map(|it| (at, Again::At(it))));
+        }
+        Ok(schedule)
+    }
+}
+
+impl Counters {
+    /// Counts the newest version of a record. Returns the time at which its first retention period ends.
+    fn count(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        (record_type, version): (RecordType, &Version<Facts>),
+    ) -> Result<Option<u64>, NodeError> {
+        let (key, is_own) = ((record_type, version.id), version.member == exchange.member);
+        let grants = grants(exchange, agreed, record_type, version)?;
+        let is_erasable =
+            version.withdrawn == Some(WithdrawalReason::Rights) || record_type == RecordType::Aeo;
+        let mut holders = Vec::new();
+        if is_own && (is_erasable || !grants.is_empty()) {
+            holders = exchange.vault.holders(record_type, &version.id).map_err(vault_error)?;
+        }
+        if is_erasable && !holders.is_empty() {
+            let declared = agreed.ledger.destructions(&RecordKey::of(version).with(record_type))?;
+            holders.retain(|it| erased_ms(&declared, it).is_none());
+            for records in self.unerased.values_mut() {
+                records.remove(&key);
+            }
+            // A node that refused its copy has stored nothing.
+            for holder in holders.iter().filter(|it| state(Some(it)) != State::Refused) {
+                if let Some(since_ms) = must_erase_since(agreed, version, holder)? {
+                    self.unerased.entry(holder.member.clone()).or_default().insert(key, since_ms);
+                }
+            }
+        }
+        let mut class = Vec::new();
+        for (receiver, grant) in &grants {
+            let (partner, state) = if is_own {
+                let is_current = |it: &&Release| {
+                    it.member == *receiver && it.record.commitment == version.commitment
+                };
+                // One verified copy at any of the partner's nodes is enough.
+                let release = holders.iter().filter(is_current).max_by_key(|it| it.is_verified());
+                (*receiver, state(release))
+            } else {
+                let is_here = exchange.vault.has(&version.commitment).map_err(vault_error)?;
+                (&*version.member, if is_here { State::Held } else { State::Missing })
+            };
+            if matches!(state, State::Unsent | State::Sent | State::Missing)
+                && exchange.is_lost(record_type, version)
+            {
+                continue;
+            }
+            let agreement = grant.agreement.id.clone();
+            class.push(Delivery { partner: partner.into(), agreement, state });
+        }
+        self.set(&version.member, key, class, version.recorded_ms);
+        let periods = grants.iter().filter_map(|(_, it)| it.agreement.terms.kept_ms());
+        Ok(periods.min().map(|kept_ms| version.recorded_ms + kept_ms))
+    }
+}
+
+/// Returns the time since which the holder of a delivered copy must erase it, if it must.
+fn must_erase_since(
+    agreed: &Agreed,
+    version: &Version<Facts>,
+    holder: &Release,
+) -> Result<Option<u64>, NodeError> {
+    if version.withdrawn == Some(WithdrawalReason::Rights) {
+        return Ok(Some(version.recorded_ms));
+    }
+    let agreement = agreed.agreements.iter().filter(|it| it.id == holder.agreement);
+    let mut shares = agreement.flat_map(|it| &it.terms.shares);
+    let share = shares.find(|it| it.record_type == holder.record.record_type);
+    if !agreed.bars_copy(&holder.member, version, share.map_or(&[], |it| &it.withheld))? {
+        return Ok(None);
+    }
+    agreed.ledger.lacks_consent_since(&agreed.agreements, &holder.member, version)
+}
+
+/// Returns the receivers of an own record, or this member as the receiver of a partner's record, with their grants.
+fn grants<'a>(
+    exchange: &'a Exchange,
+    agreed: &'a Agreed,
+    record_type: RecordType,
+    version: &Version<Facts>,
+) -> Result<Vec<(&'a str, Grant<'a>)>, NodeError> {
+    let sharing = agreed.agreements.iter().filter(|it| {
+        version.withdrawn.is_none()
+            && it.terms.shares.iter().any(|it| it.record_type == record_type)
+    });
+    let is_receiver = |it: &&str| {
+        *it != version.member && (version.member == exchange.member || *it == exchange.member)
+    };
+    let parties = sharing.flat_map(|it| &it.parties).map(|it| it.member.as_str());
+    let mut receivers: Vec<&str> = parties.filter(is_receiver).collect();
+    receivers.sort_unstable();
+    receivers.dedup();
+    let mut grants = Vec::new();
+    for receiver in receivers {
+        let grant = agreed.ledger.grant(&agreed.agreements, receiver, record_type, version)?;
+        grants.extend(grant.ok().map(|grant| (receiver, grant)));
+    }
+    Ok(grants)
+}
+
+fn state(release: Option<&Release>) -> State {
+    match release.map(|release| &release.answer) {
+        Some(Some(answer)) if answer.fault.is_none() => State::Verified,
+        Some(Some(_)) => State::Refused,
+        Some(None) => State::Sent,
+        None => State::Unsent,
+    }
+}
+
+impl Counters {
+    /// Moves a record to a class. A record that is shared with nobody is not stored.
+    fn set(&mut self, owner: &MemberId, key: Key, class: Vec<Delivery>, time_ms: u64) {
+        let before = self.records.get_mut(owner).and_then(|records| records.remove(&key));
+        if let Some((class, time_ms)) = before
+            && let Some(tally) = self.classes.get_mut(&class)
+        {
+            if let Some(count @ 2..) = tally.times.remove(&time_ms) {
+                tally.times.insert(time_ms, count - 1);
+            }
+            tally.count -= 1;
+            if tally.count == 0 {
+                self.classes.remove(&class);
+            }
+        }
+        if class.is_empty() {
+            return;
+        }
+        let known = self.classes.get_key_value(&*class).map(|(shared, _)| shared.clone());
+        let class = known.unwrap_or_else(|| class.into());
+        let tally = self.classes.entry(class.clone()).or_default();
+        tally.count += 1;
+        if class.iter().any(|it| !matches!(it.state, State::Verified | State::Held)) {
+            *tally.times.entry(time_ms).or_default() += 1;
+        }
+        self.records.entry(owner.clone()).or_default().insert(key, (class, time_ms));
+    }
+
+    /// Returns the counts of the exchange with one member.
+    pub(super) fn partner(&self, member: &MemberId) -> Partner {
+        let mut partner = Partner { member: member.clone(), ..Partner::default() };
+        for (class, tally) in &self.classes {
+            for Delivery { agreement, state, .. } in class.iter().filter(|it| it.partner == *member)
+            {
+                tally.add_to(partner.agreements.entry(agreement.clone()).or_default(), *state);
+                tally.add_to(&mut partner.total, *state);
+            }
+        }
+        partner
+    }
+
+    /// Returns the outstanding erasures of each partner that has any.
+    pub(super) fn erasures(&self) -> Vec<OutstandingErasures> {
+        let record = |((record_type, id), since_ms): (&Key, &u64)| UnerasedRecord {
+            record_type: record_type.name(),
+            id: id.to_string(),
+            since_ms: *since_ms,
+        };
+        let partners = self.unerased.iter().filter(|(_, records)| !records.is_empty());
+        let report = |(member, records): (&MemberId, &BTreeMap<_, _>)| OutstandingErasures {
+            member: member.clone(),
+            count: records.len() as u64,
+            records: records.iter().take(LISTED).map(record).collect(),
+        };
+        partners.map(report).collect()
+    }
+}
+
+impl Tally {
+    fn add_to(&self, deliveries: &mut Deliveries, state: State) {
+        let oldest =
+            |before: Option<u64>| before.into_iter().chain(self.times.keys().next().copied()).min();
+        match state {
+            State::Verified => deliveries.given += self.count,
+            State::Held => deliveries.held += self.count,
+            State::Missing => {
+                deliveries.lacking += self.count;
+                deliveries.lacking_since_ms = oldest(deliveries.lacking_since_ms);
+            }
+            State::Unsent | State::Sent | State::Refused => {
+                deliveries.owed += self.count;
+                deliveries.owed_since_ms = oldest(deliveries.owed_since_ms);
+                deliveries.sent += if state == State::Sent { self.count } else { 0 };
+                deliveries.refused += if state == State::Refused { self.count } else { 0 };
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_record_counts_once_and_the_oldest_outstanding_time_advances() {
+        let (mut counters, partner) = (Counters::default(), MemberId::from("br-rfb"));
+        let mut set = |id: u8, state: Option<State>, time_ms| {
+            let delivery =
+                |state| Delivery { partner: partner.clone(), agreement: "pool".into(), state };
+            let key = (RecordType::ControlResult, RecordId([id; 16]));
+            counters.set(&"uy-dna".into(), key, state.map(delivery).into_iter().collect(), time_ms);
+            let total = counters.partner(&partner).total;
+            (total.given, total.owed, total.sent, total.owed_since_ms, counters.classes.len())
+        };
+        assert_eq!(set(1, Some(State::Unsent), 10), (0, 1, 0, Some(10), 1));
+        assert_eq!(set(2, Some(State::Unsent), 10), (0, 2, 0, Some(10), 1));
+        assert_eq!(set(3, Some(State::Sent), 20), (0, 3, 1, Some(10), 2));
+        assert_eq!(set(1, Some(State::Verified), 10), (1, 2, 1, Some(10), 3));
+        assert_eq!(set(2, None, 10), (1, 1, 1, Some(20), 2));
+        assert_eq!(set(3, Some(State::Verified), 20), (2, 0, 0, None, 1));
+    }
+}

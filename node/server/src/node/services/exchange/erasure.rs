@@ -1,0 +1,175 @@
+//! Destroying what an owner has taken back, or what was shared for a time that is over, and saying so.
+//!
+//! A record is taken back by withdrawing it for the reason `rights`. Every holder then destroys all versions that it
+//! has, the owner too, and declares it on the ledger: who has not stays visible. Each node of a member has a copy of its
+//! own, and speaks for that one alone.
+//!
+//! A partner also erases an operator's details that lack a needed consent, and fetches them again if the consent returns.
+//!
+//! A node declares a destruction only after the vault has wiped the keys and search tokens from all of its files.
+//!
+//! A vault that is restored from a backup has what was destroyed since. So a node that starts catches up with the ledger
+//! first, then shows private records, and destroys again what was taken back.
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use precinto_api::NodeError;
+use precinto_exchange::{Entry, VaultError};
+use precinto_protocol::{
+    agreements::{self, Destroyed, RecordRef},
+    cbor,
+    hash::Hash,
+};
+use tokio::time::{Instant, sleep};
+
+use super::{Exchange, vault_error};
+use crate::{
+    node::{health::clock::wall_clock_ms, owner, services::ledger_state::Notarized},
+    vault_copy,
+};
+
+/// How often it is looked whether a destruction is to be declared, or has to be once more.
+const DECLARE_EVERY: Duration = Duration::from_secs(3);
+
+/// Pause after a round, as a multiple of its duration: a wipe rewrites the whole search index.
+const REST: u32 = 4;
+
+/// Declarations of one look: the time of many records may be over on one day.
+const DECLARED_AT_ONCE: usize = 100;
+
+/// Records that are deleted in one write.
+const DESTROYED_AT_ONCE: usize = 1000;
+
+impl Exchange {
+    /// Destroys all that is here of records, also what never reached the ledger.
+    pub(super) fn erase(&self, ledger: &Notarized, records: &[RecordRef]) -> Result<(), NodeError> {
+        for some in records.chunks(DESTROYED_AT_ONCE) {
+            let (mut last, mut here) = (BTreeSet::new(), Vec::new());
+            for record in some {
+                let versions = self.versions(record)?;
+                if !versions.is_empty() {
+                    last.insert(record.clone());
+                    here.extend(versions);
+                }
+            }
+            if !here.is_empty() {
+                self.destroy(ledger, last, &here)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// All that is here of a record.
+    pub(super) fn versions(&self, record: &RecordRef) -> Result<Vec<Hash>, NodeError> {
+        let RecordRef { owner, record_type, id } = record;
+        self.vault.versions(record_type.name(), owner, id).map_err(vault_error)
+    }
+
+    /// Destroys what was given for a time that is over.
+    fn destroy_ended(&self, ledger: &Notarized) -> Result<(), NodeError> {
+        loop {
+            let (mut ended, mut records) = (Vec::new(), BTreeSet::new());
+            let see = |Entry { commitment, kind, member: owner, id, .. }: Entry| {
+                ended.push(commitment);
+                if let Ok(record_type) = kind.parse() {
+                    records.insert(RecordRef { owner, record_type, id });
+                }
+            };
+            let seen = self.vault.each_ended(wall_clock_ms(), DESTROYED_AT_ONCE, see);
+            seen.map_err(vault_error)?;
+            if ended.is_empty() {
+                return Ok(());
+            }
+            let mut last = BTreeSet::new();
+            for record in records {
+                if self.versions(&record)?.iter().all(|it| ended.contains(it)) {
+                    last.insert(record);
+                }
+            }
+            self.destroy(ledger, last, &ended)?;
+        }
+    }
+
+    /// Destroys versions, which are the last ones here of some records.
+    fn destroy(
+        &self,
+        ledger: &Notarized,
+        last_of: BTreeSet<RecordRef>,
+        versions: &[Hash],
+    ) -> Result<(), NodeError> {
+        let mut noted = Vec::new();
+        for record in last_of {
+            let before = self.declared_ms(ledger, &record)?;
+            noted.push((record, before));
+        }
+        // Noted first: should the node stop in between, the rest is destroyed before anything is declared.
+        self.vault.note_destroyed(&noted).map_err(vault_error)?;
+        self.vault.destroy_all(versions).map_err(vault_error)?;
+        self.touch(noted.iter().map(|(record, _)| record.clone()).collect());
+        for (RecordRef { owner, id, .. }, _) in &noted {
+            tracing::info!(owner, record = %id, "destroyed a record");
+        }
+        Ok(())
+    }
+
+    fn declared_ms(
+        &self,
+        ledger: &Notarized,
+        record: &RecordRef,
+    ) -> Result<Option<u64>, NodeError> {
+        let declared = ledger.destructions(record)?;
+        let own = declared.into_iter().find(|it| it.holder == self.member && it.node == self.node);
+        Ok(own.map(|it| it.declared_ms))
+    }
+
+    /// Wipes the vault and declares destructions, for the life of the node.
+    pub(in crate::node) async fn declare(self: Arc<Self>) {
+        // A wipe that the last run has left undone does not wait for a leader.
+        let this = self.clone();
+        if let Err(error) = owner::blocking(move || this.wipe()).await {
+            tracing::error!(%error, "failed to wipe erased records");
+        }
+        self.caught_up().await;
+        loop {
+            let (this, start) = (self.clone(), Instant::now());
+            if let Err(error) = owner::blocking(move || this.declare_all()).await {
+                tracing::error!(%error, "failed to erase records or to declare their erasure");
+            }
+            sleep(DECLARE_EVERY.max(start.elapsed() * REST)).await;
+        }
+    }
+
+    fn wipe(&self) -> Result<(), NodeError> {
+        self.vault.wipe().map_err(|error| {
+            if !matches!(error, VaultError::Full) {
+                self.metrics.alarms.with_label_values(&["vault"]).inc();
+            }
+            vault_error(error)
+        })
+    }
+
+    fn declare_all(&self) -> Result<(), NodeError> {
+        let ledger = Notarized::newest(&self.ledger)?;
+        self.destroy_ended(&ledger)?;
+        let mut undeclared = self.vault.undeclared().map_err(vault_error)?;
+        undeclared.truncate(DECLARED_AT_ONCE);
+        // What a crash has left of them.
+        let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
+        self.erase(&ledger, &records)?;
+        self.wipe()?;
+        // The copy for a running backup may still have their keys.
+        if vault_copy::exists(&self.vault) {
+            return Ok(());
+        }
+        for (record, before) in undeclared {
+            let declared = self.declared_ms(&ledger, &record)?;
+            if declared.is_some() && declared != before {
+                self.vault.forget_destroyed(&record).map_err(vault_error)?;
+            } else {
+                let args = cbor::encode(&Destroyed { record, node: self.node });
+                self.calls.submit(agreements::CONTRACT, "destroyed", args);
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,381 @@
+//! What goes chunk by chunk: files that belong to records, when somebody asks for them, and records that are too large for an
+//! answer.
+
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, MutexGuard, PoisonError, atomic::Ordering},
+    time::Duration,
+};
+
+use precinto_api::{NodeError, codes};
+use precinto_exchange::{
+    CHUNK_BYTES, Entry, Given, GivenChunk, MAX_GIVEN_BYTES, NOT_HELD, Release, VaultError, Wanted,
+    WantedChunk,
+};
+use precinto_network::RequestLane;
+use precinto_protocol::{
+    agreements::{RecordRef, Share},
+    cbor,
+    commitment::{Field, Record, Value},
+    hash::Hash,
+    identity::{MemberId, NodeId},
+};
+
+use super::{
+    Exchange,
+    agreed::{Agreed, undecided},
+    vault_error,
+};
+use crate::node::{
+    health::clock::wall_clock_ms, messages::PeerRequest, owner, services::ledger_state::Notarized,
+};
+
+/// How long a node may take for a chunk.
+const CHUNK_WITHIN: Duration = Duration::from_secs(20);
+
+/// What the vault has of a chunk.
+enum Held {
+    Content(Vec<u8>),
+    /// The chunk was never fetched.
+    NotYet(WantedChunk),
+    /// The file was complete, and is gone or damaged.
+    Lost(WantedChunk, VaultError),
+}
+
+impl Exchange {
+    /// A chunk for `from`; `None` if it may not have it, or it is not here, and `Some(None)` if the file is lost.
+    pub(in crate::node) async fn give_chunk(
+        self: &Arc<Self>,
+        from: NodeId,
+        asked: WantedChunk,
+    ) -> Option<Option<GivenChunk>> {
+        let member = self.member_of(from)?;
+        let _turn = self.quotas.turn(&member).await;
+        if !self.is_up_to_date().await {
+            return None;
+        }
+        // It may have been retired while it waited.
+        let member = self.member_of(from)?;
+        let this = self.clone();
+        let given = owner::blocking(move || this.chunk_as_agreed((&member, from), &asked)).await;
+        given.ok().flatten()
+    }
+
+    fn chunk_as_agreed(
+        &self,
+        (member, node): (&MemberId, NodeId),
+        asked: &WantedChunk,
+    ) -> Result<Option<Option<GivenChunk>>, NodeError> {
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let clerk = self.clerk(&agreed);
+        let chosen = clerk.choose(member, &asked.record).map_err(undecided)?;
+        let Some(grant) = chosen.ok().filter(|_| self.may_have_more(member)) else {
+            return Ok(None);
+        };
+        let share = grant.map(|grant| grant.share);
+        let given = match &asked.file {
+            None => {
+                let content = clerk.content(&asked.record, share).map_err(vault_error)?;
+                record_chunk(&content, asked.index)
+            }
+            Some(file) => self.file_chunk(&asked.record, share, (file, asked.index))?,
+        };
+        if let Some(GivenChunk { content, .. }) = &given {
+            let begins_record = asked.file.is_none() && asked.index == 0;
+            let release = clerk.release(asked.record, (member, node), grant);
+            self.note_chunk(release, begins_record, content.len())?;
+        }
+        let is_lost = |it| {
+            self.lost_files().contains(&(asked.record, it)) && self.stored_bytes(&it).is_none()
+        };
+        Ok((given.is_some() || asked.file.is_some_and(is_lost)).then_some(given))
+    }
+
+    /// Who has a part of something has been given the record, whatever else he asked for.
+    fn note_chunk(
+        &self,
+        release: Release,
+        begins_record: bool,
+        bytes: usize,
+    ) -> Result<(), NodeError> {
+        let Release { record, member, node, .. } = &release;
+        let noted = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let is_noted = noted.iter().any(|it| (it.record, it.node) == (*record, *node));
+        self.charge(member, usize::from(begins_record || !is_noted), bytes);
+        if !is_noted {
+            let record = self.own(record);
+            self.vault.note_given(&[release]).map_err(vault_error)?;
+            self.touch(vec![record]);
+        }
+        Ok(())
+    }
+
+    fn file_chunk(
+        &self,
+        record: &Wanted,
+        share: Option<&Share>,
+        (file, index): (&Hash, u32),
+    ) -> Result<Option<GivenChunk>, NodeError> {
+        let entry = self.vault.get(&record.commitment).map_err(vault_error)?;
+        let share = share.filter(|share| !share.withheld.is_empty());
+        let has_file = |entry: &Entry| {
+            entry.files.contains(file) && share.is_none_or(|share| shows(share, entry, file))
+        };
+        if !entry.as_ref().is_some_and(has_file) {
+            return Ok(None);
+        }
+        let state = self.vault.file(file).map_err(vault_error)?;
+        let Some(state) = state.filter(|state| state.complete) else { return Ok(None) };
+        let content = self.vault.chunk(file, index).map_err(vault_error)?;
+        Ok(content.map(|content| GivenChunk { bytes: state.bytes, content }))
+    }
+
+    /// Fetches a record that is too large for an answer. Nothing, unless all of it comes.
+    pub(super) async fn in_chunks(&self, node: NodeId, record: Wanted) -> Given {
+        let request = |index| PeerRequest::Chunk(WantedChunk { record, file: None, index });
+        let Some(all) = self.download(node, MAX_GIVEN_BYTES, request).await else {
+            tracing::warn!(node, record = %record.id, "a large record arrived incomplete; requesting it again");
+            return Given::Nothing(NOT_HELD.into());
+        };
+        cbor::decode(&all).unwrap_or(Given::Nothing(NOT_HELD.into()))
+    }
+
+    /// Requests all chunks of a record or a file from one node; `None` unless all of them arrive.
+    pub(super) async fn download(
+        &self,
+        node: NodeId,
+        max_bytes: u64,
+        request: impl Fn(u32) -> PeerRequest,
+    ) -> Option<Vec<u8>> {
+        let mut all = Vec::new();
+        loop {
+            let next = request((all.len() / CHUNK_BYTES) as u32);
+            let GivenChunk { bytes, content } = self.ask_chunk(node, next).await??;
+            let rest = bytes.checked_sub(all.len() as u64)?;
+            if bytes > max_bytes || content.len() as u64 != rest.min(CHUNK_BYTES as u64) {
+                return None;
+            }
+            all.extend(content);
+            if all.len() as u64 == bytes {
+                return Some(all);
+            }
+        }
+    }
+
+    /// Requests a chunk; `None` without a reply, and `Some(None)` for the reply null.
+    async fn ask_chunk(&self, node: NodeId, request: PeerRequest) -> Option<Option<GivenChunk>> {
+        let body = cbor::encode(&request);
+        let answer = self.network.request(node, RequestLane::Request, body, CHUNK_WITHIN).await;
+        cbor::decode(&answer.ok()?).ok()
+    }
+
+    /// A chunk of a file of a record that is here: from the vault, or else from a node of the record's owner, or from a
+    /// holder of an own record.
+    pub(in crate::node) async fn chunk(
+        self: &Arc<Self>,
+        record: RecordRef,
+        file: Hash,
+        index: u32,
+    ) -> Result<Vec<u8>, NodeError> {
+        let (this, owner) = (self.clone(), record.owner.clone());
+        let found = owner::blocking(move || this.own_chunk(record, file, index)).await;
+        let (wanted, lost) = match found? {
+            Held::Content(content) => return Ok(content),
+            Held::NotYet(wanted) => (wanted, None),
+            // A lost file is fetched again from its first chunk.
+            Held::Lost(wanted, error) if index == 0 => (wanted, Some(error)),
+            Held::Lost(_, error) => return Err(vault_error(error)),
+        };
+        self.check_room_for(&owner)?;
+        let is_own = owner == self.member;
+        let mut requests: Vec<_> =
+            self.nodes_of(&owner).into_iter().map(|it| (it, false)).collect();
+        // Decided before the holders are read, which a running recovery may still add to.
+        let mut is_lost = is_own && self.may_be_lost(&wanted.record)?;
+        if is_own {
+            requests.extend(self.active_holders(&wanted.record)?.into_iter().map(|it| (it, true)));
+        }
+        let first = self.wrong_files.load(Ordering::Relaxed) % requests.len().max(1);
+        requests.rotate_left(first);
+        for (node, reclaims) in requests {
+            let request = if reclaims { PeerRequest::ReclaimChunk } else { PeerRequest::Chunk };
+            match self.ask_chunk(node, request(wanted)).await {
+                Some(Some(GivenChunk { bytes, content })) => {
+                    let this = self.clone();
+                    let kept = owner::blocking(move || {
+                        this.vault
+                            .add_fetched(&file, &owner, bytes, index, &content)
+                            .map(|()| content)
+                    });
+                    return kept.await.map_err(|error| {
+                        self.wrong_files.fetch_add(1, Ordering::Relaxed);
+                        self.refused(error)
+                    });
+                }
+                Some(None) => is_lost |= !is_own,
+                None => is_lost &= !reclaims,
+            }
+        }
+        if is_lost && self.stored_bytes(&file).is_none() {
+            if is_own && self.lost_files().insert((wanted.record, file)) {
+                tracing::warn!(%file, record = %wanted.record.id, "a file of an own record is lost, or was never attached");
+            }
+            let message = format!("{owner} has lost the file {file}, or never attached it");
+            return Err(lost.map_or_else(|| NodeError::new(codes::FILE_LOST, message), vault_error));
+        }
+        let message = format!("no node of {owner} delivered the file {file}");
+        Err(lost
+            .map_or_else(|| NodeError::new(codes::FILE_NOT_HERE, message).retryable(), vault_error))
+    }
+
+    /// Whether an own record's file is lost if no holder has it: all holders are known, and the record is older than this
+    /// run. The files of a newer record may still be attached.
+    fn may_be_lost(&self, record: &Wanted) -> Result<bool, NodeError> {
+        let version = Notarized::newest(&self.ledger)?.version(&self.own(record))?;
+        Ok(version.is_some_and(|it| {
+            it.commitment == record.commitment && it.recorded_ms < self.started_ms
+        }) && self.recovery.borrow().as_ref().is_some_and(|it| it.awaited.is_empty()))
+    }
+
+    /// Returns the member's other nodes, and the active nodes that received an own record.
+    fn active_holders(&self, record: &Wanted) -> Result<BTreeSet<NodeId>, NodeError> {
+        let releases = self.vault.holders(record.record_type, &record.id).map_err(vault_error)?;
+        let nodes = releases.iter().map(|it| it.node).chain(self.nodes_of(&self.member));
+        Ok(nodes.filter(|it| *it != self.node && self.member_of(*it).is_some()).collect())
+    }
+
+    pub(super) fn lost_files(&self) -> MutexGuard<'_, BTreeSet<(Wanted, Hash)>> {
+        self.lost_files.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the readable part of a record's newest or proposed version that lists a file.
+    pub(in crate::node) fn entry_with(
+        &self,
+        record: &RecordRef,
+        file: Hash,
+    ) -> Result<Entry, NodeError> {
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let version = agreed.ledger.version(record)?;
+        let is_withdrawn = version.as_ref().is_some_and(|it| it.withdrawn.is_some());
+        let version = version.filter(|_| !is_withdrawn);
+        // The approver of an own record must see the files before the record is on the ledger.
+        let proposal = match record.owner == self.member {
+            true => self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?,
+            false => None,
+        };
+        let proposed = proposal.filter(|it| it.withdrawal.is_none() && !is_withdrawn);
+        let commitments = version.iter().map(|it| it.commitment);
+        let mut entry = None;
+        for commitment in commitments.chain(proposed.map(|it| it.record.commitment)) {
+            entry = self.vault.get(&commitment).map_err(vault_error)?;
+            if let Some(version) = &version
+                && let Some(copy) = entry.take()
+            {
+                entry = self
+                    .access(&agreed, (record.record_type, version), copy, None)?
+                    .map(|it| it.entry);
+            }
+            entry = entry.filter(|it| it.files.contains(&file) && !it.is_over(wall_clock_ms()));
+            if entry.is_some() {
+                break;
+            }
+        }
+        entry.ok_or_else(|| {
+            let message = format!(
+                "this node has no record {} with a file {file} that it may show",
+                record.id
+            );
+            NodeError::new(codes::UNKNOWN_FILE, message)
+        })
+    }
+
+    /// A chunk that is here, or what its owner must be asked for.
+    fn own_chunk(&self, record: RecordRef, file: Hash, index: u32) -> Result<Held, NodeError> {
+        let entry = self.entry_with(&record, file)?;
+        let RecordRef { record_type, id, .. } = record;
+        let record = Wanted { record_type, id, commitment: entry.commitment };
+        let wanted = WantedChunk { record, file: Some(file), index };
+        match self.vault.chunk(&file, index) {
+            Ok(content) => Ok(content.map_or(Held::NotYet(wanted), Held::Content)),
+            Err(error @ VaultError::MissingFile(_)) => Ok(Held::Lost(wanted, error)),
+            Err(error) => Err(vault_error(error)),
+        }
+    }
+
+    /// A chunk that was not taken. What a partner gave instead of a file is worth an alarm.
+    pub(in crate::node) fn refused(&self, error: VaultError) -> NodeError {
+        match error {
+            VaultError::Chunk(rule) => NodeError::new(codes::WRONG_CHUNK, rule),
+            VaultError::Digest(file) => {
+                self.metrics.alarms.with_label_values(&["record"]).inc();
+                tracing::error!(%file, "file does not match its SHA-256 digest; deleted it");
+                NodeError::new(codes::WRONG_DIGEST, VaultError::Digest(file).to_string())
+            }
+            other => vault_error(other),
+        }
+    }
+}
+
+/// Whether a share shows the digest of a record's file: who does not learn that does not get the file.
+fn shows(share: &Share, entry: &Entry, file: &Hash) -> bool {
+    let digest = Value::Text(file.to_hex());
+    let shown = |it: &Field| it.value == digest && !share.withholds(&it.pointer);
+    let record = Record::read(share.record_type, entry.schema, &entry.text);
+    record.is_ok_and(|record| record.fields().iter().any(shown))
+}
+
+/// A part of what is given of a record.
+fn record_chunk(given: &Given, index: u32) -> Option<GivenChunk> {
+    if matches!(given, Given::Nothing(_)) {
+        return None;
+    }
+    let all = cbor::encode(given);
+    let content = all.chunks(CHUNK_BYTES).nth(index as usize)?;
+    Some(GivenChunk { bytes: all.len() as u64, content: content.into() })
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_exchange::Opening;
+    use precinto_protocol::{commitment::RecordType, records::RecordId};
+
+    use super::*;
+
+    #[test]
+    fn a_file_is_withheld_with_its_digest_however_that_is_written() {
+        let files = [Hash([1; 32]), Hash([2; 32])];
+        let entry = Entry {
+            commitment: Hash::ZERO,
+            kind: "reference-data".into(),
+            member: "uy-dna".into(),
+            id: RecordId([1; 16]),
+            opening: Opening::Secret([1; 32]),
+            schema: Hash::ZERO,
+            text: format!(
+                r#"{{"images":[{{"sha256":"{}"}},{{"sha256":"{}"}}]}}"#,
+                files[0], files[1]
+            ),
+            time_ms: 0,
+            terms: Vec::new(),
+            files: files.into(),
+            withheld: Vec::new(),
+            keep_until_ms: None,
+        };
+        let shown = |withheld: &str| {
+            let share = Share {
+                record_type: RecordType::ReferenceData,
+                withheld: vec![withheld.into()],
+                chapters: Vec::new(),
+                categories: Vec::new(),
+                aeo_types: Vec::new(),
+                aeo_roles: Vec::new(),
+            };
+            files.map(|file| shows(&share, &entry, &file))
+        };
+        for all in ["/images", "/images/*", "/images/*/sha256"] {
+            assert_eq!(shown(all), [false; 2], "{all}");
+        }
+        assert_eq!(shown("/images/1"), [true, false]);
+        assert_eq!(shown("/images/*/view"), [true; 2]);
+    }
+}

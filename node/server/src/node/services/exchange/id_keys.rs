@@ -1,0 +1,195 @@
+//! Keeps the member's [`IdKeys`] equal on all of its nodes, with a copy that outlasts the vault.
+//!
+//! A node without a key gets the keys from another node of its member. It creates a key only if no older node can supply one,
+//! and first waits for its own records, because the index must then recognize their references.
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use precinto_api::{NodeError, codes};
+use precinto_exchange::{IdKeys, Vault};
+use precinto_network::{RequestError, RequestLane};
+use precinto_protocol::{cbor, identity::NodeId};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep, timeout},
+};
+use zeroize::Zeroizing;
+
+use super::Exchange;
+use crate::{
+    files, keyfile,
+    node::{health::clock::wall_clock_ms, messages::PeerRequest, owner},
+    vault_key::{ID_KEYS_FILE, KeySource, VaultKey},
+};
+
+/// Interval at which a node looks for other nodes of its member.
+const POLL: Duration = Duration::from_millis(200);
+
+/// Pause before the keys are exchanged with the same node again.
+const AGAIN: Duration = Duration::from_secs(300);
+
+/// Longest wait for a peer's reply, and of a client's request for the first key.
+const WAIT: Duration = Duration::from_secs(10);
+
+/// Longest wait for partners that may hold own records, before a node without a key creates one.
+const RECOVERED_WITHIN: Duration = Duration::from_secs(15 * 60);
+
+/// The id keys of a running node.
+pub(in crate::node) struct IdStore {
+    keys: watch::Sender<IdKeys>,
+    /// The copy outside the vault. The lock is held while the keys change.
+    file: Mutex<PathBuf>,
+    /// Whether the vault key encrypts the copy. A vault key in the same directory would protect nothing.
+    is_encrypted: bool,
+}
+
+impl IdStore {
+    /// Reads the keys from the vault and from their copy.
+    pub(in crate::node) fn open(
+        vault: &Vault,
+        key: &VaultKey,
+        node: NodeId,
+    ) -> anyhow::Result<IdStore> {
+        let file = key.keys.join(ID_KEYS_FILE);
+        let mut keys = vault.id_keys()?.unwrap_or_else(|| vault.own_id_key(node, wall_clock_ms()));
+        if file.exists() {
+            let text = Zeroizing::new(files::read_small(&file)?);
+            let bytes = Zeroizing::new(hex::decode(text.trim_ascii()).unwrap_or_default());
+            match vault.decrypt_id_keys(&bytes).or_else(|| cbor::decode(&bytes).ok()) {
+                Some(copy) => keys = keys.merged(&copy),
+                None => {
+                    tracing::warn!(file = %file.display(), "the copy of the id keys is damaged, or has another vault key")
+                }
+            }
+        }
+        let is_encrypted = key.source != KeySource::File;
+        let store =
+            IdStore { keys: watch::Sender::new(keys), file: Mutex::new(file), is_encrypted };
+        store.save(vault);
+        Ok(store)
+    }
+
+    /// Returns the keys known now.
+    pub(super) fn known(&self) -> IdKeys {
+        self.keys.borrow().clone()
+    }
+
+    /// Writes the keys again, with the present vault key. A failure is only logged: a node with a full disk must start.
+    pub(in crate::node) fn save(&self, vault: &Vault) {
+        self.add(vault, &IdKeys::default());
+    }
+
+    /// Adds keys, which are used only once they are stored. Returns whether that succeeded.
+    fn add(&self, vault: &Vault, more: &IdKeys) -> bool {
+        let file = self.file.lock().unwrap_or_else(PoisonError::into_inner);
+        let keys = self.known().merged(more);
+        if keys.is_empty() {
+            return true;
+        }
+        if let Err(error) = vault.store_id_keys(&keys) {
+            tracing::error!(%error, "failed to store the id keys");
+            return false;
+        }
+        let copy =
+            if self.is_encrypted { vault.encrypt_id_keys(&keys) } else { cbor::encode(&keys) };
+        let unfinished = file.with_added_extension("unfinished");
+        let _ = fs::remove_file(&unfinished);
+        let written =
+            keyfile::write_new(&unfinished, &Zeroizing::new(hex::encode(Zeroizing::new(copy))));
+        // The directory of keys may be read-only.
+        if let Err(error) = written.and_then(|()| Ok(files::publish(&unfinished, &file)?)) {
+            tracing::warn!(%error, "failed to write the copy of the id keys");
+        }
+        self.keys.send_replace(keys);
+        true
+    }
+}
+
+impl Exchange {
+    /// Returns the member's id keys, of which there is at least one.
+    pub(in crate::node) async fn id_keys(&self) -> Result<IdKeys, NodeError> {
+        let mut keys = self.ids.keys.subscribe();
+        if let Ok(Ok(keys)) = timeout(WAIT, keys.wait_for(|it| !it.is_empty())).await {
+            return Ok(keys.clone());
+        }
+        let message = "this node cannot recognize its member's references yet";
+        let mut error = NodeError::new(codes::NOT_CAUGHT_UP, message).retryable();
+        if let Some(node) = self.nodes_of(&self.member).into_iter().find(|it| *it < self.node) {
+            error.hint = Some(format!(
+                "A new node must reach an older node of its member once. Start node {node}, or retire it if it is lost."
+            ));
+        } else if self.recovery.borrow().is_some() {
+            error.hint = Some("The node is fetching its own records. `precinto exchange status` shows the progress.".into());
+        }
+        Err(error)
+    }
+
+    /// Adds the keys of another node, and returns all keys; `None` for a node of another member.
+    pub(in crate::node) fn merge_id_keys(&self, from: NodeId, more: &IdKeys) -> Option<IdKeys> {
+        self.member_of(from).filter(|it| *it == self.member)?;
+        let known = self.ids.known();
+        (known.merged(more) == known || self.ids.add(&self.vault, more)).then(|| self.ids.known())
+    }
+
+    /// Exchanges the keys with the member's other nodes, for the life of the node.
+    pub(in crate::node) async fn share_id_keys(self: Arc<Self>) {
+        let start = Instant::now();
+        // The keys that each node was last offered, and when.
+        let mut offered: BTreeMap<NodeId, (IdKeys, Instant)> = BTreeMap::new();
+        // A node of an earlier release always refuses. A busy or lagging node does so for a moment.
+        let mut refusing_since: BTreeMap<NodeId, Instant> = BTreeMap::new();
+        loop {
+            // Read before the nodes: a node that has a recovery status has caught up, and knows them all.
+            let mut may_create = self
+                .recovery
+                .borrow()
+                .as_ref()
+                .is_some_and(|it| it.missing == 0 || start.elapsed() > RECOVERED_WITHIN);
+            for node in self.nodes_of(&self.member) {
+                let known = self.ids.known();
+                if offered
+                    .get(&node)
+                    .is_some_and(|(keys, at)| *keys == known && at.elapsed() < AGAIN)
+                {
+                    continue;
+                }
+                let is_done = match self.offer_id_keys(node, known.clone()).await {
+                    Ok(has_keys) => has_keys,
+                    Err(RequestError::Refused) => {
+                        refusing_since.entry(node).or_insert_with(Instant::now).elapsed() > WAIT / 2
+                    }
+                    Err(_) => false,
+                };
+                if is_done {
+                    offered.insert(node, (known, Instant::now()));
+                }
+                may_create &= is_done || node > self.node;
+            }
+            if may_create && self.ids.known().is_empty() {
+                let (this, key) = (self.clone(), self.vault.own_id_key(self.node, wall_clock_ms()));
+                if !owner::blocking(move || this.ids.add(&this.vault, &key)).await {
+                    sleep(WAIT).await;
+                }
+            }
+            sleep(POLL).await;
+        }
+    }
+
+    /// Exchanges keys with one node. Returns whether both nodes have keys afterwards.
+    async fn offer_id_keys(
+        self: &Arc<Self>,
+        node: NodeId,
+        known: IdKeys,
+    ) -> Result<bool, RequestError> {
+        let (this, body) = (self.clone(), cbor::encode(&PeerRequest::IdKeys(known)));
+        let reply = self.network.request(node, RequestLane::Request, body, WAIT).await?;
+        let all = owner::blocking(move || this.merge_id_keys(node, &cbor::decode(&reply).ok()?));
+        Ok(all.await.is_some_and(|it| !it.is_empty()))
+    }
+}

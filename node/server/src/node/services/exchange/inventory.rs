@@ -1,0 +1,107 @@
+//! Comparison of the vault with the ledger: the member's own records that this node lacks.
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_api::NodeError;
+use precinto_exchange::Store;
+use precinto_protocol::{agreements::RecordRef, hash::Hash};
+use precinto_records::NOTARIZED;
+use precinto_storage::LedgerView;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{Exchange, vault_error};
+use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::Notarized};
+
+/// Shortest pause between two comparisons.
+const COMPARE_EVERY: Duration = Duration::from_secs(10);
+
+/// Pause as a multiple of a comparison's duration: it reads all own records, and may use a hundredth of a core.
+const REST: u32 = 99;
+
+/// Time that a record may take to arrive from another node of the same member, in milliseconds.
+const COPIED_WITHIN_MS: u64 = 5 * 60 * 1000;
+
+/// The newest version of a record that is not withdrawn.
+pub struct Expected {
+    /// The record.
+    pub record: RecordRef,
+    /// Commitment of the version.
+    pub commitment: Hash,
+    /// Time at which the ledger recorded the version, as Unix time in milliseconds.
+    pub recorded_ms: u64,
+}
+
+/// Passes every record that a member's vault must have to `see`.
+pub fn each_expected(
+    view: LedgerView,
+    member: &str,
+    mut see: impl FnMut(Expected) -> Result<(), NodeError>,
+) -> Result<(), NodeError> {
+    let ledger = Notarized::of(view)?;
+    NOTARIZED.into_iter().try_for_each(|record_type| {
+        ledger.each(record_type, member, |it| match it.withdrawn {
+            Some(_) => Ok(()),
+            None => see(Expected {
+                record: RecordRef { owner: it.member, record_type, id: it.id },
+                commitment: it.commitment,
+                recorded_ms: it.recorded_ms,
+            }),
+        })
+    })
+}
+
+impl Exchange {
+    /// Raises the alarm `vault` whenever more own records are missing, or more data was found damaged, than before.
+    pub(in crate::node) async fn watch_vault(self: Arc<Self>) {
+        let [missing, damaged] =
+            ["missing", "damaged"].map(|it| self.metrics.vault_defects.with_label_values(&[it]));
+        self.caught_up().await;
+        // Records that partners are returning are no cause for an alarm.
+        let (mut recovery, limit) =
+            (self.recovery.subscribe(), Duration::from_millis(COPIED_WITHIN_MS));
+        let _ =
+            timeout(limit, recovery.wait_for(|it| it.as_ref().is_some_and(|it| it.missing == 0)))
+                .await
+                .is_ok();
+        loop {
+            let (this, start) = (self.clone(), Instant::now());
+            match owner::blocking(move || this.count_missing()).await {
+                Ok(now_missing) => {
+                    let now_damaged = self.vault.damaged_count() as i64;
+                    if now_missing > missing.get() || now_damaged > damaged.get() {
+                        self.metrics.alarms.with_label_values(&["vault"]).inc();
+                        tracing::error!(
+                            missing = now_missing,
+                            damaged = now_damaged,
+                            "the vault is missing own records or is damaged; see `precinto exchange status`, then stop the node and run `precinto fsck`"
+                        );
+                        self.own_missing.notify_one();
+                        self.own_arrived.notify_one();
+                    }
+                    missing.set(now_missing);
+                    damaged.set(now_damaged);
+                }
+                Err(error) => {
+                    self.metrics.alarms.with_label_values(&["vault"]).inc();
+                    tracing::error!(%error, "failed to compare the vault with the ledger");
+                }
+            }
+            sleep(COMPARE_EVERY.max(start.elapsed() * REST)).await;
+        }
+    }
+
+    fn count_missing(&self) -> Result<i64, NodeError> {
+        let is_alone = self.nodes_of(&self.member).is_empty();
+        let (now_ms, mut missing) = (wall_clock_ms(), 0);
+        each_expected(self.ledger.view(), &self.member, |it| {
+            let is_due = is_alone || it.recorded_ms + COPIED_WITHIN_MS < now_ms;
+            if is_due && self.vault.lacks(&it.commitment).map_err(vault_error)?.is_none() {
+                // The record may have been withdrawn and erased since the comparison began.
+                let newest = Notarized::newest(&self.ledger)?.version(&it.record)?;
+                missing += i64::from(newest.is_some_and(|it| it.withdrawn.is_none()));
+            }
+            Ok(())
+        })?;
+        Ok(missing)
+    }
+}

@@ -1,0 +1,399 @@
+//! The owner's side of a recovery: fetches own records that the vault lacks, and learns which partners hold copies.
+//!
+//! A node cannot tell that its vault was restored, so it passes over all own records after every start. The *sources* of a record
+//! are the member's other nodes, and the nodes of every member that ever signed an agreement for its type. Each source is
+//! asked for the missing versions, and once for each start about the records whose delivery to it is not on file. A record is
+//! lost when every source has replied without it. While a source does not reply, the record counts as missing.
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use precinto_api::{NodeError, Recovery};
+use precinto_exchange::{Answer, MAX_WANTED, Reclaim, Release, Returned, Store, Wanted};
+use precinto_network::RequestLane;
+use precinto_protocol::{
+    cbor,
+    identity::{MemberId, NodeId},
+    records::{Version, WithdrawalReason},
+};
+use precinto_records::{Facts, NOTARIZED, RecordType};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{Agreed, Exchange, holders::erased_ms, opened, vault_error};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    messages::PeerRequest,
+    owner,
+    services::{cursor::RecordKey, ledger_state::Notarized},
+};
+
+/// Longest wait for a reply.
+const REPLY_WITHIN: Duration = Duration::from_secs(20);
+
+/// Pause after an incomplete pass; doubled each time up to [`LONGEST_PAUSE`].
+const FIRST_PAUSE: Duration = Duration::from_millis(500);
+const LONGEST_PAUSE: Duration = Duration::from_secs(600);
+
+/// Pause after a complete pass: a partner may get a lost record back from its own backup.
+const AGAIN: Duration = Duration::from_secs(24 * 60 * 60);
+
+/// Earlier versions of one record that are recovered: as many as filing compares.
+const MAX_EARLIER: u32 = 1000;
+
+/// A node that may hold copies.
+type Source = (MemberId, NodeId);
+
+/// An own record in a pass.
+struct Own {
+    record_type: RecordType,
+    /// The versions with different documents, the newest first, each with whether the vault lacks it.
+    versions: Vec<(Version<Facts>, bool)>,
+    /// The nodes whose delivery of the newest version is on file.
+    known_holders: Vec<NodeId>,
+    /// Whether another node of the member has the newest version, which the ordinary exchange then fetches.
+    is_at_sibling: bool,
+}
+
+impl Own {
+    fn wanted(&self, version: usize) -> Wanted {
+        let Version { id, commitment, .. } = self.versions[version].0;
+        Wanted { record_type: self.record_type, id, commitment }
+    }
+
+    fn is_missing(&self) -> bool {
+        matches!(&self.versions[0], (newest, true) if newest.withdrawn.is_none())
+    }
+}
+
+/// Consecutive own records of one type, and their sources with the member's own nodes first.
+struct Page {
+    records: Vec<Own>,
+    sources: Vec<Source>,
+}
+
+/// The positions of a record in its [`Page`] and of a version in that record, and the query about that version.
+type Query = (usize, usize, Reclaim);
+
+impl Page {
+    fn queries(&self, node: NodeId, is_sibling: bool, is_surveyed: bool) -> Vec<Query> {
+        let mut queries = Vec::new();
+        for (index, own) in self.records.iter().enumerate() {
+            let is_unknown = !is_sibling && !is_surveyed && !own.known_holders.contains(&node);
+            let is_left_to_exchange = own.is_missing() && (is_sibling || own.is_at_sibling);
+            // The oldest first, so that the newest copy is the one on file.
+            for (version, (_, is_lacking)) in own.versions.iter().enumerate().rev() {
+                if *is_lacking || is_unknown {
+                    let with_content = *is_lacking && !(version == 0 && is_left_to_exchange);
+                    queries.push((
+                        index,
+                        version,
+                        Reclaim { record: own.wanted(version), with_content },
+                    ));
+                }
+            }
+        }
+        queries
+    }
+}
+
+impl Exchange {
+    /// Repeats passes until one is complete, and again when the vault lacks further records.
+    pub(in crate::node) async fn recover(self: Arc<Self>) {
+        self.caught_up().await;
+        // The sources that have yet to report their copies; before the first pass, all of them.
+        let (mut unsurveyed, mut pause) = (None::<Vec<NodeId>>, FIRST_PAUSE);
+        loop {
+            let (start, connected) = (Instant::now(), self.connected());
+            let mut is_complete = false;
+            match self.pass(unsurveyed.as_deref()).await {
+                Ok(status) => {
+                    is_complete = status == Recovery::default();
+                    unsurveyed = Some(status.awaited.clone());
+                    self.recovery.send_replace(Some(status));
+                    self.own_arrived.notify_one();
+                }
+                Err(error) => tracing::error!(%error, "failed to recover own records"),
+            }
+            let rest = if is_complete { AGAIN } else { pause.max(start.elapsed()) };
+            pause = if is_complete { FIRST_PAUSE } else { LONGEST_PAUSE.min(pause * 2) };
+            let (end, nodes) = (Instant::now() + rest, self.nodes.borrow().clone());
+            while timeout(FIRST_PAUSE, self.own_missing.notified()).await.is_err()
+                && Instant::now() < end
+            {
+                if !is_complete && (self.connected() != connected || *self.nodes.borrow() != nodes)
+                {
+                    pause = FIRST_PAUSE;
+                    break;
+                }
+            }
+        }
+    }
+
+    fn connected(&self) -> BTreeSet<NodeId> {
+        self.network.peers().iter().filter(|it| it.connected).map(|it| it.node).collect()
+    }
+
+    /// Passes over all own records. A record filed at another node since this node's start does not count as missing.
+    async fn pass(self: &Arc<Self>, unsurveyed: Option<&[NodeId]>) -> Result<Recovery, NodeError> {
+        let mut status = Recovery::default();
+        for record_type in NOTARIZED {
+            let mut after = None;
+            loop {
+                let (this, start) = (self.clone(), Instant::now());
+                let mut page =
+                    owner::blocking(move || this.page(record_type, after.as_ref())).await?;
+                let Some(last) = page.records.last() else { break };
+                after = Some(RecordKey::of(&last.versions[0].0));
+                // The pass leaves half of a core to the node's other work.
+                sleep(start.elapsed()).await;
+                for source in page.sources.clone() {
+                    if !status.awaited.contains(&source.1) {
+                        let is_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.1));
+                        let has_replied;
+                        (page, has_replied) = self.query(&source, page, is_surveyed).await?;
+                        status.awaited.extend((!has_replied).then_some(source.1));
+                    }
+                }
+                let is_final = page.sources.iter().all(|it| !status.awaited.contains(&it.1));
+                let mut lost = Vec::new();
+                for own in page.records.iter().filter(|it| it.is_missing()) {
+                    let wanted = own.wanted(0);
+                    if own.is_at_sibling {
+                        status.missing +=
+                            u64::from(own.versions[0].0.recorded_ms < self.started_ms);
+                    } else if is_final {
+                        lost.push(wanted);
+                    } else {
+                        status.missing +=
+                            u64::from(!self.vault.is_lost(&self.own(&wanted), &wanted.commitment));
+                    }
+                }
+                let this = self.clone();
+                owner::blocking(move || this.mark_lost(&this.member, &lost)).await?;
+            }
+        }
+        status.awaited.sort_unstable();
+        Ok(status)
+    }
+
+    fn page(&self, record_type: RecordType, after: Option<&RecordKey>) -> Result<Page, NodeError> {
+        let (agreed, mut records, mut size) =
+            (Agreed::newest(&self.ledger, &self.member)?, Vec::new(), 0);
+        agreed.ledger.each_after(record_type, Some(&self.member), after, |newest| {
+            let own = self.examine(&agreed.ledger, record_type, newest)?;
+            size += own.versions.len();
+            records.push(own);
+            Ok(size < MAX_WANTED)
+        })?;
+        let nodes = self.nodes.borrow().clone();
+        let others = nodes.iter().filter(|it| it.is_active() && it.id != self.node);
+        let mut sources: Vec<Source> = others.map(|it| (it.member.clone(), it.id)).collect();
+        sources
+            .retain(|(it, _)| *it == self.member || agreed.signed_with(it, record_type).is_some());
+        sources.sort_by_key(|(it, _)| *it != self.member);
+        Ok(Page { records, sources })
+    }
+
+    fn examine(
+        &self,
+        ledger: &Notarized,
+        record_type: RecordType,
+        newest: Version<Facts>,
+    ) -> Result<Own, NodeError> {
+        let record = RecordKey::of(&newest).with(record_type);
+        let mut releases = self.vault.holders(record_type, &newest.id).map_err(vault_error)?;
+        releases.retain(|it| it.record.commitment == newest.commitment && it.answer.is_some());
+        if record_type == RecordType::Aeo {
+            // An operator's details are delivered again when a consent returns.
+            let declared = ledger.destructions(&record)?;
+            releases.retain(|it| erased_ms(&declared, it).is_none());
+        }
+        let is_erased = newest.withdrawn == Some(WithdrawalReason::Rights);
+        let earlier = newest.number.saturating_sub(MAX_EARLIER).max(1)..newest.number;
+        let mut versions = vec![(newest, false)];
+        for number in earlier.rev() {
+            versions.extend(ledger.numbered(&record, number)?.map(|(it, _)| (it, false)));
+        }
+        versions.dedup_by_key(|(it, _)| it.commitment);
+        for (version, is_lacking) in &mut versions {
+            *is_lacking =
+                !is_erased && self.vault.lacks(&version.commitment).map_err(vault_error)?.is_none();
+        }
+        let known_holders = releases.iter().map(|it| it.node).collect();
+        Ok(Own { record_type, versions, known_holders, is_at_sibling: false })
+    }
+
+    /// Queries one source about a page, and stores the replies. Also returns whether the source replied to everything.
+    async fn query(
+        self: &Arc<Self>,
+        source: &Source,
+        mut page: Page,
+        is_surveyed: bool,
+    ) -> Result<(Page, bool), NodeError> {
+        let mut queries = page.queries(source.1, source.0 == self.member, is_surveyed);
+        while !queries.is_empty() {
+            self.check_room()?;
+            let asked: Vec<Reclaim> = queries.iter().take(MAX_WANTED).map(|it| it.2).collect();
+            let (count, asked_ms) = (asked.len(), wall_clock_ms());
+            let body = cbor::encode(&PeerRequest::Reclaim(asked));
+            let reply =
+                self.network.request(source.1, RequestLane::Request, body, REPLY_WITHIN).await;
+            let replies = reply.ok().and_then(|it| cbor::decode::<Vec<Returned>>(&it).ok());
+            let Some(replies) = replies.filter(|it| (1..=count).contains(&it.len())) else {
+                return Ok((page, false));
+            };
+            let replies = queries.drain(..replies.len()).zip(replies).collect();
+            let (this, source) = (self.clone(), source.clone());
+            page =
+                owner::blocking(move || this.take_back(&source, page, replies, asked_ms)).await?;
+        }
+        Ok((page, true))
+    }
+
+    /// Stores the returned documents that match their commitments, and files the source as a holder.
+    fn take_back(
+        &self,
+        (member, node): &Source,
+        mut page: Page,
+        replies: Vec<(Query, Returned)>,
+        asked_ms: u64,
+    ) -> Result<Page, NodeError> {
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        let (mut entries, mut releases, mut touched) = (Vec::new(), Vec::new(), Vec::new());
+        for ((index, at, Reclaim { record, with_content }), reply) in replies {
+            if reply == Returned::Absent {
+                continue;
+            }
+            let own = &mut page.records[index];
+            let (version, is_lacking) = &mut own.versions[at];
+            if *member == self.member {
+                own.is_at_sibling |= at == 0;
+            } else if !own.known_holders.contains(node) {
+                releases.extend(self.found_copy(
+                    &agreed,
+                    (member, *node),
+                    (record, version),
+                    asked_ms,
+                )?);
+            }
+            touched.push(self.own(&record));
+            if with_content && reply != Returned::Held {
+                let open = |it| opened::open(&self.checker, (&record, version), it, asked_ms).ok();
+                let entry = reply.proven(&record, &version.schema).and_then(open);
+                *is_lacking = entry.is_none();
+                if *is_lacking {
+                    self.metrics.alarms.with_label_values(&["record"]).inc();
+                    tracing::error!(node, record = %record.id, "a returned record does not match the notarized record");
+                }
+                entries.extend(entry);
+            }
+        }
+        if !releases.is_empty() {
+            self.vault.note_given(&releases).map_err(vault_error)?;
+        }
+        if !entries.is_empty() {
+            self.vault.put(&entries).map_err(vault_error)?;
+            tracing::info!(node, versions = entries.len(), "recovered own records");
+            // An erasure that was ordered meanwhile has found nothing to erase.
+            let ledger = Notarized::newest(&self.ledger)?;
+            for record in &touched {
+                if ledger
+                    .version(record)?
+                    .is_some_and(|it| it.withdrawn == Some(WithdrawalReason::Rights))
+                {
+                    self.erase(&ledger, std::slice::from_ref(record))?;
+                }
+            }
+            self.arrived.send_replace(self.vault.newest_arrival());
+        }
+        self.touch(touched);
+        Ok(page)
+    }
+
+    /// Returns the delivery to file for a partner's copy; `None` if that would replace the delivery of a newer version.
+    fn found_copy(
+        &self,
+        agreed: &Agreed,
+        (member, node): (&MemberId, NodeId),
+        (record, version): (Wanted, &Version<Facts>),
+        asked_ms: u64,
+    ) -> Result<Option<Release>, NodeError> {
+        let (own, record_type) = (self.own(&record), record.record_type);
+        let filed = self.vault.holders(record_type, &record.id).map_err(vault_error)?;
+        let declared = agreed.ledger.destructions(&own)?;
+        let filed =
+            filed.into_iter().find(|it| it.node == node && erased_ms(&declared, it).is_none());
+        let answer = Some(Answer { fault: None, heard_ms: asked_ms });
+        let is_newest = agreed.version(&own)?.is_some_and(|it| it.commitment == record.commitment);
+        Ok(match filed {
+            Some(filed) if filed.record == record => Some(Release { answer, ..filed }),
+            Some(_) if !is_newest => None,
+            _ => {
+                let grant =
+                    agreed.ledger.grant(&agreed.agreements, member, record_type, version)?;
+                let agreement =
+                    grant.ok().map(|it| it.agreement).or(agreed.signed_with(member, record_type));
+                let agreement = agreement.map(|it| it.id.clone()).unwrap_or_default();
+                Some(Release {
+                    record,
+                    member: member.clone(),
+                    node,
+                    agreement,
+                    given_ms: asked_ms,
+                    answer,
+                })
+            }
+        })
+    }
+
+    /// Marks an owner's versions as lost, unless the ledger has replaced or withdrawn them meanwhile.
+    pub(super) fn mark_lost(&self, owner: &MemberId, versions: &[Wanted]) -> Result<(), NodeError> {
+        let marked = self.vault.mark_lost(owner, versions).map_err(vault_error)?;
+        if marked.is_empty() {
+            return Ok(());
+        }
+        let ledger = Notarized::newest(&self.ledger)?;
+        for record in &marked {
+            if let Some(newest) = ledger.version(record)? {
+                self.review_loss(record.record_type, &newest);
+            }
+        }
+        tracing::warn!(
+            owner,
+            records = marked.len(),
+            "records are lost: `precinto exchange status` lists them"
+        );
+        self.touch(marked);
+        Ok(())
+    }
+
+    /// Ends the loss of a record that was filed again or withdrawn.
+    pub(super) fn review_loss(&self, record_type: RecordType, newest: &Version<Facts>) {
+        let record = RecordKey::of(newest).with(record_type);
+        let ended = self
+            .vault
+            .unmark_lost(&record, |it| *it != newest.commitment || newest.withdrawn.is_some());
+        if let Err(error) = ended {
+            tracing::error!(%error, record = %record.id, "failed to remove the mark of a lost record");
+        }
+    }
+
+    /// Whether the unfinished recovery may still bring an own version that the vault lacks.
+    pub(in crate::node) fn may_return(
+        &self,
+        record_type: RecordType,
+        version: &Version<Facts>,
+    ) -> bool {
+        version.recorded_ms < self.started_ms
+            && !self.is_lost(record_type, version)
+            && self.recovery.borrow().as_ref().is_none_or(|it| it.missing > 0)
+    }
+
+    /// Whether no node can deliver this version.
+    pub(in crate::node) fn is_lost(
+        &self,
+        record_type: RecordType,
+        version: &Version<Facts>,
+    ) -> bool {
+        self.vault.is_lost(&RecordKey::of(version).with(record_type), &version.commitment)
+    }
+}

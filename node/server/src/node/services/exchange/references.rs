@@ -1,0 +1,142 @@
+//! Finds the member's records by their references, for the node and for `precinto fsck`.
+
+use precinto_api::NodeError;
+use precinto_exchange::{Entry, IdKeys, MAX_FOUND, Search, Vault};
+use precinto_protocol::{
+    agreements::RecordRef,
+    identity::MemberId,
+    records::{RecordId, Version, WithdrawalReason},
+};
+use precinto_records::{Facts, Record, RecordType, Terms};
+use precinto_storage::LedgerView;
+
+use super::{Exchange, usable_entry, vault_error};
+use crate::node::services::ledger_state::Notarized;
+
+/// The record that a reference names.
+pub(in crate::node) struct Located {
+    /// The existing record, or the one that filing the reference would create.
+    pub record: RecordRef,
+    /// The record's newest version.
+    pub version: Option<Version<Facts>>,
+    /// A second record with the reference, if neither is withdrawn.
+    pub duplicate: Option<RecordId>,
+}
+
+impl Exchange {
+    /// Finds the own record with a reference. `keys` come from [`Exchange::id_keys`].
+    pub(in crate::node) fn locate(
+        &self,
+        (ledger, keys): (&Notarized, &IdKeys),
+        record_type: RecordType,
+        reference: &str,
+    ) -> Result<Located, NodeError> {
+        let mut ids = keys.ids(record_type, reference);
+        let (mut id, of) = (ids[0], (&self.member, record_type));
+        let mut found = versions(ledger, of, &ids)?;
+        if found.iter().all(|it| it.withdrawn.is_some()) {
+            // The key of a record's id may be lost.
+            let stored = indexed(&self.vault, of, reference)?;
+            for other in &stored {
+                if self.vault.proposal(record_type, other).map_err(vault_error)?.is_some() {
+                    id = *other;
+                }
+            }
+            ids = stored.into_iter().filter(|it| !ids.contains(it)).collect();
+            found.extend(versions(ledger, of, &ids)?);
+        }
+        found.sort_by_key(|it| it.withdrawn.is_some());
+        let duplicate = found.get(1).filter(|it| it.withdrawn.is_none()).map(|it| it.id);
+        let version = found.into_iter().next();
+        let id = version.as_ref().map_or(id, |it| it.id);
+        Ok(Located {
+            record: RecordRef { owner: self.member.clone(), record_type, id },
+            version,
+            duplicate,
+        })
+    }
+}
+
+/// Finds references that exist twice, in the vault and the ledger of a stopped node.
+pub struct Duplicates<'a> {
+    ledger: Notarized,
+    vault: &'a Vault,
+    keys: IdKeys,
+}
+
+impl<'a> Duplicates<'a> {
+    /// Prepares the search.
+    pub fn new(view: LedgerView, vault: &'a Vault) -> Result<Duplicates<'a>, NodeError> {
+        let keys = vault.id_keys().map_err(vault_error)?.unwrap_or_else(|| vault.own_id_key(0, 0));
+        Ok(Duplicates { ledger: Notarized::of(view)?, vault, keys })
+    }
+
+    /// Describes another record with the reference of an own record, unless that one was withdrawn without an erasure.
+    pub fn of(&self, record_type: RecordType, entry: &Entry) -> Result<Option<String>, NodeError> {
+        let Some(reference) = reference_of(entry) else { return Ok(None) };
+        let of = (&entry.member, record_type);
+        let mut ids = self.keys.ids(record_type, &reference);
+        ids.extend(indexed(self.vault, of, &reference)?);
+        ids.retain(|it| *it != entry.id);
+        Ok(versions(&self.ledger, of, &ids)?.into_iter().find_map(|other| {
+            let state = match other.withdrawn {
+                None => "",
+                Some(WithdrawalReason::Rights) => ", which was erased",
+                Some(_) => return None,
+            };
+            Some(format!("has the reference {reference:?} of record {}{state}", other.id))
+        }))
+    }
+}
+
+fn versions(
+    ledger: &Notarized,
+    (owner, record_type): (&MemberId, RecordType),
+    ids: &[RecordId],
+) -> Result<Vec<Version<Facts>>, NodeError> {
+    let records = ids.iter().map(|id| RecordRef { owner: owner.clone(), record_type, id: *id });
+    records.filter_map(|it| ledger.version(&it).transpose()).collect()
+}
+
+/// Returns the ids of the stored documents with a reference.
+fn indexed(
+    vault: &Vault,
+    (owner, record_type): (&MemberId, RecordType),
+    reference: &str,
+) -> Result<Vec<RecordId>, NodeError> {
+    let mut terms = Terms::default();
+    terms.reference(reference);
+    let (kind, terms) = (record_type.name().into(), terms.into_sorted());
+    let mut search = Search {
+        kind,
+        terms,
+        from_ms: 0,
+        until_ms: u64::MAX,
+        after: None,
+        limit: MAX_FOUND,
+        oldest_first: false,
+    };
+    let mut ids = Vec::new();
+    loop {
+        let found = vault.find(&search).map_err(vault_error)?;
+        for commitment in &found.commitments {
+            // A document is also indexed under its number, which is not its reference.
+            let is_new = |it: &Entry| {
+                it.member == *owner
+                    && !ids.contains(&it.id)
+                    && reference_of(it).as_deref() == Some(reference)
+            };
+            let entry = usable_entry(vault.get(commitment))?.filter(is_new);
+            ids.extend(entry.map(|it| it.id));
+        }
+        search.after = found.next;
+        if search.after.is_none() {
+            ids.sort_unstable();
+            return Ok(ids);
+        }
+    }
+}
+
+fn reference_of(entry: &Entry) -> Option<String> {
+    Record::stored(entry.schema, &entry.text)?.reference().map(Into::into)
+}

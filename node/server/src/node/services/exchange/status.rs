@@ -1,0 +1,162 @@
+//! The status of the exchange with each partner, for requests and metrics.
+
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
+
+use precinto_api::{ExchangeStatus, LostRecord, LostRecords, NodeError, Partner, Recovery, codes};
+use precinto_protocol::identity::MemberId;
+use tokio::time::{sleep, timeout};
+
+use super::{
+    Exchange,
+    deliveries::{Counters, LISTED},
+    vault_error,
+};
+use crate::node::{
+    owner,
+    services::{
+        follower::{Live, Tracker},
+        ledger_state::Notarized,
+    },
+};
+
+/// Interval at which the counters and the metrics follow the ledger between requests.
+const FOLLOW_EVERY: Duration = Duration::from_secs(2);
+
+/// Pause after a failed update, so that a damaged vault does not flood the log.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// Longest wait of a request while all records are counted, after a start or a change of an agreement.
+const WAIT: Duration = Duration::from_secs(20);
+
+/// The delivery counters of one channel.
+pub(in crate::node) struct Status {
+    exchange: Arc<Exchange>,
+    counters: Live<Counters>,
+}
+
+impl Status {
+    /// Starts counting in the background.
+    pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Status> {
+        let status = Arc::new(Status { counters: Live::new(exchange.clone()), exchange });
+        owner::spawn_task("outstanding", status.clone().follow());
+        status
+    }
+
+    async fn follow(self: Arc<Self>) {
+        self.exchange.caught_up().await;
+        let mut known: BTreeSet<MemberId> = BTreeSet::new();
+        loop {
+            match self.read().await {
+                Ok(ExchangeStatus { mut partners, .. }) => {
+                    // A removed member's gauges drop to zero; otherwise their alerts would never end.
+                    for member in &known {
+                        if !partners.iter().any(|it| it.member == *member) {
+                            partners.push(Partner { member: member.clone(), ..Partner::default() });
+                        }
+                    }
+                    known.extend(partners.iter().map(|it| it.member.clone()));
+                    self.exchange.metrics.outstanding(&partners);
+                }
+                Err(error) => {
+                    tracing::error!(%error, "failed to determine the outstanding records");
+                    sleep(RETRY_AFTER).await;
+                }
+            }
+            sleep(FOLLOW_EVERY).await;
+        }
+    }
+
+    /// Returns complete counts or an error: clients wait for `owed` to reach zero.
+    pub(in crate::node) async fn current(&self) -> Result<ExchangeStatus, NodeError> {
+        let status = timeout(WAIT, self.read()).await.map_err(|_| {
+            let message = "the node is still counting its records";
+            self.exchange.loading.error(Counters::NAME, codes::OVERLOADED, message)
+        })??;
+        let exchange = self.exchange.clone();
+        Ok(ExchangeStatus {
+            lost_files: owner::blocking(move || exchange.with_lost_files()).await?,
+            ..status
+        })
+    }
+
+    async fn read(&self) -> Result<ExchangeStatus, NodeError> {
+        let (counters, exchange) = (self.counters.current().await?, self.exchange.clone());
+        owner::blocking(move || {
+            let (ledger, nodes) =
+                (Notarized::newest(&exchange.ledger)?, exchange.nodes.borrow().clone());
+            let others = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
+            let others: BTreeSet<&MemberId> = others.map(|it| &it.member).collect();
+            let mut partners: Vec<_> = others.into_iter().map(|it| counters.partner(it)).collect();
+            partners.iter_mut().try_for_each(|it| exchange.count_told(&ledger, it))?;
+            let recovery = exchange.recovery.borrow().clone();
+            let recovery = recovery
+                .map_or(Some(Recovery::default()), |it| (it != Recovery::default()).then_some(it));
+            Ok(ExchangeStatus {
+                partners,
+                erasures: counters.erasures(),
+                lost: exchange.losses(),
+                lost_files: None,
+                recovery,
+            })
+        })
+        .await
+    }
+}
+
+impl Exchange {
+    /// Returns the current own records that lack a lost file, if there are any.
+    fn with_lost_files(&self) -> Result<Option<LostRecords>, NodeError> {
+        let (ledger, all) = (Notarized::newest(&self.ledger)?, self.lost_files().clone());
+        let mut found = BTreeSet::new();
+        for (record, _) in all.into_iter().filter(|(_, file)| self.stored_bytes(file).is_none()) {
+            let newest = ledger.version(&self.own(&record))?;
+            if newest.is_some_and(|it| it.commitment == record.commitment && it.withdrawn.is_none())
+            {
+                found.insert(record);
+            }
+        }
+        let listed = found.iter().take(LISTED);
+        let records = listed
+            .map(|it| LostRecord { record_type: it.record_type.name(), id: it.id.to_string() })
+            .collect();
+        Ok((!found.is_empty()).then(|| LostRecords {
+            member: self.member.clone(),
+            count: found.len() as u64,
+            records,
+        }))
+    }
+
+    /// Returns the lost records of each owner that has any.
+    fn losses(&self) -> Vec<LostRecords> {
+        let mut owners: Vec<LostRecords> = Vec::new();
+        self.vault.each_lost(|it| {
+            let record =
+                || LostRecord { record_type: it.record_type.name(), id: it.id.to_string() };
+            match owners.last_mut().filter(|last| last.member == it.owner) {
+                Some(owner) => {
+                    owner.count += 1;
+                    owner.records.extend((owner.records.len() < LISTED).then(record));
+                }
+                None => owners.push(LostRecords {
+                    member: it.owner.clone(),
+                    count: 1,
+                    records: vec![record()],
+                }),
+            }
+        });
+        owners
+    }
+
+    /// How far a partner's nodes have told who reads this member's records there.
+    fn count_told(&self, ledger: &Notarized, partner: &mut Partner) -> Result<(), NodeError> {
+        let mut told_ms = Vec::new();
+        for node in self.nodes_of(&partner.member) {
+            let notarized = ledger.readings((&partner.member, node))?.unwrap_or(0);
+            let teller = self.vault.teller(node).map_err(vault_error)?.unwrap_or_default();
+            partner.untold += teller.untold + notarized.saturating_sub(teller.asked);
+            told_ms.push(teller.told_ms);
+        }
+        partner.told_ms = told_ms.into_iter().min().filter(|it| *it > 0);
+        Ok(())
+    }
+}

@@ -1,0 +1,201 @@
+//! Distributes the files of reference tables that need no agreement: common tables to all nodes, and a member's tables to its
+//! own nodes.
+//!
+//! Any member can publish any digest, so a digest on the ledger does not make a file public. A node serves a file as a common
+//! table only if its own member published the file, or if the node itself received the whole file as a common table.
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_api::NodeError;
+use precinto_exchange::{CHUNK_BYTES, GivenChunk, VaultError};
+use precinto_protocol::{
+    agreements::RecordRef,
+    hash::{Hash, sha256},
+    identity::{MemberId, NodeId},
+    tables::{COMMON, Table, TableVersion},
+};
+use precinto_records::RecordType;
+use tokio::time::{Instant, sleep};
+
+use super::{Exchange, vault_error};
+use crate::node::{messages::PeerRequest, owner, services::ledger_state::Notarized};
+
+/// Size of the largest file that is fetched: the limit of `precinto table publish`.
+const MAX_TABLE_BYTES: u64 = 256 << 20;
+
+/// Interval at which the ledger is checked for publications, and the first pause before a missing file is requested again.
+const POLL_EVERY: Duration = Duration::from_millis(500);
+
+/// Longest pause between two searches for missing files.
+const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+
+impl Exchange {
+    /// Fetches the missing files of common and own tables, for the life of the node.
+    pub(super) async fn follow_tables(self: Arc<Self>) {
+        let (mut known, mut pause, mut last) = (None, POLL_EVERY, Instant::now());
+        loop {
+            let this = self.clone();
+            let list = move || this.followed_tables(&Notarized::newest(&this.ledger)?);
+            let tables = owner::blocking(list).await.ok();
+            if tables != known || last.elapsed() >= pause {
+                pause = if tables == known { LONGEST_PAUSE.min(pause * 2) } else { POLL_EVERY };
+                if let Err(error) = self.fetch_tables(None).await {
+                    tracing::warn!(%error, "failed to fetch the files of reference tables");
+                }
+                (known, last) = (tables, Instant::now());
+            }
+            sleep(POLL_EVERY).await;
+        }
+    }
+
+    fn followed_tables(&self, ledger: &Notarized) -> Result<Vec<Table>, NodeError> {
+        Ok([ledger.tables(COMMON)?, ledger.tables(&self.member)?].concat())
+    }
+
+    /// Returns the common and own versions that are not withdrawn and have a wanted file, each with its publisher.
+    fn publications(
+        &self,
+        is_wanted: impl Fn(&Hash) -> bool,
+    ) -> Result<Vec<(TableVersion, MemberId)>, NodeError> {
+        let (ledger, mut versions) = (Notarized::newest(&self.ledger)?, Vec::new());
+        for table in self.followed_tables(&ledger)? {
+            ledger.each_edition(&table.owner, &table.name, |version| {
+                versions.extend(is_wanted(&version.edition.digest).then_some(version));
+                true
+            })?;
+        }
+        versions.into_iter().map(|it| ledger.publisher(&it).map(|by| (it, by))).collect()
+    }
+
+    /// Returns the size of a file, if the vault has all of it.
+    pub(in crate::node) fn stored_bytes(&self, file: &Hash) -> Option<u64> {
+        self.vault.file(file).ok().flatten().filter(|it| it.complete).map(|it| it.bytes)
+    }
+
+    /// Requests the missing files of common and own tables, or `only` one of them. A file that no node delivers stays missing.
+    pub(in crate::node) async fn fetch_tables(
+        self: &Arc<Self>,
+        only: Option<Hash>,
+    ) -> Result<(), NodeError> {
+        let this = self.clone();
+        let missing = owner::blocking(move || {
+            this.publications(|it| {
+                only.is_none_or(|only| only == *it) && this.stored_bytes(it).is_none()
+            })
+        });
+        for (version, publisher) in missing.await? {
+            let (file, common) = (version.edition.digest, version.owner == COMMON);
+            let mut nodes = self.nodes_of(&publisher);
+            if common {
+                let all = self.nodes.borrow().clone();
+                let others = all.iter().filter(|it| it.member != publisher && it.id != self.node);
+                nodes.extend(others.filter(|it| it.is_active()).map(|it| it.id));
+            }
+            for node in nodes {
+                self.check_spare_room()?;
+                let request = |index| PeerRequest::Table { file, common, index };
+                let Some(content) = self.download(node, MAX_TABLE_BYTES, request).await else {
+                    continue;
+                };
+                let this = self.clone();
+                if owner::blocking(move || this.store_table(&file, common, &content)).await? {
+                    break;
+                }
+                self.metrics.alarms.with_label_values(&["record"]).inc();
+                tracing::error!(node, %file, "a received table does not match its SHA-256 digest");
+            }
+        }
+        Ok(())
+    }
+
+    /// Stores a received file. Returns false, and stores nothing, if the content has another digest.
+    fn store_table(&self, file: &Hash, common: bool, content: &[u8]) -> Result<bool, NodeError> {
+        if sha256(&[content]) != *file {
+            return Ok(false);
+        }
+        if common {
+            self.vault.mark_common(file).map_err(vault_error)?;
+        }
+        for (index, chunk) in (0..).zip(content.chunks(CHUNK_BYTES)) {
+            self.vault.add_chunk(file, content.len() as u64, index, chunk).map_err(vault_error)?;
+        }
+        Ok(true)
+    }
+
+    /// Returns a chunk of a table's file for another node; `None` if the file is missing, or that node may not have it.
+    pub(in crate::node) async fn give_table(
+        self: &Arc<Self>,
+        from: NodeId,
+        (file, common): (Hash, bool),
+        index: u32,
+    ) -> Option<GivenChunk> {
+        let member = self.member_of(from).filter(|it| common || *it == self.member)?;
+        let _turn = self.quotas.turn(&member).await;
+        if !self.is_up_to_date().await {
+            return None;
+        }
+        let this = self.clone();
+        owner::blocking(move || {
+            let bytes = this.stored_bytes(&file)?;
+            if !this.serves_table(&file, common).ok()? {
+                return None;
+            }
+            Some(GivenChunk { bytes, content: this.vault.chunk(&file, index).ok()?? })
+        })
+        .await
+    }
+
+    fn serves_table(&self, file: &Hash, common: bool) -> Result<bool, NodeError> {
+        let mut published = self.publications(|it| it == file)?;
+        published.retain(|(it, _)| (it.owner == COMMON) == common);
+        if !common {
+            // The file of a record is copied, and erased, with that record.
+            return Ok(!published.is_empty() && self.vault.referring(file).next().is_none());
+        }
+        let is_received = self.vault.is_common(file).map_err(vault_error)?;
+        Ok(published.iter().any(|(_, publisher)| is_received || *publisher == self.member)
+            && !self.is_private(file, true)?)
+    }
+
+    /// Whether a file is here only as part of a partner's record, so that the agreements apply to it.
+    pub(in crate::node) fn is_partners_table(&self, file: &Hash) -> Result<bool, NodeError> {
+        let is_description = |it: Result<Hash, VaultError>| {
+            it.and_then(|it| self.vault.get(&it))
+                .is_ok_and(|it| it.is_some_and(|it| it.kind == RecordType::ReferenceTable.name()))
+        };
+        Ok(self.vault.referring(file).any(is_description)
+            && self.is_private(file, true)?
+            && !self.publications(|it| it == file)?.iter().any(|(it, _)| it.owner == self.member))
+    }
+
+    /// Whether a file must not leave this node as a table, because it belongs to a record of another type. A partner's table
+    /// must not leave as a `common` one either, unless this member has the same table, or published the file first.
+    pub(in crate::node) fn is_private(&self, file: &Hash, common: bool) -> Result<bool, NodeError> {
+        if self.vault.is_common(file).map_err(vault_error)? {
+            return Ok(false);
+        }
+        let (record_type, mut descriptions) = (RecordType::ReferenceTable, Vec::new());
+        for commitment in self.vault.referring(file) {
+            match self.vault.get(&commitment.map_err(vault_error)?) {
+                Ok(None) => {}
+                Ok(Some(it)) if it.kind == record_type.name() => {
+                    descriptions.push(RecordRef { owner: it.member, record_type, id: it.id });
+                }
+                Ok(Some(_)) | Err(VaultError::Damaged(_)) => return Ok(true),
+                Err(error) => return Err(vault_error(error)),
+            }
+        }
+        if !common || descriptions.iter().any(|it| it.owner == self.member) {
+            return Ok(false);
+        }
+        let published = self.publications(|it| it == file)?;
+        let first_ms = published.iter().map(|(it, _)| it.published_ms).min().unwrap_or(u64::MAX);
+        let ledger = Notarized::newest(&self.ledger)?;
+        for record in descriptions {
+            if ledger.numbered(&record, 1)?.is_some_and(|(it, _)| it.recorded_ms < first_ms) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,104 @@
+//! Uploads that no record, proposed record or published table names. No withdrawal reaches them, so they expire.
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_api::{NodeError, Upload, codes};
+use precinto_protocol::{aeo::DAY_MS, hash::Hash};
+use tokio::time::sleep;
+
+use super::{Exchange, vault_error};
+use crate::node::{health::clock::wall_clock_ms, owner, services::ledger_state::Notarized};
+
+/// Time for which an upload waits for its record.
+const RETAINED_MS: u64 = 7 * DAY_MS;
+
+/// Interval at which expired uploads are erased.
+const SWEEP_MS: u64 = 60 * 60 * 1000;
+
+/// Interval at which the clock and the recovery are checked.
+const POLL: Duration = Duration::from_secs(2);
+
+/// Uploads that a sweep holds in memory.
+const PAGE: usize = 1000;
+
+impl Exchange {
+    /// Returns up to `limit` unfiled uploads after a digest.
+    pub(in crate::node) fn uploads(
+        &self,
+        after: Option<Hash>,
+        limit: usize,
+    ) -> Result<Vec<Upload>, NodeError> {
+        let (ledger, mut uploads) = (Notarized::newest(&self.ledger)?, Vec::new());
+        let since_ms = self.vault.uploads_expire_since(wall_clock_ms()).map_err(vault_error)?;
+        for file in self.vault.unnamed_files(after) {
+            let sha256 = file.map_err(vault_error)?;
+            if !ledger.is_published(&sha256)?
+                && let Some(state) = self.vault.file(&sha256).map_err(vault_error)?
+            {
+                let uploaded_ms = self.vault.uploaded_ms(&sha256);
+                let expires_ms = uploaded_ms.max(since_ms) + RETAINED_MS;
+                uploads.push(Upload {
+                    sha256,
+                    bytes: state.bytes,
+                    complete: state.complete,
+                    uploaded_ms,
+                    expires_ms,
+                });
+            }
+            if uploads.len() == limit {
+                break;
+            }
+        }
+        Ok(uploads)
+    }
+
+    /// Erases an unfiled upload.
+    pub(in crate::node) fn remove_upload(&self, file: &Hash) -> Result<(), NodeError> {
+        if Notarized::newest(&self.ledger)?.is_published(file)?
+            || !self.vault.remove_unnamed(file).map_err(vault_error)?
+        {
+            let hint = "`precinto record uploads` lists the unfiled uploads. The file of a record is erased with that record.";
+            let error = NodeError::new(
+                codes::UNKNOWN_FILE,
+                format!("this node has no unfiled upload {file}"),
+            );
+            return Err(NodeError { hint: Some(hint.into()), ..error });
+        }
+        tracing::info!("erased an upload that no record names");
+        Ok(())
+    }
+
+    /// Erases expired uploads, for the life of the node.
+    pub(in crate::node) async fn expire_uploads(self: Arc<Self>) {
+        let mut swept_ms = 0;
+        loop {
+            sleep(POLL).await;
+            // A record that is still returning, or a table that this ledger lacks, may name the file.
+            let has_all = self.recovery.borrow().as_ref().is_some_and(|it| it.missing == 0);
+            if has_all && wall_clock_ms().abs_diff(swept_ms) > SWEEP_MS && self.hears_leader().await
+            {
+                swept_ms = wall_clock_ms();
+                let this = self.clone();
+                if let Err(error) = owner::blocking(move || this.sweep()).await {
+                    tracing::error!(%error, "failed to erase expired uploads");
+                }
+            }
+        }
+    }
+
+    fn sweep(&self) -> Result<(), NodeError> {
+        let mut after = None;
+        loop {
+            let page = self.uploads(after, PAGE)?;
+            let Some(last) = page.last() else { return Ok(()) };
+            after = Some(last.sha256);
+            for upload in page.iter().filter(|it| it.expires_ms <= wall_clock_ms()) {
+                match self.remove_upload(&upload.sha256) {
+                    // The file was filed meanwhile.
+                    Err(error) if error.code == codes::UNKNOWN_FILE => {}
+                    removed => removed?,
+                }
+            }
+        }
+    }
+}

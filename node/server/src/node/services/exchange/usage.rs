@@ -1,0 +1,225 @@
+//! Purpose limitation: which records the node's member may use now, and with which fields.
+
+use std::{borrow::Cow, collections::BTreeMap};
+
+use precinto_api::{Coverage, CoveredRecords, NodeError};
+use precinto_exchange::{Entry, Vault, VaultError};
+use precinto_protocol::{
+    agreements::{Grant, Purpose},
+    hash::Hash,
+    records::Version,
+};
+use precinto_records::{Facts, Record, RecordType};
+use serde_json::Value;
+
+use super::{Agreed, Exchange, terms_of, vault_error};
+use crate::node::{health::clock::wall_clock_ms, port::internal};
+
+/// Commitments of one source that are looked up together: 1 MiB.
+const COUNTED_AT_ONCE: usize = 32_768;
+
+/// The ground on which a record may be used: ownership (`None`), or an agreement in force.
+#[derive(Clone, Copy)]
+pub(in crate::node) struct Basis<'a>(Option<Grant<'a>>);
+
+impl<'a> Basis<'a> {
+    /// Selects the agreement that withholds least. For a purpose, one that shares clean results too goes first.
+    pub(super) fn among(grants: &[Grant<'a>], purpose: Option<Purpose>) -> Option<Basis<'a>> {
+        let serves = |it: &&Grant<'a>| {
+            purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
+        };
+        let bases = grants.iter().filter(serves).map(|grant| Basis(Some(*grant)));
+        bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
+    }
+
+    /// Returns the id of the agreement; `None` for an own record.
+    pub(in crate::node) fn agreement(self) -> Option<String> {
+        self.0.map(|grant| grant.agreement.id.clone())
+    }
+
+    /// Whether the agreement shares only records with an irregularity.
+    pub(in crate::node) fn findings_only(self) -> bool {
+        self.0.is_some_and(|grant| !grant.share.categories.is_empty())
+    }
+
+    /// Returns the fields that the agreement withholds.
+    pub(in crate::node) fn withheld(self) -> &'a [String] {
+        self.0.map_or(&[], |grant| &grant.share.withheld)
+    }
+
+    /// Returns the end of the agreement's retention period for a version.
+    pub(in crate::node) fn keep_until_ms(self, version: &Version<Facts>) -> Option<u64> {
+        Some(version.recorded_ms + self.0?.agreement.terms.kept_ms()?)
+    }
+
+    /// Returns a copy's document without the withheld fields. The copy lacks the fields `lacking` already.
+    pub(in crate::node) fn visible<'d>(
+        self,
+        document: &'d Value,
+        lacking: &[String],
+    ) -> Cow<'d, Value> {
+        let mut document = Cow::Borrowed(document);
+        for pattern in self.withheld().iter().filter(|it| !lacking.contains(it)) {
+            remove(document.to_mut(), &pattern.split('/').skip(1).collect::<Vec<_>>());
+        }
+        document
+    }
+
+    /// Removes the withheld fields from a copy that came under a wider agreement, with their files and search terms.
+    pub(in crate::node) fn restrict(self, entry: &mut Entry) -> Result<(), NodeError> {
+        let more = self.withheld().iter().filter(|it| !entry.withheld.contains(it));
+        let more: Vec<String> = more.cloned().collect();
+        if !more.is_empty() {
+            let document = serde_json::from_str(&entry.text);
+            let document: Value = document.map_err(|error| internal(&error.into()))?;
+            entry.text = self.visible(&document, &entry.withheld).to_string();
+            entry.withheld.extend(more);
+            let record = Record::stored(entry.schema, &entry.text);
+            (entry.files, entry.time_ms) =
+                record.map(|it| (it.files(), it.time_ms())).unwrap_or_default();
+            entry.terms = terms_of(entry).into_sorted();
+        }
+        Ok(())
+    }
+}
+
+/// Removes the places that a path names; `*` stands for every field or entry.
+fn remove(value: &mut Value, path: &[&str]) {
+    let Some((name, rest)) = path.split_first() else { return *value = Value::Null };
+    let matches = |key: &str| *name == "*" || *name == key;
+    match value {
+        Value::Object(fields) if rest.is_empty() => fields.retain(|key, _| !matches(key)),
+        Value::Object(fields) => {
+            fields.iter_mut().filter(|(key, _)| matches(key)).for_each(|(_, it)| remove(it, rest));
+        }
+        Value::Array(entries) => {
+            let named = entries.iter_mut().enumerate().filter(|(at, _)| matches(&at.to_string()));
+            named.for_each(|(_, it)| remove(it, rest));
+        }
+        _ => {}
+    }
+}
+
+/// Applies the rules of [`Exchange::readable`] to the result of a read from the vault.
+pub(in crate::node) fn usable_entry(
+    read: Result<Option<Entry>, VaultError>,
+) -> Result<Option<Entry>, NodeError> {
+    match read {
+        Err(error @ VaultError::Damaged(_)) => {
+            tracing::error!(%error, "failed to read a record; treating it as missing");
+            Ok(None)
+        }
+        Err(error) => Err(vault_error(error)),
+        Ok(entry) => Ok(entry.filter(|it| !it.is_over(wall_clock_ms()))),
+    }
+}
+
+/// Counts how many records the vault holds and lacks, in batches.
+#[derive(Default)]
+struct Presence {
+    uncounted: Vec<Hash>,
+    held: u64,
+    missing: u64,
+}
+
+impl Presence {
+    fn count(&mut self, vault: &Vault) -> Result<(), NodeError> {
+        let total = self.uncounted.len();
+        let held = vault.count_held(std::mem::take(&mut self.uncounted)).map_err(vault_error)?;
+        self.held += held as u64;
+        self.missing += (total - held) as u64;
+        Ok(())
+    }
+}
+
+impl Exchange {
+    /// Returns the basis for using a version now, for one purpose or for any; `None` if there is none.
+    pub(in crate::node) fn basis<'a>(
+        &self,
+        agreed: &'a Agreed,
+        (record_type, version): (RecordType, &Version<Facts>),
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        if version.member == self.member {
+            return Ok(Some(Basis(None)));
+        }
+        let grants =
+            agreed.ledger.grants(&agreed.agreements, &self.member, record_type, version)?;
+        Ok(Basis::among(&grants, purpose))
+    }
+
+    /// Returns what the vault has under a commitment. A damaged entry counts as missing, so that it
+    /// does not fail a whole search; so does an entry whose retention period is over.
+    pub(in crate::node) fn readable(&self, commitment: &Hash) -> Result<Option<Entry>, NodeError> {
+        usable_entry(self.vault.get(commitment))
+    }
+
+    /// Returns the readable copy of a version, unless the copy belongs to another member: any member can notarize the
+    /// commitment of another member's record.
+    pub(in crate::node) fn copy_of(
+        &self,
+        version: &Version<Facts>,
+    ) -> Result<Option<Entry>, NodeError> {
+        Ok(self.readable(&version.commitment)?.filter(|it| it.member == version.member))
+    }
+
+    /// Counts the usable records of a type, and those among them that are not here yet.
+    pub(in crate::node) fn coverage(
+        &self,
+        record_type: RecordType,
+        purpose: Option<Purpose>,
+    ) -> Result<Coverage, NodeError> {
+        let agreed = Agreed::newest(&self.ledger, &self.member)?;
+        // By owner and agreement; `None` stands for the records that nothing covers.
+        let mut groups: BTreeMap<Option<(String, Option<String>)>, Presence> = BTreeMap::new();
+        let mut coverage = Coverage::default();
+        agreed.ledger.each_after(record_type, None, None, |version| {
+            if version.withdrawn.is_some() {
+                return Ok(true);
+            }
+            let basis = self.basis(&agreed, (record_type, &version), purpose)?;
+            if basis.is_some() && self.is_lost(record_type, &version) {
+                *coverage.lost.entry(version.member).or_default() += 1;
+                return Ok(true);
+            }
+            let source = basis.map(|it| (version.member.clone(), it.agreement()));
+            let group = groups.entry(source).or_default();
+            group.uncounted.push(version.commitment);
+            if group.uncounted.len() == COUNTED_AT_ONCE {
+                group.count(&self.vault)?;
+            }
+            Ok(true)
+        })?;
+        for (source, mut group) in groups {
+            group.count(&self.vault)?;
+            let Presence { held, missing, .. } = group;
+            match source {
+                Some((member, agreement)) => {
+                    coverage.sources.push(CoveredRecords { member, agreement, held, missing });
+                }
+                None => coverage.not_covered = held,
+            }
+        }
+        Ok(coverage)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn withheld_places_are_removed_at_any_depth() {
+        let mut document = json!({
+            "author": {"remarks": "x"}, "result": "A1", "via": ["PA", "CO"],
+            "lines": [{"hs": "08", "value": {"amount": "1"}}, {"hs": "09"}],
+        });
+        for path in [&["author"][..], &["lines", "*", "value"], &["via", "*"], &["absent", "x"]] {
+            remove(&mut document, path);
+        }
+        let lines = json!([{"hs": "08"}, {"hs": "09"}]);
+        assert_eq!(document, json!({"result": "A1", "via": [null, null], "lines": lines}));
+    }
+}

@@ -1,0 +1,363 @@
+//! Keeps an in-memory value current with the ledger and the vault.
+//!
+//! A record is reconsidered when the ledger has a new version of it, when its document arrives, when its authorization changes, and
+//! at a time that the [`Tracker`] chooses. All records are reconsidered when an agreement changes, and
+//! at midnight UTC, when agreements begin and end. The work is done in short steps, so that a node can
+//! stop while it reads a large vault.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use precinto_api::NodeError;
+use precinto_protocol::{
+    aeo::{DAY_MS, Date},
+    agreements::RecordRef,
+    records::Version,
+};
+use precinto_records::{Facts, RecordType};
+use precinto_storage::{LedgerView, Position};
+use tokio::{
+    sync::{
+        OwnedRwLockReadGuard, RwLock,
+        broadcast::{self, error::TryRecvError},
+        watch,
+    },
+    time::timeout,
+};
+
+use super::{
+    cursor::RecordKey,
+    exchange::{Agreed, DetailsIndex, Exchange, vault_error},
+};
+use crate::node::{health::clock::wall_clock_ms, owner, port::internal};
+
+/// Records of each kind of work in one step.
+const STEP: usize = 2000;
+
+/// Time ahead beyond which a record is not scheduled, in milliseconds: a daily pass sees the record before then.
+const HORIZON_MS: u64 = 2 * DAY_MS;
+
+/// Longest wait of a request for a current value, before it uses an incomplete one.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// A value that is computed incrementally from the newest versions of records.
+pub(in crate::node) trait Tracker: Default + Send + Sync + 'static {
+    /// Name of the index in reports of its progress.
+    const NAME: &str;
+
+    /// Types of the records.
+    const TYPES: &[RecordType];
+
+    /// Whether a record is also reconsidered when the node delivers or erases it.
+    const FOLLOWS_DELIVERIES: bool;
+
+    /// Updates the value for the newest versions of distinct records.
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        records: (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError>;
+}
+
+/// Occasions to reconsider records, each with the index of its record.
+pub(in crate::node) type Schedule = Vec<(usize, Again)>;
+
+/// The next occasion to reconsider a record that does not change.
+pub(in crate::node) enum Again {
+    /// Unix time in milliseconds.
+    At(u64),
+    /// The next delivery to this node. Records from another node of the same member have no arrival number.
+    OnDelivery,
+}
+
+/// A value that follows the ledger and the vault, shared between requests.
+pub(in crate::node) struct Live<T> {
+    exchange: Arc<Exchange>,
+    follower: Arc<RwLock<Follower<T>>>,
+}
+
+/// Read access to a value, which does not change meanwhile.
+pub(in crate::node) type Snapshot<T> = OwnedRwLockReadGuard<Follower<T>, T>;
+
+impl<T: Tracker> Live<T> {
+    pub(in crate::node) fn new(exchange: Arc<Exchange>) -> Live<T> {
+        Live { follower: Arc::new(RwLock::new(Follower::new(&exchange))), exchange }
+    }
+
+    /// Whether the value has been requested since the node started.
+    pub(in crate::node) async fn is_in_use(&self) -> bool {
+        self.follower.read().await.day.is_some()
+    }
+
+    /// Returns the value after a short wait at most, and whether it is current.
+    pub(in crate::node) async fn latest(&self) -> Result<(Snapshot<T>, bool), NodeError> {
+        match timeout(PATIENCE, self.current()).await {
+            Ok(current) => Ok((current?, true)),
+            Err(_) => Ok((Follower::snapshot(self.follower.clone().read_owned().await), false)),
+        }
+    }
+
+    /// Changes the value for a reason other than a record. `change` may block, and returns whether all records must be
+    /// reconsidered.
+    pub(in crate::node) async fn change(
+        &self,
+        change: impl FnOnce(&mut T) -> bool + Send + 'static,
+    ) {
+        let mut follower = self.follower.clone().write_owned().await;
+        owner::blocking(move || {
+            if change(&mut follower.tracker) {
+                follower.pass = Some(Pass::default());
+            }
+        })
+        .await;
+    }
+
+    /// Returns the value once it reflects everything that the node knew when this was called.
+    pub(in crate::node) async fn current(&self) -> Result<Snapshot<T>, NodeError> {
+        let follower = self.follower.clone().read_owned().await;
+        if follower.is_current(&self.exchange) {
+            return Ok(Follower::snapshot(follower));
+        }
+        drop(follower);
+        loop {
+            let (mut follower, exchange) =
+                (self.follower.clone().write_owned().await, self.exchange.clone());
+            let (is_done, follower) =
+                owner::blocking(move || (follower.step(&exchange), follower)).await;
+            if is_done? {
+                return Ok(Follower::snapshot(follower.downgrade()));
+            }
+        }
+    }
+}
+
+/// The position of a pass over all records.
+#[derive(Clone, Default)]
+struct Pass {
+    /// Index into [`Tracker::TYPES`].
+    record_type: usize,
+    /// The last record of that type that the pass has seen.
+    after: Option<RecordKey>,
+    /// Number of records of all types that the pass has seen.
+    seen: u64,
+}
+
+/// A value, and the position up to which it has followed the ledger and the vault.
+pub(in crate::node) struct Follower<T> {
+    tracker: T,
+    /// Records to reconsider at a time; 0 is now.
+    due: BTreeSet<(u64, RecordRef)>,
+    /// Records to reconsider [`Again::OnDelivery`].
+    awaited: BTreeSet<RecordRef>,
+    details: DetailsIndex,
+    /// Signals every delivery to this node.
+    deliveries: watch::Receiver<u64>,
+    /// See [`Exchange::touched`].
+    touched: Option<broadcast::Receiver<Vec<RecordRef>>>,
+    pass: Option<Pass>,
+    /// The UTC day on which the last pass began; `None` before the first.
+    day: Option<Date>,
+    next_event: Position,
+    next_arrival: u64,
+}
+
+impl<T: Tracker> Follower<T> {
+    fn new(exchange: &Exchange) -> Follower<T> {
+        Follower {
+            tracker: T::default(),
+            due: BTreeSet::new(),
+            awaited: BTreeSet::new(),
+            details: DetailsIndex::default(),
+            deliveries: exchange.arrived.subscribe(),
+            touched: T::FOLLOWS_DELIVERIES.then(|| exchange.touched.subscribe()),
+            pass: None,
+            day: None,
+            next_event: Position { height: 0, index: 0 },
+            next_arrival: 0,
+        }
+    }
+
+    fn snapshot(follower: OwnedRwLockReadGuard<Self>) -> Snapshot<T> {
+        OwnedRwLockReadGuard::map(follower, |it| &it.tracker)
+    }
+
+    fn is_current(&self, exchange: &Exchange) -> bool {
+        let now_ms = wall_clock_ms();
+        self.day == Some(Date::of_ms(now_ms))
+            && !self.has_work(now_ms)
+            // Not the announced height: a client can learn of a commit before it is announced.
+            && end_of(&exchange.ledger.view()).is_ok_and(|end| self.next_event >= end)
+            && self.next_arrival > exchange.vault.newest_arrival()
+            && self.deliveries.has_changed().is_ok_and(|changed| !changed)
+            && self.touched.as_ref().is_none_or(broadcast::Receiver::is_empty)
+    }
+
+    fn has_work(&self, now_ms: u64) -> bool {
+        self.pass.is_some() || self.due.first().is_some_and(|(due_ms, _)| *due_ms <= now_ms)
+    }
+
+    /// Does a bounded part of the outstanding work. Returns whether the value is current.
+    fn step(&mut self, exchange: &Exchange) -> Result<bool, NodeError> {
+        // The vault first: the ledger that is read afterwards has each of these versions.
+        let has_all_arrivals = self.follow_arrivals(exchange)?;
+        self.follow_touched();
+        let now_ms = wall_clock_ms();
+        let agreed = Agreed::newest(&exchange.ledger, &exchange.member)?;
+        let has_all_events = self.follow_events(exchange, &agreed)?;
+        if self.day.replace(Date::of_ms(now_ms)) != Some(Date::of_ms(now_ms)) {
+            self.pass = Some(Pass::default());
+        }
+        self.report_progress(exchange, &agreed)?;
+        let due = self.due.iter().take_while(|(due_ms, _)| *due_ms <= now_ms).take(STEP);
+        let due: Vec<_> = due.cloned().collect();
+        let mut versions: BTreeMap<RecordType, Vec<_>> = BTreeMap::new();
+        for record in due.iter().map(|(_, record)| record).collect::<BTreeSet<_>>() {
+            versions.entry(record.record_type).or_default().extend(agreed.version(record)?);
+        }
+        for (record_type, versions) in versions {
+            self.reconsider(exchange, &agreed, record_type, &versions)?;
+        }
+        for done in &due {
+            self.due.remove(done);
+        }
+        self.continue_pass(exchange, &agreed)?;
+        self.report_progress(exchange, &agreed)?;
+        Ok(has_all_arrivals && has_all_events && !self.has_work(now_ms))
+    }
+
+    fn continue_pass(&mut self, exchange: &Exchange, agreed: &Agreed) -> Result<(), NodeError> {
+        let mut room = STEP;
+        while let Some(pass) = self.pass.clone().filter(|_| room > 0) {
+            let (record_type, mut versions) = (T::TYPES[pass.record_type], Vec::new());
+            agreed.ledger.each_after(record_type, None, pass.after.as_ref(), |version| {
+                versions.push(version);
+                Ok(versions.len() < room)
+            })?;
+            self.reconsider(exchange, agreed, record_type, &versions)?;
+            room -= versions.len();
+            let after = versions.last().filter(|_| room == 0).map(RecordKey::of);
+            let (next, seen) = (
+                pass.record_type + usize::from(after.is_none()),
+                pass.seen + versions.len() as u64,
+            );
+            self.pass = (next < T::TYPES.len()).then_some(Pass { record_type: next, after, seen });
+        }
+        Ok(())
+    }
+
+    fn report_progress(&self, exchange: &Exchange, agreed: &Agreed) -> Result<(), NodeError> {
+        let mut total = 0;
+        for record_type in T::TYPES.iter().filter(|_| self.pass.is_some()) {
+            let prefix = agreed.ledger.records_prefix(*record_type)?;
+            total += prefix.map_or(0, |it| exchange.count_keys(&it));
+        }
+        exchange.loading.set(T::NAME, self.pass.as_ref().map(|it| (it.seen, total)));
+        Ok(())
+    }
+
+    fn mark(&mut self, records: impl IntoIterator<Item = RecordRef>) {
+        let tracked = records.into_iter().filter(|it| T::TYPES.contains(&it.record_type));
+        self.due.extend(tracked.map(|record| (0, record)));
+    }
+
+    /// Marks the records that arrived. Returns whether there are no further arrivals.
+    fn follow_arrivals(&mut self, exchange: &Exchange) -> Result<bool, NodeError> {
+        if self.deliveries.borrow_and_update().has_changed() {
+            let awaited = std::mem::take(&mut self.awaited);
+            self.mark(awaited);
+        }
+        if self.day.is_none() {
+            // The first pass reads everything that has arrived so far.
+            self.next_arrival = exchange.vault.newest_arrival() + 1;
+        }
+        let arrivals = exchange.vault.arrivals(self.next_arrival, STEP).map_err(vault_error)?;
+        let is_last = arrivals.len() < STEP;
+        self.next_arrival = arrivals.last().map_or(self.next_arrival, |it| it.number + 1);
+        self.mark(arrivals.into_iter().map(|it| RecordRef {
+            owner: it.owner,
+            record_type: it.record.record_type,
+            id: it.record.id,
+        }));
+        Ok(is_last)
+    }
+
+    /// Marks the records that were delivered or erased. Starts a pass if notices were dropped.
+    fn follow_touched(&mut self) {
+        for _ in 0..self.touched.as_ref().map_or(0, broadcast::Receiver::len) {
+            match self.touched.as_mut().map(broadcast::Receiver::try_recv) {
+                Some(Ok(records)) => self.mark(records),
+                Some(Err(TryRecvError::Lagged(_))) => self.pass = Some(Pass::default()),
+                _ => break,
+            }
+        }
+    }
+
+    /// Marks the records that changed on the ledger. Returns whether there are no further events.
+    fn follow_events(&mut self, exchange: &Exchange, agreed: &Agreed) -> Result<bool, NodeError> {
+        let view = agreed.ledger.view();
+        let end = end_of(view)?;
+        if self.next_event >= end {
+            return Ok(true);
+        }
+        // A snapshot leaves a gap. Its own block has a summary but no events, so the summary before the block decides.
+        let block = view
+            .summary(self.next_event.height.saturating_sub(1))
+            .map_err(|error| internal(&error.into()))?;
+        if self.day.is_none() || block.is_none() {
+            (self.pass, self.next_event) = (Some(Pass::default()), end);
+        }
+        let Some(news) = exchange.events.read(view, self.next_event, &self.details)? else {
+            self.next_event = end;
+            return Ok(true);
+        };
+        self.next_event = Position { height: news.last.height, index: news.last.index + 1 };
+        self.mark(news.details);
+        if news.agreements_changed {
+            self.pass = Some(Pass::default());
+        }
+        let versions = news.versions.iter();
+        let versions =
+            versions.filter(|it| !T::FOLLOWS_DELIVERIES || agreed.affects_deliveries(it));
+        self.mark(versions.map(|(of, version)| RecordKey::of(version).with(*of)));
+        self.mark(news.destroyed.into_iter().filter(|_| T::FOLLOWS_DELIVERIES));
+        if news.has_more {
+            return Ok(false);
+        }
+        self.next_event = end;
+        Ok(true)
+    }
+
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        record_type: RecordType,
+        versions: &[Version<Facts>],
+    ) -> Result<(), NodeError> {
+        let mut schedule = Schedule::new();
+        for (at, version) in versions.iter().enumerate() {
+            schedule.extend(self.details.watch(agreed, version)?.map(|it| (at, Again::At(it))));
+        }
+        schedule.extend(self.tracker.reconsider(exchange, agreed, (record_type, versions))?);
+        let horizon_ms = wall_clock_ms() + HORIZON_MS;
+        for (at, again) in schedule {
+            let record = || RecordKey::of(&versions[at]).with(record_type);
+            match again {
+                Again::At(time_ms) if time_ms > horizon_ms => {}
+                Again::At(time_ms) => self.due.extend([(time_ms, record())]),
+                Again::OnDelivery => self.awaited.extend([record()]),
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the position after the last event of a ledger.
+fn end_of(view: &LedgerView) -> Result<Position, NodeError> {
+    let head = view.head().map_err(|error| internal(&error.into()))?;
+    Ok(Position { height: head.map_or(0, |head| head.block.height) + 1, index: 0 })
+}

@@ -1,0 +1,521 @@
+//! What the ledger has of records and agreements, all in one state.
+
+mod grants;
+
+pub(in crate::node) use grants::{is_for_recognition, is_limited_by_authorization};
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, OnceLock, PoisonError},
+};
+
+use minicbor::{Decode, Encode};
+use precinto_api::NodeError;
+use precinto_core::{LedgerCell, StatePort};
+use precinto_execution::{Registry, StateView};
+use precinto_protocol::{
+    aeo::{self, AUTHORIZATION, Authorization, NUMBER},
+    agreements::{
+        self, AGREEMENT, Agreement, DESTROYED, Destruction, READING, Reading, RecordRef,
+        reading::PERIOD_MS,
+    },
+    cbor,
+    governance::{Change, ProposalStatus, Subject},
+    hash::Hash,
+    identity::{MemberId, NodeId},
+    outcome::code,
+    records::{HISTORY, RECORD, RecordId, Version, model},
+    registry::parameter,
+    state::{RecordLogEntry, StateKey},
+    tables::{self, Table, TableVersion},
+    transaction::TransactionId,
+};
+use precinto_records::{Facts, RecordType, contract, decode_version};
+use precinto_storage::LedgerView;
+
+use super::cursor::{RecordKey, bad_cursor};
+use crate::node::port::internal;
+
+/// Entries of one read of the state.
+const PAGE: usize = 1000;
+
+/// A version on the ledger, and the transaction that put it there.
+pub(in crate::node) type Standing = (Version<Facts>, TransactionId);
+
+/// See the module.
+pub(in crate::node) struct Notarized {
+    state: StatePort,
+    /// Ids of the contracts that were looked up in this state, by name.
+    contracts: Mutex<BTreeMap<&'static str, Option<u32>>>,
+    /// All mutual recognition arrangements, once they were needed.
+    arrangements: OnceLock<Vec<aeo::Mra>>,
+    /// The authorization that was found last. One decision on an operator's details needs it up to three times.
+    last_authorization: Mutex<Option<Authorization>>,
+}
+
+impl Notarized {
+    /// As of the newest state.
+    pub(in crate::node) fn newest(ledger: &LedgerCell) -> Result<Notarized, NodeError> {
+        Notarized::of(ledger.view())
+    }
+
+    /// As of the state of a view.
+    pub(in crate::node) fn of(view: LedgerView) -> Result<Notarized, NodeError> {
+        Ok(Notarized {
+            state: StatePort(view),
+            contracts: Mutex::default(),
+            arrangements: OnceLock::new(),
+            last_authorization: Mutex::default(),
+        })
+    }
+
+    /// All that the ledger has in this state.
+    pub(in crate::node) fn view(&self) -> &LedgerView {
+        &self.state.0
+    }
+
+    /// The newest version of a record.
+    pub(in crate::node) fn version(
+        &self,
+        it: &RecordRef,
+    ) -> Result<Option<Version<Facts>>, NodeError> {
+        let Some(key) = self.about(RECORD, it)? else { return Ok(None) };
+        let version = |bytes: Vec<u8>| read(decode_version(it.record_type, &bytes));
+        read(self.state.get(&key))?.map(version).transpose()
+    }
+
+    /// The same, with the transaction that put it there.
+    pub(in crate::node) fn record(&self, it: &RecordRef) -> Result<Option<Standing>, NodeError> {
+        let Some(key) = self.about(HISTORY, it)? else { return Ok(None) };
+        let Some(log) = read(self.state.record_log(&key))? else { return Ok(None) };
+        self.entry(it.record_type, &key, log.size() - 1)
+    }
+
+    /// The version of a record with this number.
+    pub(in crate::node) fn numbered(
+        &self,
+        it: &RecordRef,
+        number: u32,
+    ) -> Result<Option<Standing>, NodeError> {
+        let Some(key) = self.about(HISTORY, it)? else { return Ok(None) };
+        let size = read(self.state.record_log(&key))?.map_or(0, |log| log.size());
+        match u64::from(number) {
+            number @ 1.. if number <= size => self.entry(it.record_type, &key, number - 1),
+            _ => Ok(None),
+        }
+    }
+
+    /// Hands the newest versions of all of a member's records of a type to `see`. None, if the network does not have
+    /// their contract.
+    pub(in crate::node) fn each(
+        &self,
+        record_type: RecordType,
+        member: &str,
+        mut see: impl FnMut(Version<Facts>) -> Result<(), NodeError>,
+    ) -> Result<(), NodeError> {
+        self.each_after(record_type, Some(member), None, |version| see(version).map(|()| true))
+    }
+
+    /// Passes the newest versions of one member's or of all members' records to `see`, in the order of
+    /// owner and id, after a position and until `see` returns false.
+    pub(in crate::node) fn each_after(
+        &self,
+        record_type: RecordType,
+        member: Option<&str>,
+        after: Option<&RecordKey>,
+        mut see: impl FnMut(Version<Facts>) -> Result<bool, NodeError>,
+    ) -> Result<(), NodeError> {
+        let Some(contract) = self.contract_id(contract_of(record_type))? else { return Ok(()) };
+        let prefix: Vec<&[u8]> = [RECORD].into_iter().chain(member.map(str::as_bytes)).collect();
+        let Some(prefix) = try_key(contract, &prefix) else { return Ok(()) };
+        let after = after.map(|it| key(contract, &[RECORD, it.owner.as_bytes(), &it.id.0]));
+        if after.as_ref().is_some_and(|after| !prefix.is_prefix_of(after)) {
+            return Err(bad_cursor());
+        }
+        self.walk_after(&prefix, after, |bytes| see(read(decode_version(record_type, bytes))?))
+    }
+
+    /// Returns the prefix of the keys that have the newest versions of a type; `None` if the network lacks its contract.
+    pub(in crate::node) fn records_prefix(
+        &self,
+        of: RecordType,
+    ) -> Result<Option<StateKey>, NodeError> {
+        Ok(self.contract_id(contract_of(of))?.map(|contract| key(contract, &[RECORD])))
+    }
+
+    /// Returns the id of a member's active model.
+    ///
+    /// # Errors
+    /// `unknown-contract` if the network has no model registry.
+    pub(in crate::node) fn active_model(
+        &self,
+        member: &str,
+    ) -> Result<Option<RecordId>, NodeError> {
+        self.value(&key(self.contract(model::CONTRACT)?, &[model::ACTIVE, member.as_bytes()]))
+    }
+
+    /// Returns an owner's tables; none if the network does not have the contract of tables.
+    pub(in crate::node) fn tables(&self, owner: &str) -> Result<Vec<Table>, NodeError> {
+        let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(Vec::new()) };
+        self.all(&key(contract, &[tables::TABLE, owner.as_bytes()]))
+    }
+
+    /// Whether any member ever published a table with this digest.
+    pub(in crate::node) fn is_published(&self, file: &Hash) -> Result<bool, NodeError> {
+        let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(false) };
+        Ok(!read(self.state.scan(&key(contract, &[tables::DIGEST, file.as_bytes()]), None, 1))?
+            .is_empty())
+    }
+
+    /// Returns the member that published a version of a table.
+    pub(in crate::node) fn publisher(&self, version: &TableVersion) -> Result<MemberId, NodeError> {
+        let (owner, name) = (version.owner.as_bytes(), version.name.as_bytes());
+        let log = key(self.contract(tables::CONTRACT)?, &[tables::HISTORY, owner, name]);
+        let bytes = read(self.state.record_log_entry(&log, version.number))?.unwrap_or_default();
+        Ok(read(cbor::decode::<RecordLogEntry>(&bytes))?.member)
+    }
+
+    /// Hands the versions of a table that were not withdrawn to `see`, the latest first day first, until it says that it has
+    /// seen enough. None, if the network does not have the contract of tables.
+    pub(in crate::node) fn each_edition(
+        &self,
+        owner: &str,
+        name: &str,
+        mut see: impl FnMut(TableVersion) -> bool,
+    ) -> Result<(), NodeError> {
+        let Some(contract) = self.contract_id(tables::CONTRACT)? else { return Ok(()) };
+        let prefix = key(contract, &[tables::VERSION, owner.as_bytes(), name.as_bytes()]);
+        self.walk(&prefix, |bytes| {
+            let version: TableVersion = read(cbor::decode(bytes))?;
+            Ok(version.withdrawn.is_some() || see(version))
+        })
+    }
+
+    /// How many periods a member's node has notarized of its reading. `None`, if the network does not have the contract for
+    /// it.
+    pub(in crate::node) fn readings(&self, node: (&str, NodeId)) -> Result<Option<u64>, NodeError> {
+        let Some(key) = self.reading_key(node)? else { return Ok(None) };
+        Ok(Some(read(self.state.record_log(&key))?.map_or(0, |log| log.size())))
+    }
+
+    /// One of them, by its number from 0, with what the ledger says of it.
+    pub(in crate::node) fn reading(
+        &self,
+        node: (&str, NodeId),
+        number: u64,
+    ) -> Result<Option<(Reading, RecordLogEntry)>, NodeError> {
+        let Some(key) = self.reading_key(node)? else { return Ok(None) };
+        let entry = read(self.state.record_log_entry(&key, number))?;
+        let reading = |bytes: Vec<u8>| {
+            let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
+            Ok((read(cbor::decode(&entry.payload))?, entry))
+        };
+        entry.map(reading).transpose()
+    }
+
+    fn reading_key(&self, (member, node): (&str, NodeId)) -> Result<Option<StateKey>, NodeError> {
+        let contract = self.contract_id(agreements::CONTRACT)?;
+        Ok(contract.map(|it| key(it, &[READING, member.as_bytes(), &node.to_be_bytes()])))
+    }
+
+    /// After how long nodes notarize what was read there, in milliseconds.
+    pub(in crate::node) fn reading_period_ms(&self) -> Result<u64, NodeError> {
+        let period_ms = Registry::new(&self.state).parameter(parameter::READING_PERIOD_MS);
+        Ok(read(period_ms)?.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
+    }
+
+    /// Whether a reporting period ends at `until_ms`, under the current length or under one that a proposal has replaced since.
+    pub(in crate::node) fn ends_reading_period(&self, until_ms: u64) -> Result<bool, NodeError> {
+        if until_ms.is_multiple_of(self.reading_period_ms()?) {
+            return Ok(true);
+        }
+        let registry = Registry::new(&self.state);
+        let fitted = |change: &Change| {
+            let before = change.before.as_ref().and_then(|it| it.parse::<u64>().ok());
+            change.subject == Subject::Parameter
+                && change.name == parameter::READING_PERIOD_MS
+                && until_ms.is_multiple_of(before.filter(|it| *it > 0).unwrap_or(PERIOD_MS))
+        };
+        for id in (1..=read(registry.proposal_count())?).rev() {
+            if read(registry.proposal(id))?.is_some_and(|it| {
+                it.status == ProposalStatus::Enacted
+                    && it.closed_ms >= Some(until_ms)
+                    && it.changes.iter().any(fitted)
+            }) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Ledger time, milliseconds since 1970.
+    pub(in crate::node) fn time_ms(&self) -> Result<u64, NodeError> {
+        Ok(read(self.view().head())?.map_or(0, |head| head.block.time_ms))
+    }
+
+    /// The agreements that a member has signed: no others give it anything, or take anything from it, however many somebody
+    /// proposes. None, if the network does not have their contract. A removed member has left them at its removal.
+    pub(in crate::node) fn agreements(&self, member: &str) -> Result<Vec<Agreement>, NodeError> {
+        let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(Vec::new()) };
+        let former = read(Registry::new(&self.state).former_members())?;
+        let mut signed = Vec::new();
+        self.walk(&key(contract, &[AGREEMENT]), |bytes| {
+            let agreement: Agreement = read(cbor::decode(bytes))?;
+            if agreement.party(member).is_some_and(|party| party.signed_ms.is_some()) {
+                signed.push(agreement.after_removals(&former));
+            }
+            Ok(true)
+        })?;
+        Ok(signed)
+    }
+
+    /// The authorization that a member gave this number.
+    pub(in crate::node) fn authorization(
+        &self,
+        member: &str,
+        number: &str,
+    ) -> Result<Option<Authorization>, NodeError> {
+        let mut last = self.last_authorization.lock().unwrap_or_else(PoisonError::into_inner);
+        if last.as_ref().is_some_and(|it| it.member == member && it.number == number) {
+            return Ok(last.clone());
+        }
+        let Some(contract) = self.contract_id(aeo::CONTRACT)? else { return Ok(None) };
+        let (member, number) = (member.as_bytes(), number.as_bytes());
+        let Some(operator) = self.value::<Hash>(&key(contract, &[NUMBER, member, number]))? else {
+            return Ok(None);
+        };
+        *last =
+            self.value(&key(contract, &[AUTHORIZATION, operator.as_bytes(), member, number]))?;
+        Ok(last.clone())
+    }
+
+    fn value<T: Encode<()> + for<'b> Decode<'b, ()>>(
+        &self,
+        key: &StateKey,
+    ) -> Result<Option<T>, NodeError> {
+        read(self.state.get(key))?.map(|bytes| read(cbor::decode(&bytes))).transpose()
+    }
+
+    /// Who has declared that a record is destroyed. Nobody, if the network does not have the contract for it.
+    pub(in crate::node) fn destructions(
+        &self,
+        record: &RecordRef,
+    ) -> Result<Vec<Destruction>, NodeError> {
+        let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(Vec::new()) };
+        let RecordRef { owner, record_type, id } = record;
+        self.all(&key(contract, &[DESTROYED, owner.as_bytes(), &[*record_type as u8], &id.0]))
+    }
+
+    fn all<T: Encode<()> + for<'b> Decode<'b, ()>>(
+        &self,
+        prefix: &StateKey,
+    ) -> Result<Vec<T>, NodeError> {
+        let mut all = Vec::new();
+        self.walk(prefix, |bytes| {
+            all.push(read(cbor::decode(bytes))?);
+            Ok(true)
+        })?;
+        Ok(all)
+    }
+
+    /// Hands the values under a prefix to `see`, until it says that it has seen enough.
+    fn walk(
+        &self,
+        prefix: &StateKey,
+        see: impl FnMut(&[u8]) -> Result<bool, NodeError>,
+    ) -> Result<(), NodeError> {
+        self.walk_after(prefix, None, see)
+    }
+
+    fn walk_after(
+        &self,
+        prefix: &StateKey,
+        mut after: Option<StateKey>,
+        mut see: impl FnMut(&[u8]) -> Result<bool, NodeError>,
+    ) -> Result<(), NodeError> {
+        loop {
+            let page = read(self.state.scan(prefix, after.as_ref(), PAGE))?;
+            for (_, bytes) in &page {
+                if !see(bytes)? {
+                    return Ok(());
+                }
+            }
+            if page.len() < PAGE {
+                return Ok(());
+            }
+            after = page.into_iter().last().map(|(key, _)| key);
+        }
+    }
+
+    /// Where something about a record stands. `None` if no member can have that name: it may be of a request.
+    fn about(&self, what: &[u8], record: &RecordRef) -> Result<Option<StateKey>, NodeError> {
+        let contract = self.contract(contract_of(record.record_type))?;
+        Ok(try_key(contract, &[what, record.owner.as_bytes(), &record.id.0]))
+    }
+
+    /// Returns the id of a contract; `None` if the network does not have the contract.
+    pub(in crate::node) fn contract_id(
+        &self,
+        name: &'static str,
+    ) -> Result<Option<u32>, NodeError> {
+        let mut known = self.contracts.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(id) = known.get(name) {
+            return Ok(*id);
+        }
+        let id = read(Registry::new(&self.state).contract(name))?.map(|it| it.id);
+        known.insert(name, id);
+        Ok(id)
+    }
+
+    fn contract(&self, name: &'static str) -> Result<u32, NodeError> {
+        self.contract_id(name)?.ok_or_else(|| {
+            let message = format!("this network does not have the contract {name}");
+            NodeError::new(code::UNKNOWN_CONTRACT, message)
+        })
+    }
+
+    fn entry(
+        &self,
+        record_type: RecordType,
+        key: &StateKey,
+        index: u64,
+    ) -> Result<Option<Standing>, NodeError> {
+        let entry = read(self.state.record_log_entry(key, index))?;
+        let standing = |bytes: Vec<u8>| {
+            let entry: RecordLogEntry = read(cbor::decode(&bytes))?;
+            let version = read(decode_version(record_type, &entry.payload))?;
+            Ok((version, TransactionId(entry.transaction)))
+        };
+        entry.map(standing).transpose()
+    }
+}
+
+fn key(contract: u32, components: &[&[u8]]) -> StateKey {
+    try_key(contract, components).expect("names of members and ids are short")
+}
+
+/// `None` if the components are too long for a key.
+fn try_key(contract: u32, components: &[&[u8]]) -> Option<StateKey> {
+    components.iter().try_fold(StateKey::new(contract), |key, it| key.component(it).ok())
+}
+
+fn read<T, E: Into<anyhow::Error>>(result: Result<T, E>) -> Result<T, NodeError> {
+    result.map_err(|error| internal(&error.into()))
+}
+
+/// The contract of records that come here: the interface takes no others.
+pub(in crate::node) fn contract_of(record_type: RecordType) -> &'static str {
+    contract(record_type).expect("only types that are notarized come here")
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::{
+        aeo::Date,
+        agreements::{Party, Purpose, Terms},
+        log::Frontier,
+        records::control,
+        registry::{ContractEntry, RegistryKey},
+    };
+    use precinto_storage::{BlockBatch, BlockSummary, Ledger, StorageIdentity, memory::MemoryDisk};
+
+    use super::*;
+
+    const AGREEMENTS: u32 = 5;
+
+    /// What a ledger has that has the contracts of agreements and control results, and these agreements.
+    fn notarized(agreements: &[Agreement]) -> Notarized {
+        let contract = |(id, name): (u32, &str)| {
+            let (name, policies) = (name.to_owned(), Vec::new());
+            let key = RegistryKey::contract(&name).unwrap();
+            let entry = ContractEntry { id, name, version: 1, code_hash: Hash::ZERO, policies };
+            (key.into_bytes(), Some(cbor::encode(&entry)))
+        };
+        let contracts = [(AGREEMENTS, agreements::CONTRACT), (6, control::CONTRACT)].map(contract);
+        let agreement = |it: &Agreement| {
+            let key = key(AGREEMENTS, &[AGREEMENT, it.id.as_bytes()]);
+            (key.into_bytes(), Some(cbor::encode(it)))
+        };
+        let frontier = Frontier::new();
+        let identity = StorageIdentity { storage_id: [1; 16], node: 1, genesis: Hash::ZERO };
+        let ledger = Ledger::create_in_memory(&MemoryDisk::new(), identity).unwrap();
+        let genesis = BlockBatch {
+            summary: BlockSummary {
+                height: 0,
+                raft_index: 0,
+                raft_term: 1,
+                content: Hash::ZERO,
+                time_ms: 0,
+                state_root: Hash::ZERO,
+                log_size: frontier.size(),
+                log_root: frontier.root(),
+                outcomes: 0,
+                events: 0,
+            },
+            commit_index: 0,
+            block: Vec::new(),
+            state_writes: contracts.into_iter().chain(agreements.iter().map(agreement)).collect(),
+            record_logs: Vec::new(),
+            leaves: Vec::new(),
+            log_nodes: Vec::new(),
+            outcomes: Vec::new(),
+            events: Vec::new(),
+            frontier,
+            membership: Vec::new(),
+        };
+        ledger.commit_block(&genesis).unwrap();
+        Notarized::newest(&LedgerCell::new(ledger)).unwrap()
+    }
+
+    #[test]
+    fn contracts_are_looked_up_by_name() {
+        let ledger = notarized(&[]);
+        for _ in 0..2 {
+            assert_eq!(ledger.contract(agreements::CONTRACT).unwrap(), AGREEMENTS);
+            assert_eq!(ledger.contract(control::CONTRACT).unwrap(), 6);
+            assert_eq!(ledger.contract(aeo::CONTRACT).unwrap_err().code, code::UNKNOWN_CONTRACT);
+        }
+    }
+
+    #[test]
+    fn nobody_has_a_record_of_a_member_whose_name_is_too_long() {
+        let ledger = notarized(&[]);
+        for length in [3, 128, 1000] {
+            let (record_type, id) = (RecordType::ControlResult, RecordId([1; 16]));
+            let record = RecordRef { owner: "u".repeat(length), record_type, id };
+            assert_eq!(ledger.version(&record).unwrap(), None);
+            assert!(ledger.record(&record).unwrap().is_none());
+            assert!(ledger.numbered(&record, 1).unwrap().is_none());
+        }
+    }
+
+    #[test]
+    fn a_member_goes_by_the_agreements_that_it_has_signed() {
+        let agreement = |id: &str, parties: [(&str, Option<u64>); 2]| Agreement {
+            id: id.into(),
+            terms: Terms {
+                shares: Vec::new(),
+                purposes: vec![Purpose::RiskModels],
+                valid_from: Date(0),
+                valid_until: None,
+                text: None,
+                keep_days: None,
+                replaces: None,
+                onward: None,
+                two_persons: None,
+            },
+            parties: parties
+                .map(|(member, signed_ms)| Party { signed_ms, ..Party::new(member.into()) })
+                .into(),
+        };
+        let ledger = notarized(&[
+            agreement("a", [("br", Some(1)), ("uy", Some(2))]),
+            agreement("b", [("br", Some(1)), ("uy", None)]),
+            agreement("c", [("br", Some(1)), ("pe", Some(1))]),
+        ]);
+        let of = |member| -> Vec<String> {
+            ledger.agreements(member).unwrap().into_iter().map(|it| it.id).collect()
+        };
+        assert_eq!((of("uy"), of("br").len()), (vec!["a".to_owned()], 3));
+    }
+}

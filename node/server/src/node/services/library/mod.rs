@@ -1,0 +1,150 @@
+//! The X-ray library: the catalogue of the usable scans, which is a projection, and previews.
+
+mod previews;
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use precinto_api::{LibraryPort, NodeError, PortFuture};
+use precinto_library::{
+    Catalogue, LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage, UnsharedImages, threats,
+};
+use precinto_protocol::{
+    agreements::RecordRef,
+    hash::Hash,
+    records::{Version, reference::Modality},
+};
+use precinto_records::{Facts, RecordType};
+use serde_json::Value;
+use tokio::{sync::Semaphore, time::sleep};
+
+use self::previews::{MAX_RENDERS, Thumbnails};
+use super::{
+    exchange::Exchange,
+    ledger_state::Notarized,
+    projection::{Live, Projection},
+};
+use crate::node::owner;
+
+/// Interval at which the catalogue follows the ledger between requests.
+const FOLLOW_EVERY: Duration = Duration::from_millis(500);
+
+/// Pause after a failed update, so that a damaged vault does not flood the log.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// The catalogue, and thumbnails that leave the memory together with their scan.
+#[derive(Default)]
+struct Scans {
+    catalogue: Catalogue,
+    thumbnails: Thumbnails,
+}
+
+impl Projection for Scans {
+    const NAME: &str = "scans";
+    const TYPE: RecordType = RecordType::ReferenceData;
+
+    type Read = Value;
+    type Item = Option<ScanKey>;
+
+    fn read(_: &Version<Facts>, document: &Value) -> Value {
+        document.clone()
+    }
+
+    fn include(&mut self, version: &Version<Facts>, document: Value) -> Self::Item {
+        self.catalogue.add(version, &document)
+    }
+
+    fn exclude(&mut self, _: &str, item: Self::Item) {
+        if let Some(key) = item {
+            self.catalogue.remove(&key);
+            self.thumbnails.forget(&key.member, key.id);
+        }
+    }
+}
+
+/// The library of one channel.
+pub(in crate::node) struct Library {
+    exchange: Arc<Exchange>,
+    /// Built at the first request.
+    scans: Live<Scans>,
+    renders: Arc<Semaphore>,
+}
+
+impl Library {
+    pub(in crate::node) fn start(exchange: Arc<Exchange>) -> Arc<Library> {
+        let (scans, renders) = (Live::new(exchange.clone()), Arc::new(Semaphore::new(MAX_RENDERS)));
+        let library = Arc::new(Library { exchange, scans, renders });
+        owner::spawn_task("library", library.clone().follow());
+        owner::spawn_task("thumbnails", library.clone().prepare());
+        library
+    }
+
+    async fn follow(self: Arc<Self>) {
+        loop {
+            sleep(FOLLOW_EVERY).await;
+            if self.scans.is_in_use().await
+                && let Err(error) = self.scans.current().await
+            {
+                tracing::error!(%error, "failed to update the catalogue of X-ray scans");
+                sleep(RETRY_AFTER).await;
+            }
+        }
+    }
+}
+
+impl LibraryPort for Library {
+    fn scans(
+        &self,
+        filter: ScanFilter,
+        after: Option<ScanKey>,
+        limit: usize,
+    ) -> PortFuture<'_, ScanPage> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let (scans, is_current) = self.scans.latest().await?;
+            let page =
+                owner::blocking(move || scans.catalogue.page(&filter, after.as_ref(), limit));
+            Ok(ScanPage { indexing: !is_current, ..page.await })
+        })
+    }
+
+    fn report(&self, few: u64) -> PortFuture<'_, LibraryReport> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let ((scans, is_current), exchange) =
+                (self.scans.latest().await?, self.exchange.clone());
+            owner::blocking(move || {
+                let report = scans.catalogue.report(&exchange.member, few);
+                // An incomplete catalogue would make shared scans look unshared.
+                let unshared =
+                    if is_current { unshared(&exchange, &scans.catalogue)? } else { Vec::new() };
+                Ok(LibraryReport { indexing: !is_current, unshared, ..report })
+            })
+            .await
+        })
+    }
+
+    fn preview(&self, record: RecordRef, file: Hash, size: PreviewSize) -> PortFuture<'_, Vec<u8>> {
+        Box::pin(self.cached_preview(record, file, size))
+    }
+}
+
+/// Counts the partners' images that are on the ledger and not in the catalogue.
+fn unshared(exchange: &Exchange, catalogue: &Catalogue) -> Result<Vec<UnsharedImages>, NodeError> {
+    let mut counts: BTreeMap<(String, &'static str), u64> = BTreeMap::new();
+    Notarized::newest(&exchange.ledger)?.each_after(Scans::TYPE, None, None, |version| {
+        if let Facts::Reference(facts) = &version.facts
+            && facts.modality == Modality::XRay
+            && version.withdrawn.is_none()
+            && version.member != exchange.member
+            && !catalogue.has(&version.member, version.id)
+        {
+            for threat in threats(facts.categories.iter().map(|it| it.name())) {
+                *counts.entry((version.member.clone(), threat)).or_default() +=
+                    u64::from(facts.images);
+            }
+        }
+        Ok(true)
+    })?;
+    let row = |((member, threat), images)| UnsharedImages { member, threat, images };
+    Ok(counts.into_iter().map(row).collect())
+}

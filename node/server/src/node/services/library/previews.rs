@@ -1,0 +1,203 @@
+//! Rendering of previews, and the cache of thumbnails.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use precinto_api::{NodeError, codes};
+use precinto_exchange::CHUNK_BYTES;
+use precinto_library::{MAX_FILE_BYTES, PreviewError, PreviewSize};
+use precinto_protocol::{agreements::RecordRef, hash::Hash, records::RecordId};
+use precinto_records::RecordType::ReferenceData;
+use serde_json::Value;
+use tokio::time::{sleep, timeout};
+
+use super::Library;
+use crate::node::{owner, services::exchange::vault_error};
+
+/// Concurrent renders: each takes a core, and memory for the file and its pixels.
+pub(super) const MAX_RENDERS: usize = 2;
+
+/// Time for which a further render waits before it is refused.
+const RENDER_WAIT: Duration = Duration::from_secs(30);
+
+/// Widest preview that is cached, in pixels.
+const MAX_THUMBNAIL_WIDTH: u32 = 512;
+
+/// Number of cached thumbnails.
+const MAX_THUMBNAILS: usize = 2_000;
+
+/// Total size of the cached thumbnails, in bytes.
+const MAX_CACHED_BYTES: usize = 32 * 1024 * 1024;
+
+/// The size that the explorer's gallery requests.
+const GALLERY: PreviewSize = PreviewSize { width: 320, deep: false };
+
+/// Number of the newest scans whose thumbnails are rendered in advance: two pages of the gallery.
+const PREPARED: usize = 100;
+
+/// Interval at which the node looks for thumbnails to render in advance.
+const PREPARE_EVERY: Duration = Duration::from_secs(5);
+
+type Key = (RecordRef, Hash, PreviewSize);
+
+/// Small previews, the most recently rendered first. They are never written to disk. An empty preview
+/// marks a file that must not be rendered in advance again.
+#[derive(Default)]
+pub(super) struct Thumbnails(Mutex<VecDeque<(Key, Vec<u8>)>>);
+
+impl Thumbnails {
+    fn get(&self, key: &Key) -> Option<Vec<u8>> {
+        self.lock().iter().find(|it| it.0 == *key).map(|it| it.1.clone())
+    }
+
+    fn insert(&self, key: Key, png: Vec<u8>) {
+        let (mut cached, mut bytes) = (self.lock(), 0);
+        cached.retain(|it| it.0 != key);
+        cached.push_front((key, png));
+        cached.truncate(MAX_THUMBNAILS);
+        cached.retain(|(_, png)| {
+            bytes += png.len();
+            bytes <= MAX_CACHED_BYTES
+        });
+    }
+
+    /// Drops the thumbnails of a record.
+    pub(super) fn forget(&self, member: &str, id: RecordId) {
+        self.lock().retain(|((record, ..), _)| record.id != id || record.owner != member);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, VecDeque<(Key, Vec<u8>)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Library {
+    /// Returns a preview. The cache has only files of scans that the member may use now.
+    pub(super) async fn cached_preview(
+        &self,
+        record: RecordRef,
+        file: Hash,
+        size: PreviewSize,
+    ) -> Result<Vec<u8>, NodeError> {
+        self.exchange.check_caught_up().await?;
+        if size.width > MAX_THUMBNAIL_WIDTH {
+            return self.render(&record, file, size).await;
+        }
+        let key = (record, file, size);
+        // The first chunk is subject to the same access rules as the preview.
+        self.exchange.chunk(key.0.clone(), file, 0).await?;
+        let cached = self.scans.latest().await?.0.thumbnails.get(&key);
+        if let Some(png) = cached.filter(|it| !it.is_empty()) {
+            return Ok(png);
+        }
+        let png = self.render(&key.0, file, size).await?;
+        self.cache(key, png.clone()).await?;
+        Ok(png)
+    }
+
+    async fn cache(&self, key: Key, png: Vec<u8>) -> Result<(), NodeError> {
+        let (scans, _) = self.scans.latest().await?;
+        if scans.catalogue.has(&key.0.owner, key.0.id) {
+            scans.thumbnails.insert(key, png);
+        }
+        Ok(())
+    }
+
+    /// Renders the thumbnails of the newest scans in advance, one at a time, once the library is in use.
+    pub(super) async fn prepare(self: Arc<Self>) {
+        loop {
+            sleep(PREPARE_EVERY).await;
+            if self.scans.is_in_use().await
+                && let Err(error) = self.prepare_newest().await
+            {
+                tracing::debug!(%error, "failed to render thumbnails in advance");
+            }
+        }
+    }
+
+    /// Uses only files that the node has: a request to a partner would look like a reader's interest.
+    async fn prepare_newest(&self) -> Result<(), NodeError> {
+        let ((scans, _), exchange) = (self.scans.latest().await?, self.exchange.clone());
+        let missing = owner::blocking(move || {
+            let keys = scans.catalogue.scans().take(PREPARED).filter_map(|(scan, outline)| {
+                let file =
+                    outline.cover.as_ref().filter(|it| it.has_preview())?.sha256.parse().ok()?;
+                Some((
+                    RecordRef {
+                        owner: scan.member.clone(),
+                        record_type: ReferenceData,
+                        id: scan.id,
+                    },
+                    file,
+                    GALLERY,
+                ))
+            });
+            let is_here = |file: &Hash| {
+                exchange.vault.file(file).is_ok_and(|it| it.is_some_and(|it| it.complete))
+            };
+            Vec::from_iter(keys.filter(|it| scans.thumbnails.get(it).is_none() && is_here(&it.1)))
+        });
+        for key in missing.await {
+            // A reader who requests the preview gets the error.
+            let png = self.render(&key.0, key.1, GALLERY).await.unwrap_or_default();
+            self.cache(key, png).await?;
+        }
+        Ok(())
+    }
+
+    async fn render(
+        &self,
+        record: &RecordRef,
+        file: Hash,
+        size: PreviewSize,
+    ) -> Result<Vec<u8>, NodeError> {
+        let chunks = self.fetch(record, file).await?;
+        let Ok(Ok(_permit)) = timeout(RENDER_WAIT, self.renders.clone().acquire_owned()).await
+        else {
+            return Err(
+                NodeError::new(codes::OVERLOADED, "too many concurrent previews").retryable()
+            );
+        };
+        let mut content = Vec::new();
+        for index in 0..chunks {
+            content.extend(self.exchange.chunk(record.clone(), file, index).await?);
+        }
+        crate::decoding::render(content, size, self.bit_depth(record, file).await?).await
+    }
+
+    /// Returns the depth that a record states for a file; `None` if an agreement withholds the field.
+    async fn bit_depth(&self, record: &RecordRef, file: Hash) -> Result<Option<u8>, NodeError> {
+        let (exchange, record) = (self.exchange.clone(), record.clone());
+        owner::blocking(move || {
+            let entry = exchange.entry_with(&record, file)?;
+            let document: Value = serde_json::from_str(&entry.text).unwrap_or_default();
+            let mut images = document["images"].as_array().into_iter().flatten();
+            let image = images.find(|it| it["sha256"] == file.to_hex());
+            Ok(image.and_then(|it| it["bit_depth"].as_u64()?.try_into().ok()))
+        })
+        .await
+    }
+
+    /// Completes the file in the vault, so that a slow partner does not hold up other renders. Returns the
+    /// number of chunks.
+    async fn fetch(&self, record: &RecordRef, file: Hash) -> Result<u32, NodeError> {
+        self.exchange.chunk(record.clone(), file, 0).await?;
+        let exchange = self.exchange.clone();
+        let state =
+            owner::blocking(move || exchange.vault.file(&file)).await.map_err(vault_error)?;
+        let state = state.ok_or_else(|| {
+            NodeError::new(codes::UNKNOWN_FILE, format!("the file {file} was erased"))
+        })?;
+        if state.bytes > MAX_FILE_BYTES {
+            return Err(NodeError::new(codes::NO_PREVIEW, PreviewError::TooLarge.to_string()));
+        }
+        let chunks = state.bytes.div_ceil(CHUNK_BYTES as u64) as u32;
+        for index in state.chunks..chunks {
+            self.exchange.chunk(record.clone(), file, index).await?;
+        }
+        Ok(chunks)
+    }
+}

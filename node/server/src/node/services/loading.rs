@@ -1,0 +1,66 @@
+//! The progress of the indexes that are loading, which requests read without waiting for an index.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
+use precinto_api::{LoadProgress, NodeError};
+
+/// The number of examined records and their total, by name of index.
+#[derive(Default)]
+pub(in crate::node) struct Loading(Mutex<BTreeMap<&'static str, (u64, u64)>>);
+
+impl Loading {
+    /// Records the progress of an index; `None` when the index is complete.
+    pub(in crate::node) fn set(&self, index: &'static str, progress: Option<(u64, u64)>) {
+        match progress {
+            // The total is read from another state than the records.
+            Some((done, total)) => self.indexes().insert(index, (done, total.max(done))),
+            None => self.indexes().remove(index),
+        };
+    }
+
+    pub(in crate::node) fn all(&self) -> Vec<LoadProgress> {
+        let progress = |(index, &(done, total)): (&&str, &(u64, u64))| LoadProgress {
+            index: (*index).into(),
+            done,
+            total,
+        };
+        self.indexes().iter().map(progress).collect()
+    }
+
+    /// Returns the retryable error of a request that has waited too long for an index.
+    pub(in crate::node) fn error(&self, index: &str, code: &str, message: &str) -> NodeError {
+        let loading = self.all().into_iter().find(|it| it.index == index);
+        let message = match &loading {
+            Some(LoadProgress { done, total, .. }) => {
+                format!("{message} ({done} of {total} records)")
+            }
+            None => message.into(),
+        };
+        NodeError { loading: loading.map(Box::new), ..NodeError::new(code, message).retryable() }
+    }
+
+    fn indexes(&self) -> MutexGuard<'_, BTreeMap<&'static str, (u64, u64)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_has_the_progress_of_its_own_index_until_that_is_complete() {
+        let loading = Loading::default();
+        loading.set("names", Some((40, 100)));
+        loading.set("scans", Some((7, 5)));
+        let error = loading.error("names", "index-incomplete", "still loading");
+        assert_eq!((&*error.message, error.retryable), ("still loading (40 of 100 records)", true));
+        assert_eq!(error.loading.map(|it| (it.done, it.total)), Some((40, 100)));
+        loading.set("names", None);
+        assert_eq!(loading.error("names", "index-incomplete", "still loading").loading, None);
+        assert_eq!(loading.all(), [LoadProgress { index: "scans".into(), done: 7, total: 7 }]);
+    }
+}

@@ -1,0 +1,14 @@
+//! The services that read the ledger and the vault: records, their exchange, search, the library and analytics.
+
+pub(super) mod analytics;
+pub(super) mod controls;
+pub(super) mod cursor;
+pub(super) mod exchange;
+pub(super) mod follower;
+pub(super) mod ledger_state;
+pub(super) mod library;
+pub(super) mod loading;
+pub(super) mod offline;
+pub(super) mod projection;
+pub(super) mod records;
+pub(super) mod search;

@@ -1,0 +1,213 @@
+//! In-memory projections of the records of one type that the member may use now. They are never
+//! written to disk.
+//!
+//! An update has three parts, so that projections of the same type can share the second: [`Projected::review`] finds the
+//! documents that are needed, [`each_document`] reads them on several cores, and [`Projected::add`] includes them.
+
+mod documents;
+
+use std::{
+    collections::BTreeMap,
+    ops::{Deref, DerefMut},
+};
+
+use precinto_api::NodeError;
+use precinto_exchange::Entry;
+use precinto_protocol::{
+    hash::{Hash, sha256},
+    identity::MemberId,
+    records::{RecordId, Version},
+};
+use precinto_records::{Facts, RecordType};
+use serde_json::Value;
+
+pub(in crate::node) use self::documents::each_document;
+use super::{
+    exchange::{Agreed, Basis, Exchange, vault_error},
+    follower::{self, Again, Schedule, Tracker},
+};
+use crate::node::health::clock::wall_clock_ms;
+
+/// A value that is computed incrementally from documents.
+pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
+    /// Name of the index in reports of its progress.
+    const NAME: &str;
+
+    /// Type of the records.
+    const TYPE: RecordType;
+
+    /// The data that is needed to include a record.
+    type Read: Send;
+
+    /// The data that is needed to take a record out again.
+    type Item: Send + Sync;
+
+    /// Returns the basis for including the newest version of a record, if there is one now.
+    fn basis<'a>(
+        exchange: &Exchange,
+        agreed: &'a Agreed,
+        version: &Version<Facts>,
+    ) -> Result<Option<Basis<'a>>, NodeError> {
+        match version.withdrawn {
+            Some(_) => Ok(None),
+            None => exchange.basis(agreed, (Self::TYPE, version), None),
+        }
+    }
+
+    /// Reads a document, on any thread. The document lacks the fields that the agreement withholds.
+    fn read(version: &Version<Facts>, document: &Value) -> Self::Read;
+
+    /// Adds a record.
+    fn include(&mut self, version: &Version<Facts>, read: Self::Read) -> Self::Item;
+
+    /// Takes a record of `owner` out.
+    fn exclude(&mut self, owner: &str, item: Self::Item);
+}
+
+/// A projection that follows the ledger and the vault, shared between requests.
+pub(in crate::node) type Live<P> = follower::Live<Projected<P>>;
+
+/// What a projection has of a record.
+struct Counted<T> {
+    /// See [`content`].
+    content: Hash,
+    item: T,
+    /// End of the copy's retention period; `u64::MAX` if it has none.
+    keep_until_ms: u64,
+}
+
+/// A document that was read for a projection.
+pub(in crate::node) struct Reading<P: Projection> {
+    counted: Counted<P::Read>,
+    ends_ms: Option<u64>,
+}
+
+impl<P: Projection> Reading<P> {
+    pub(in crate::node) fn new(
+        basis: Basis<'_>,
+        version: &Version<Facts>,
+        (entry, document): (&Entry, &Value),
+    ) -> Self {
+        let counted = Counted {
+            content: content(version, &entry.withheld, basis),
+            item: P::read(version, &basis.visible(document, &entry.withheld)),
+            keep_until_ms: entry.keep_until_ms.unwrap_or(u64::MAX),
+        };
+        Reading { ends_ms: counted.ends_ms(version, basis), counted }
+    }
+}
+
+impl<T> Counted<T> {
+    /// Returns the end of the copy's retention period or of the agreement's, whichever comes first.
+    fn ends_ms(&self, version: &Version<Facts>, basis: Basis<'_>) -> Option<u64> {
+        let ends_ms = basis.keep_until_ms(version).unwrap_or(u64::MAX).min(self.keep_until_ms);
+        (ends_ms < u64::MAX).then_some(ends_ms)
+    }
+}
+
+/// Returns a digest of the commitment, the fields that the copy lacks, and those that the agreement withholds.
+fn content(version: &Version<Facts>, lacking: &[String], basis: Basis<'_>) -> Hash {
+    if lacking.is_empty() && basis.withheld().is_empty() {
+        return version.commitment;
+    }
+    sha256(&[
+        version.commitment.as_bytes(),
+        format!("{lacking:?}{:?}", basis.withheld()).as_bytes(),
+    ])
+}
+
+/// A projection with the records that it includes.
+pub(in crate::node) struct Projected<P: Projection> {
+    projection: P,
+    counted: BTreeMap<MemberId, BTreeMap<RecordId, Counted<P::Item>>>,
+}
+
+impl<P: Projection> Default for Projected<P> {
+    fn default() -> Self {
+        Projected { projection: P::default(), counted: BTreeMap::new() }
+    }
+}
+
+impl<P: Projection> Projected<P> {
+    /// Takes out the records that have changed or lost their basis, and schedules those that stay. Returns the basis of
+    /// each version whose document must be read.
+    pub(in crate::node) fn review<'a>(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &'a Agreed,
+        versions: &[Version<Facts>],
+        schedule: &mut Schedule,
+    ) -> Result<Vec<Option<Basis<'a>>>, NodeError> {
+        let review = |(at, version): (usize, &Version<Facts>)| {
+            let basis = P::basis(exchange, agreed, version)?;
+            let counted = self.counted.get(&version.member).and_then(|it| it.get(&version.id));
+            if let (Some(basis), Some(counted)) = (basis, counted) {
+                let lacking = exchange.vault.withheld(&version.commitment).map_err(vault_error)?;
+                if counted.content == content(version, &lacking, basis)
+                    && wall_clock_ms() < counted.keep_until_ms
+                {
+                    schedule.extend(counted.ends_ms(version, basis).map(|it| (at, Again::At(it))));
+                    return Ok(None);
+                }
+            }
+            if let Some(before) =
+                self.counted.get_mut(&version.member).and_then(|it| it.remove(&version.id))
+            {
+                self.projection.exclude(&version.member, before.item);
+            }
+            Ok(basis)
+        };
+        versions.iter().enumerate().map(review).collect()
+    }
+
+    /// Includes a record that [`Projected::review`] asked for. Returns the time at which to reconsider the record.
+    pub(in crate::node) fn add(
+        &mut self,
+        version: &Version<Facts>,
+        reading: Reading<P>,
+    ) -> Option<u64> {
+        let Counted { content, item, keep_until_ms } = reading.counted;
+        let item = self.projection.include(version, item);
+        let records = self.counted.entry(version.member.clone()).or_default();
+        records.insert(version.id, Counted { content, item, keep_until_ms });
+        reading.ends_ms
+    }
+}
+
+impl<P: Projection> Deref for Projected<P> {
+    type Target = P;
+
+    fn deref(&self) -> &P {
+        &self.projection
+    }
+}
+
+impl<P: Projection> DerefMut for Projected<P> {
+    fn deref_mut(&mut self) -> &mut P {
+        &mut self.projection
+    }
+}
+
+impl<P: Projection> Tracker for Projected<P> {
+    const NAME: &str = P::NAME;
+    const TYPES: &[RecordType] = &[P::TYPE];
+    const FOLLOWS_DELIVERIES: bool = false;
+
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        (_, versions): (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError> {
+        let mut schedule = Schedule::new();
+        let needed = self.review(exchange, agreed, versions, &mut schedule)?;
+        schedule.extend(each_document(
+            exchange,
+            versions,
+            |at| needed[at].is_some(),
+            |at, copy| needed[at].map(|basis| Reading::new(basis, &versions[at], copy)),
+            |at, reading| self.add(&versions[at], reading?),
+        )?);
+        Ok(schedule)
+    }
+}

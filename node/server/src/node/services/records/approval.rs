@@ -1,0 +1,289 @@
+//! Maker and checker within the member: what one person files or withdraws waits here until another one approves it.
+//!
+//! The node then calls on behalf of the first one, and names the second in the call. Nothing of it is on the ledger
+//! before.
+
+use std::sync::{MutexGuard, PoisonError};
+
+use precinto_api::{
+    Consistency, NodeError, OfficerCall, Pending, PendingPage, Proposed, QueryCall, Unfiled, codes,
+};
+use precinto_exchange::{Proposal, Wanted};
+use precinto_protocol::{
+    agreements::RecordRef,
+    cbor,
+    records::{RecordId, Version, Withdraw, WithdrawNewest, WithdrawalReason},
+    statement::OnBehalf,
+};
+use precinto_records::{Facts, RecordType, Schema};
+use tokio::runtime::Handle;
+
+use super::{
+    Parts,
+    comparing::check_follows,
+    contract_of,
+    filing::{Draft, Step, check_standing, proposal},
+    internal,
+};
+use crate::node::{health::clock::wall_clock_ms, services::ledger_state::Notarized};
+
+/// For how long what was approved may still reach the ledger: its transaction expires after five minutes of ledger time, from which
+/// this node's clock may differ.
+const UNDER_WAY_MS: u64 = 6 * 60 * 1000;
+
+impl Parts {
+    /// A withdrawal, or the proposal of one.
+    pub(super) fn withdraw(
+        &self,
+        officer: OnBehalf,
+        record: &RecordRef,
+        reason: WithdrawalReason,
+        follows: Option<u32>,
+    ) -> Result<Draft, NodeError> {
+        let &RecordRef { record_type, id, .. } = record;
+        let ledger = self.ledger()?;
+        let present = ledger.record(record)?.ok_or_else(|| unknown_record(id))?.0;
+        // What was withdrawn for another reason can still be taken back.
+        let rights = Some(WithdrawalReason::Rights);
+        if Some(reason) != rights || present.withdrawn == rights {
+            check_standing(&present)?;
+        }
+        check_follows(follows, present.number)?;
+        let step = if self.approval.contains(&record_type) {
+            let _deciding = self.deciding();
+            self.check_undecided(&ledger, record_type, &id)?;
+            if follows.is_some() {
+                self.check_replaceable(&ledger, record_type, &id, officer)?;
+            }
+            let withdrawn = Wanted { record_type, id, commitment: present.commitment };
+            let proposal = proposal(withdrawn, Some(reason), officer, follows);
+            self.exchange.vault.propose(&[proposal]).map_err(|error| internal(&error.into()))?;
+            Step::Approval(present.commitment)
+        } else {
+            let withdrawal = Withdraw { id, reason, approved_by: None };
+            Step::Call(self.withdrawal_call(record_type, withdrawal, follows)?)
+        };
+        Ok(Draft { id, version: present.number + 1, step })
+    }
+
+    /// Builds the call of a withdrawal. If the contract's module cannot check `follows`, only this node's check
+    /// applies: a member must be able to erase a record without a contract upgrade.
+    fn withdrawal_call(
+        &self,
+        record_type: RecordType,
+        withdrawal: Withdraw,
+        follows: Option<u32>,
+    ) -> Result<OfficerCall, NodeError> {
+        let contract = contract_of(record_type);
+        let mut args = cbor::encode(&withdrawal);
+        if let Some(follows) = follows {
+            let method = WithdrawNewest::QUERY.into();
+            let query = QueryCall { contract: contract.into(), method, args: cbor::encode(&()) };
+            match Handle::current().block_on(self.node.query(query, Consistency::Local)) {
+                Ok(_) => args = cbor::encode(&WithdrawNewest::new(follows, withdrawal)),
+                Err(error) if error.code == "unknown-method" => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(OfficerCall { contract: contract.into(), method: "withdraw".into(), args })
+    }
+
+    /// Refuses a proposal if the record's document has changed since, as it can through another node of the member.
+    fn check_unchanged(
+        &self,
+        proposal: &Proposal,
+        present: Option<&Version<Facts>>,
+    ) -> Result<(), NodeError> {
+        let Some((follows, present)) = proposal.follows.zip(present) else { return Ok(()) };
+        let own = self.own(proposal.record.record_type, present.id);
+        let base = self.ledger()?.numbered(&own, follows)?.map(|(version, _)| version.commitment);
+        // The contract recognizes a repeated approval by the proposal's own commitment.
+        if [base, Some(proposal.record.commitment)].contains(&Some(present.commitment)) {
+            return Ok(());
+        }
+        let hint = "Decline the proposal. Its author can repeat the change on the newest version.";
+        check_follows(Some(follows), present.number)
+            .map_err(|error| NodeError { hint: Some(hint.into()), ..error })
+    }
+
+    /// Held by whoever approves, declines or replaces what waits.
+    pub(super) fn deciding(&self) -> MutexGuard<'_, ()> {
+        self.deciding.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Refuses to touch what was approved and may be on its way to the ledger: its document would be lost.
+    pub(super) fn check_undecided(
+        &self,
+        ledger: &Notarized,
+        record_type: RecordType,
+        id: &RecordId,
+    ) -> Result<(), NodeError> {
+        let waiting = self.proposal(record_type, id)?;
+        let lately = |it: &Proposal| {
+            it.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + UNDER_WAY_MS)
+        };
+        let Some(waiting) = waiting.filter(lately) else { return Ok(()) };
+        if self.is_done(ledger, &waiting.record, waiting.withdrawal)? {
+            return Ok(());
+        }
+        let message = "the proposal is already approved, and its transaction may be pending";
+        Err(NodeError::new("already-approved", message))
+    }
+
+    /// Refuses to replace another person's change that still awaits approval.
+    pub(super) fn check_replaceable(
+        &self,
+        ledger: &Notarized,
+        record_type: RecordType,
+        id: &RecordId,
+        officer: OnBehalf,
+    ) -> Result<(), NodeError> {
+        let waiting = self.proposal(record_type, id)?;
+        match waiting.filter(|it| it.by.pseudonym != officer.pseudonym) {
+            Some(it) if !self.is_done(ledger, &it.record, it.withdrawal)? => {
+                let message = format!("another person's change of record {id} awaits approval");
+                let hint = "Ask a supervisor to approve or decline that change, then save again.";
+                Err(NodeError {
+                    hint: Some(hint.into()),
+                    ..NodeError::new("pending-exists", message)
+                })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// What waits about a record.
+    pub(super) fn proposal(
+        &self,
+        record_type: RecordType,
+        id: &RecordId,
+    ) -> Result<Option<Proposal>, NodeError> {
+        let waiting = self.exchange.vault.proposal(record_type, id);
+        waiting.map_err(|error| internal(&error.into()))
+    }
+
+    /// A page of what waits. What was decided since is forgotten on the way.
+    pub(super) fn pending(
+        &self,
+        record_type: RecordType,
+        after: Option<&RecordId>,
+        limit: usize,
+    ) -> Result<PendingPage, NodeError> {
+        let (ledger, vault) = (self.ledger()?, &self.exchange.vault);
+        let proposals = vault.proposals(record_type, after, limit);
+        let proposals = proposals.map_err(|error| internal(&error.into()))?;
+        let last = proposals.last().filter(|_| proposals.len() == limit);
+        let next = last.map(|it| it.record.id);
+        let mut pending = Vec::new();
+        for Proposal { record, withdrawal, by, proposed_ms, .. } in proposals {
+            let document = self.exchange.readable(&record.commitment)?.map(|entry| entry.text);
+            let lost = withdrawal.is_none() && document.is_none();
+            if lost || self.is_done(&ledger, &record, withdrawal)? {
+                let forgotten = vault.forget_proposal(record_type, &record.id);
+                forgotten.map_err(|error| internal(&error.into()))?;
+                continue;
+            }
+            let proposed = Proposed { id: record.id, commitment: record.commitment };
+            pending.push(Pending { proposed, withdrawal, by, proposed_ms, document });
+        }
+        Ok(PendingPage { pending, next })
+    }
+
+    /// Whether the ledger has what was proposed, or it is of no use any more.
+    fn is_done(
+        &self,
+        ledger: &Notarized,
+        &Wanted { record_type, id, commitment }: &Wanted,
+        withdrawal: Option<WithdrawalReason>,
+    ) -> Result<bool, NodeError> {
+        let record = self.own(record_type, id);
+        let Some((newest, _)) = ledger.record(&record)? else { return Ok(false) };
+        // Nothing more becomes of what was taken back.
+        if newest.withdrawn == Some(WithdrawalReason::Rights) {
+            return Ok(true);
+        }
+        if withdrawal.is_some() {
+            return Ok(newest.withdrawn == withdrawal);
+        }
+        // From the newest on: who looks at what waits does so soon.
+        for number in (1..=newest.number).rev() {
+            let version = ledger.numbered(&record, number)?;
+            if version.is_some_and(|(version, _)| version.commitment == commitment) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// What the approval of a proposal leads to, on behalf of the person who made it.
+    pub(super) fn approve(
+        &self,
+        approver: OnBehalf,
+        record_type: RecordType,
+        proposed: &Proposed,
+    ) -> Result<(OnBehalf, Draft), Unfiled> {
+        let _deciding = self.deciding();
+        let proposal = self.proposed(record_type, proposed)?;
+        let Proposal { record, withdrawal, by, .. } = proposal.clone();
+        if by.pseudonym == approver.pseudonym {
+            let message = "the person who made a proposal cannot approve it; another person of the member must approve";
+            return Err(NodeError::new("same-person", message).into());
+        }
+        let approved_by = Some(approver.pseudonym);
+        let own = self.own(record_type, record.id);
+        let present = self.ledger()?.record(&own)?.map(|(version, _)| version);
+        let number = present.as_ref().map(|present| present.number);
+        self.check_unchanged(&proposal, present.as_ref())?;
+        let call = if let Some(reason) = withdrawal {
+            let withdrawal = Withdraw { id: record.id, reason, approved_by };
+            self.withdrawal_call(record_type, withdrawal, proposal.follows.and(number))?
+        } else {
+            present.as_ref().map_or(Ok(()), check_standing)?;
+            let entry = self
+                .exchange
+                .readable(&record.commitment)?
+                .ok_or_else(|| unknown_record(record.id))?;
+            let schema =
+                Schema::with_hash(entry.schema).ok_or_else(|| unknown_record(record.id))?;
+            let document = self.checker().check(schema, entry.text.as_bytes(), wall_clock_ms());
+            self.call(&document.map_err(Unfiled::Invalid)?, &record, number, approved_by)
+        };
+        let approved = Proposal { approved_ms: Some(wall_clock_ms()), ..proposal };
+        self.exchange.vault.propose(&[approved]).map_err(|error| internal(&error.into()))?;
+        let version = number.unwrap_or(0) + 1;
+        Ok((by, Draft { id: record.id, version, step: Step::Call(call) }))
+    }
+
+    /// Drops a proposal, and with it the documents that nobody else has.
+    pub(super) fn decline(
+        &self,
+        record_type: RecordType,
+        proposed: &Proposed,
+    ) -> Result<(), NodeError> {
+        let _deciding = self.deciding();
+        let id = self.proposed(record_type, proposed)?.record.id;
+        self.check_undecided(&self.ledger()?, record_type, &id)?;
+        self.destroy_drafts(&self.own(record_type, id))?;
+        let forgotten = self.exchange.vault.forget_proposal(record_type, &id);
+        forgotten.map_err(|error| internal(&error.into()))
+    }
+
+    /// What was meant, if it still waits.
+    fn proposed(
+        &self,
+        record_type: RecordType,
+        &Proposed { id, commitment }: &Proposed,
+    ) -> Result<Proposal, NodeError> {
+        let waiting = self.proposal(record_type, &id)?;
+        waiting.filter(|it| it.record.commitment == commitment).ok_or_else(|| {
+            let message = format!(
+                "no such proposal is pending for record {id}: it was replaced or already decided"
+            );
+            NodeError::new("unknown-proposal", message)
+        })
+    }
+}
+
+fn unknown_record(id: RecordId) -> NodeError {
+    NodeError::new(codes::UNKNOWN_RECORD, format!("this member has no record {id} of this type"))
+}

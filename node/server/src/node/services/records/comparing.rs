@@ -1,0 +1,172 @@
+//! Compares a submitted document with the versions of its record, for checks, previews and filing alike.
+
+use precinto_api::{Checked, Comparison, NodeError, RecordVerdict, Submission, Unfiled, codes};
+use precinto_exchange::IdKeys;
+use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
+use precinto_records::{Change, Facts, Record, RecordType};
+use serde_json::Value;
+
+use super::{Parts, filing::check_new};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{exchange::Located, ledger_state::Notarized},
+};
+
+/// Earlier versions with which a document is compared. A longer history needs `follows`.
+const MAX_COMPARED: u32 = 1000;
+
+/// Differences that a comparison lists.
+const MAX_CHANGES: usize = 20;
+
+/// Size of a value in a listed difference.
+const MAX_VALUE_BYTES: usize = 2048;
+
+/// The only field of an `aeo` record that a list of authorizations changes.
+const LEGAL_NAME: &str = "/names/0/name";
+
+impl Parts {
+    /// Validates documents, and compares the valid ones with their records.
+    pub(super) fn check(
+        &self,
+        keys: &IdKeys,
+        record_type: RecordType,
+        documents: &[Submission],
+    ) -> Result<Vec<Checked>, NodeError> {
+        let (ledger, schema) = (self.ledger()?, (record_type, self.schema(record_type)?));
+        let (checker, now_ms) = (self.checker(), wall_clock_ms());
+        let check = |it: &Submission| -> Checked {
+            let record =
+                check_new(&checker, schema, &it.document, now_ms).map_err(Unfiled::Invalid)?;
+            self.check_operator(&record)?;
+            let (own, present) = self.locate((&ledger, keys), &record)?;
+            let comparison = self.compare(&ledger, &own, present.as_ref(), it)?;
+            Ok(Comparison { warnings: record.warnings(), ..comparison })
+        };
+        Ok(documents.iter().map(check).collect())
+    }
+
+    /// Returns the record that has a document's reference, with its newest version if it exists.
+    pub(super) fn locate(
+        &self,
+        known: (&Notarized, &IdKeys),
+        record: &Record,
+    ) -> Result<(RecordRef, Option<Version<Facts>>), NodeError> {
+        let reference =
+            record.reference().expect("schemas of notarized records demand a reference");
+        match self.exchange.locate(known, record.schema().record_type, reference)? {
+            Located { record, version, duplicate: None } => Ok((record, version)),
+            Located { record, duplicate: Some(other), .. } => {
+                let message =
+                    format!("the records {} and {other} both have this reference", record.id);
+                Err(NodeError::new("duplicate-reference", message))
+            }
+        }
+    }
+
+    /// Compares a document with a record whose newest version is `present`. Fails with `not-newest` if the
+    /// document would change the record and follows another version.
+    pub(super) fn compare(
+        &self,
+        ledger: &Notarized,
+        record: &RecordRef,
+        present: Option<&Version<Facts>>,
+        submitted: &Submission,
+    ) -> Result<Comparison, NodeError> {
+        let Some(present) = present else {
+            return check_follows(submitted.follows, 0).map(|()| Comparison::default());
+        };
+        let plain = |verdict| Comparison { verdict, newest: present.number, ..Default::default() };
+        if present.withdrawn.is_some() {
+            return Ok(plain(RecordVerdict::Withdrawn));
+        }
+        let changes = self.stored(&present.commitment)?.map(|it| submitted.changes_from(&it));
+        if changes.as_ref().is_some_and(Vec::is_empty) {
+            return Ok(plain(RecordVerdict::Unchanged));
+        }
+        check_follows(submitted.follows, present.number)?;
+        if changes.is_none()
+            && submitted.follows.is_none()
+            && self.exchange.may_return(record.record_type, present)
+        {
+            let message = "this node is still fetching the record's newest version, and cannot compare the document with it";
+            let hint = "`precinto exchange status` shows the progress. To replace that version unseen, name it in `follows`.";
+            return Err(NodeError {
+                hint: Some(hint.into()),
+                ..NodeError::new(codes::NOT_CAUGHT_UP, message).retryable()
+            });
+        }
+        let mut changes = changes.unwrap_or_default();
+        // A list states only the name, so the other fields do not show whether the list is outdated.
+        let name = match (record.record_type, &changes[..]) {
+            (RecordType::Aeo, [only]) if only.pointer == LEGAL_NAME => only.after.as_ref(),
+            _ => None,
+        };
+        let (verdict, repeats) =
+            self.search_history(ledger, record, present, |stored| match name {
+                Some(name) => stored.pointer(LEGAL_NAME) == Some(name),
+                None => submitted.changes_from(stored).is_empty(),
+            })?;
+        let count = changes.len();
+        changes.retain(is_small);
+        changes.truncate(MAX_CHANGES);
+        Ok(Comparison { repeats, more_changes: count - changes.len(), changes, ..plain(verdict) })
+    }
+
+    /// Looks for the newest replaced version that matches. A version that this node lacks may match too.
+    fn search_history(
+        &self,
+        ledger: &Notarized,
+        record: &RecordRef,
+        present: &Version<Facts>,
+        matches: impl Fn(&Value) -> bool,
+    ) -> Result<(RecordVerdict, Option<u32>), NodeError> {
+        let first = present.number.saturating_sub(MAX_COMPARED).max(1);
+        let mut has_gaps = first > 1;
+        for number in (first..present.number).rev() {
+            let stored = match ledger.numbered(record, number)? {
+                // A partner's agreement adds a version without replacing the document.
+                Some((version, _)) if version.commitment == present.commitment => continue,
+                Some((version, _)) => self.stored(&version.commitment)?,
+                None => None,
+            };
+            if stored.as_ref().is_some_and(&matches) {
+                return Ok((RecordVerdict::Earlier, Some(number)));
+            }
+            has_gaps |= stored.is_none();
+        }
+        Ok((if has_gaps { RecordVerdict::Earlier } else { RecordVerdict::Correction }, None))
+    }
+
+    /// Returns the document with a commitment, if the vault has it.
+    pub(super) fn stored(&self, commitment: &Hash) -> Result<Option<Value>, NodeError> {
+        Ok(self.exchange.readable(commitment)?.and_then(|it| serde_json::from_str(&it.text).ok()))
+    }
+}
+
+fn is_small(change: &Change) -> bool {
+    change.before.iter().chain(&change.after).all(|it| it.to_string().len() <= MAX_VALUE_BYTES)
+}
+
+/// Refuses a write that names another version than the newest. The number 0 stands for no record.
+pub(super) fn check_follows(follows: Option<u32>, newest: u32) -> Result<(), NodeError> {
+    let message = match (follows.filter(|it| *it != newest), newest) {
+        (None, _) => return Ok(()),
+        (Some(0), _) => format!("a record with this reference already exists, in version {newest}"),
+        (Some(_), 0) => "this node has no record with this reference".into(),
+        (Some(follows), _) => format!("the record's newest version is {newest}, not {follows}"),
+    };
+    Err(NodeError::new("not-newest", message))
+}
+
+/// Returns the refusal of a document with the verdict `earlier`.
+pub(super) fn earlier_version(Comparison { newest, repeats, .. }: &Comparison) -> NodeError {
+    let message = match repeats {
+        Some(number) => {
+            format!("the document repeats version {number}, and would undo version {newest}")
+        }
+        None => format!(
+            "this node cannot compare the document with all earlier versions, so the document may undo version {newest}"
+        ),
+    };
+    NodeError::new("earlier-version", message)
+}

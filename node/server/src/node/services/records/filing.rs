@@ -1,0 +1,284 @@
+//! From documents to what is kept and what is called.
+
+use precinto_api::{NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
+use precinto_exchange::{Entry, IdKeys, Opening, Proposal, Wanted};
+use precinto_protocol::{
+    aeo::lookup_tag,
+    agreements::RecordRef,
+    commitment::{self, Secret},
+    hash::Hash,
+    records::{RecordId, Version, WithdrawalReason},
+    statement::OnBehalf,
+};
+use precinto_records::{Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated};
+
+use super::{Parts, comparing::earlier_version, contract_of, internal};
+use crate::{
+    keyfile,
+    node::{
+        health::clock::wall_clock_ms,
+        services::{exchange, ledger_state::Notarized},
+    },
+};
+
+/// Checks a new document under the schema in force. Without one, the record gets the oldest schema that it fits, so that
+/// partners with an earlier release can read it.
+pub(super) fn check_new(
+    checker: &Checker,
+    (record_type, in_force): (RecordType, Option<&'static Schema>),
+    document: &str,
+    now_ms: u64,
+) -> Result<Record, Vec<Problem>> {
+    let check = |schema| checker.check(schema, document.as_bytes(), now_ms);
+    let newest = Schema::newest(record_type);
+    let is_older = |it: &&Schema| {
+        in_force.is_none() && it.record_type == record_type && it.version < newest.version
+    };
+    let fitting = Schema::ALL.iter().filter(is_older).find_map(|it| check(it).ok());
+    fitting.map_or_else(|| check(in_force.unwrap_or(newest)), Ok)
+}
+
+/// A change of a record on its way.
+pub(super) struct Draft {
+    pub(super) id: RecordId,
+    /// Number of the version that it becomes, or is already.
+    pub(super) version: u32,
+    pub(super) step: Step,
+}
+
+/// What is to be done next.
+pub(super) enum Step {
+    /// Nothing: the ledger has the same already.
+    Nothing,
+    /// It is called.
+    Call(OfficerCall),
+    /// Another person must approve it, who names it by this commitment.
+    Approval(Hash),
+}
+
+/// Who files documents.
+#[derive(Clone, Copy)]
+pub(super) struct Filer {
+    /// On whose behalf.
+    pub(super) officer: OnBehalf,
+    /// Whether none is filed if one is bad.
+    pub(super) strict: bool,
+}
+
+/// What goes into the vault before anything is called.
+#[derive(Default)]
+struct News {
+    entries: Vec<Entry>,
+    proposals: Vec<Proposal>,
+}
+
+impl Parts {
+    /// Checks documents and keeps the good ones.
+    pub(super) fn draft(
+        &self,
+        (filer, keys): (Filer, &IdKeys),
+        record_type: RecordType,
+        documents: &[Submission],
+    ) -> Vec<Result<Draft, Unfiled>> {
+        let refuse_all = |error: NodeError| {
+            let refused = |_| Err(Unfiled::Refused(error.clone()));
+            documents.iter().map(refused).collect()
+        };
+        if let Err(error) = self.exchange.check_room() {
+            return refuse_all(error);
+        }
+        let (ledger, schema) = match (self.ledger(), self.schema(record_type)) {
+            (Ok(ledger), Ok(schema)) => (ledger, schema),
+            (Err(error), _) | (_, Err(error)) => return refuse_all(error),
+        };
+        let (checker, now_ms) = (self.checker(), wall_clock_ms());
+        let check = |it: &Submission| {
+            let record = check_new(&checker, (record_type, schema), &it.document, now_ms)
+                .map_err(Unfiled::Invalid)?;
+            self.check_operator(&record).map(|()| record)
+        };
+        let checked: Vec<Result<Record, Unfiled>> = documents.iter().map(check).collect();
+        if filer.strict && checked.iter().any(Result::is_err) {
+            let refused =
+                |it: Result<Record, Unfiled>| Err(it.err().unwrap_or(Unfiled::OthersInvalid));
+            return checked.into_iter().map(refused).collect();
+        }
+        let _deciding = self.approval.contains(&record_type).then(|| self.deciding());
+        let mut news = News::default();
+        let drafts = checked.into_iter().zip(documents).map(|(record, document)| {
+            let record = record?;
+            let draft = self.draft_one((&record, document), filer, (&ledger, keys), &mut news);
+            draft.map_err(Unfiled::Refused)
+        });
+        let drafts = drafts.collect();
+        match self.keep(&news) {
+            Ok(()) => drafts,
+            Err(error) => refuse_all(error),
+        }
+    }
+
+    /// Refuses an `aeo` record that lacks the identifier to which its authorization was granted. A record
+    /// whose authorization does not exist yet passes.
+    pub(super) fn check_operator(&self, record: &Record) -> Result<(), Unfiled> {
+        let is_aeo = record.schema().record_type == RecordType::Aeo;
+        let Some(number) = record.reference().filter(|_| is_aeo) else { return Ok(()) };
+        let granted = self.ledger().and_then(|it| it.authorization(&self.node.member(), number));
+        let Some(granted) = granted.map_err(Unfiled::Refused)? else { return Ok(()) };
+        let mut identifiers = record.operator_identifiers().into_iter();
+        if identifiers
+            .any(|(scheme, it)| lookup_tag(&self.lookup_key, scheme, &it) == granted.operator)
+        {
+            return Ok(());
+        }
+        let published = granted.terms.identifier.map(|it| format!(" ({} {})", it.scheme, it.value));
+        let hint = format!(
+            "must include the identifier to which authorization {number} was granted{}: check the number and the identifiers",
+            published.unwrap_or_default()
+        );
+        let problem = Problem { pointer: "/identifiers".into(), code: Fault::Contradiction, hint };
+        Err(Unfiled::Invalid(vec![problem]))
+    }
+
+    fn draft_one(
+        &self,
+        (record, submitted): (&Record, &Submission),
+        Filer { officer, .. }: Filer,
+        (ledger, keys): (&Notarized, &IdKeys),
+        news: &mut News,
+    ) -> Result<Draft, NodeError> {
+        let record_type = record.schema().record_type;
+        let (own, present) = self.locate((ledger, keys), record)?;
+        let id = own.id;
+        present.as_ref().map_or(Ok(()), check_standing)?;
+        let comparison = self.compare(ledger, &own, present.as_ref(), submitted)?;
+        let (newest, version) = (comparison.newest, comparison.newest + 1);
+        match comparison.verdict {
+            RecordVerdict::Unchanged => {
+                return Ok(Draft { id, version: newest, step: Step::Nothing });
+            }
+            RecordVerdict::Earlier if submitted.follows.is_none() => {
+                return Err(earlier_version(&comparison));
+            }
+            _ => {}
+        }
+        let needs_approval = self.approval.contains(&record_type);
+        if needs_approval {
+            if news.proposals.iter().any(|it| it.record.id == id) {
+                let message = "another document of this request already changes the record";
+                return Err(NodeError::new("not-newest", message));
+            }
+            if let Some(waiting) = self.waits(&own, newest, submitted)? {
+                return Ok(Draft { id, version, step: Step::Approval(waiting) });
+            }
+            self.check_undecided(ledger, record_type, &id)?;
+            if submitted.follows.is_some() {
+                self.check_replaceable(ledger, record_type, &id, officer)?;
+            }
+        }
+        let entry = self.entry_of(record, id, &submitted.document)?;
+        let filed = Wanted { record_type, id, commitment: entry.commitment };
+        news.entries.push(entry);
+        let step = if needs_approval {
+            news.proposals.push(proposal(filed, None, officer, Some(newest)));
+            Step::Approval(filed.commitment)
+        } else {
+            Step::Call(self.call(record, &filed, present.map(|it| it.number), None))
+        };
+        Ok(Draft { id, version, step })
+    }
+
+    /// The call that makes a document the newest version of its record.
+    pub(super) fn call(
+        &self,
+        record: &Record,
+        &Wanted { record_type, id, commitment }: &Wanted,
+        supersedes: Option<u32>,
+        approved_by: Option<[u8; 16]>,
+    ) -> OfficerCall {
+        let (schema, tags) = (record.schema().hash(), self.tags(record));
+        let stated = Stated { id, commitment, schema, tags, supersedes, approved_by };
+        let facts = record.facts().expect("records of notarized types have facts");
+        let (method, args) = facts.call(stated);
+        OfficerCall { contract: contract_of(record_type).into(), method: method.into(), args }
+    }
+
+    /// Returns the commitment under which this document already awaits approval as the successor of `newest`.
+    fn waits(
+        &self,
+        own: &RecordRef,
+        newest: u32,
+        submitted: &Submission,
+    ) -> Result<Option<Hash>, NodeError> {
+        let is_current =
+            |it: &Proposal| it.withdrawal.is_none() && it.follows.is_none_or(|it| it == newest);
+        let waiting = self.proposal(own.record_type, &own.id)?.filter(is_current);
+        let Some(Proposal { record, .. }) = waiting else { return Ok(None) };
+        let stored = self.stored(&record.commitment)?;
+        Ok(stored.filter(|it| submitted.changes_from(it).is_empty()).map(|_| record.commitment))
+    }
+
+    fn entry_of(&self, record: &Record, id: RecordId, document: &str) -> Result<Entry, NodeError> {
+        let schema = record.schema();
+        let kind = schema.record_type;
+        let secret = Secret::new(keyfile::random());
+        let fields = commitment::Record::read(kind, schema.hash(), document);
+        let commitment = fields.map_err(|error| internal(&error.into()))?.commit(&secret);
+        let kept = Wanted { record_type: kind, id, commitment };
+        let opening = Opening::Secret(*secret.as_bytes());
+        Ok(exchange::entry(&self.node.member(), &kept, record, opening, document.into()))
+    }
+
+    fn tags(&self, record: &Record) -> Vec<Hash> {
+        let identifiers = record.identifiers();
+        let tag =
+            |(scheme, identifier): &(precinto_protocol::records::ConsignmentScheme, String)| {
+                scheme.lookup_tag(&self.lookup_key, identifier)
+            };
+        let mut tags: Vec<Hash> = identifiers.iter().map(tag).collect();
+        let operator = record.operator();
+        tags.extend(operator.iter().map(|(scheme, it)| lookup_tag(&self.lookup_key, *scheme, it)));
+        tags.sort_unstable();
+        tags.dedup();
+        tags
+    }
+
+    /// Destroys what was proposed of a record and never reached the ledger, also texts that others have replaced.
+    pub(super) fn destroy_drafts(&self, record: &RecordRef) -> Result<(), NodeError> {
+        let RecordRef { owner, record_type, id } = record;
+        let (ledger, vault) = (self.ledger()?, &self.exchange.vault);
+        let here = vault.versions(record_type.name(), owner, id);
+        let mut drafts = here.map_err(|error| internal(&error.into()))?;
+        let newest = ledger.version(record)?.map_or(0, |newest| newest.number);
+        for number in 1..=newest {
+            let notarized = ledger.numbered(record, number)?.map(|(version, _)| version.commitment);
+            drafts.retain(|it| Some(*it) != notarized);
+        }
+        vault.destroy_all(&drafts).map(|_| ()).map_err(|error| internal(&error.into()))
+    }
+
+    /// Documents are there before anybody is asked to approve them.
+    fn keep(&self, News { entries, proposals }: &News) -> Result<(), NodeError> {
+        let kept = self.exchange.vault.put(entries);
+        kept.and_then(|()| self.exchange.vault.propose(proposals))
+            .map_err(|error| internal(&error.into()))
+    }
+}
+
+/// What an officer asks for now.
+pub(super) fn proposal(
+    record: Wanted,
+    withdrawal: Option<WithdrawalReason>,
+    by: OnBehalf,
+    follows: Option<u32>,
+) -> Proposal {
+    Proposal { record, withdrawal, by, proposed_ms: wall_clock_ms(), approved_ms: None, follows }
+}
+
+/// That a record was not withdrawn.
+pub(super) fn check_standing(present: &Version<Facts>) -> Result<(), NodeError> {
+    let refuse = |reason: WithdrawalReason| {
+        let message = format!("record {} was withdrawn ({reason})", present.id);
+        Err(NodeError::new("record-withdrawn", message))
+    };
+    present.withdrawn.map_or(Ok(()), refuse)
+}

@@ -1,0 +1,321 @@
+//! Finding records: by the vault's index, or as the changes since a point in time.
+
+use std::{panic::resume_unwind, thread};
+
+use precinto_api::{ChangedSince, KeptRecord, NodeError, RecordQuestion, RecordsFound, codes};
+use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search};
+use precinto_protocol::{
+    agreements::{Purpose, RecordRef},
+    records::{Version, WithdrawalReason},
+};
+use precinto_records::{Facts, RecordType, Terms};
+
+use super::Parts;
+use crate::node::services::{
+    cursor::{RecordKey, bad_cursor},
+    exchange::{Access, Agreed, terms_of, usable_entry, vault_error},
+    ledger_state::Standing,
+};
+
+/// Pages of the vault that one search goes through: most records of the vault are the newest version of
+/// something, so one is enough unless everything is corrected all the time.
+const MAX_VAULT_PAGES: usize = 10;
+
+/// Records or arrivals that one page of changes examines, in about a second.
+const MAX_EXAMINED: usize = 5_000;
+
+/// Number of records from which two threads read a page: a thread starts in the time that a few records take.
+const SPLIT_FROM: usize = 64;
+
+/// A page that is being filled.
+struct Page<'a> {
+    parts: &'a Parts,
+    agreed: Agreed,
+    search: Search,
+    wanted: Terms,
+    record_type: RecordType,
+    purpose: Option<Purpose>,
+    records: Vec<KeptRecord>,
+    excluded: u64,
+}
+
+impl Parts {
+    pub(super) fn find(
+        &self,
+        record_type: RecordType,
+        question: RecordQuestion,
+    ) -> Result<RecordsFound, NodeError> {
+        let RecordQuestion {
+            terms,
+            from_ms,
+            until_ms,
+            after,
+            limit,
+            purpose,
+            changed_since,
+            oldest_first,
+        } = question;
+        if terms.needs_current_index() && !self.exchange.vault.is_indexed().map_err(vault_error)? {
+            let message = "this node is still indexing the records that an earlier release stored, \
+                so a search by operator, commodity code or text would be incomplete";
+            return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());
+        }
+        // Read before anything else: whatever this listing misses comes after this point.
+        let arrival = Some(self.exchange.vault.newest_arrival() + 1);
+        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let resume = ChangedSince { time_ms: agreed.ledger.time_ms()? + 1, arrival };
+        let wanted = terms.clone();
+        let (kind, terms) = (record_type.name().into(), terms.into_sorted());
+        let limit = limit.min(MAX_FOUND);
+        let search = Search { kind, terms, from_ms, until_ms, after: None, limit, oldest_first };
+        let (records, excluded) = (Vec::new(), 0);
+        let mut page =
+            Page { parts: self, agreed, search, wanted, record_type, purpose, records, excluded };
+        let next = match changed_since {
+            None => page.search(after.as_deref())?,
+            Some(since) => page.changes(since, after.as_deref())?,
+        };
+        let resume = after.is_none().then_some(resume);
+        Ok(RecordsFound { records: page.records, next, excluded: page.excluded, resume })
+    }
+
+    /// Joins a version with what may be read of its document.
+    pub(super) fn kept(
+        &self,
+        record_type: RecordType,
+        (version, transaction): Standing,
+        access: Option<Access>,
+    ) -> KeptRecord {
+        let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
+        let is_part =
+            |it: &Entry| matches!(it.opening, Opening::Part(_)) || !it.withheld.is_empty();
+        KeptRecord {
+            sharing: sharing.flatten(),
+            partial: entry.as_ref().is_some_and(is_part),
+            lost: entry.is_none() && self.exchange.is_lost(record_type, &version),
+            document: entry.map(|entry| entry.text),
+            version,
+            transaction,
+        }
+    }
+}
+
+impl Page<'_> {
+    /// Fills the page from the vault's index, in the order of the search. Returns the next cursor.
+    fn search(&mut self, cursor: Option<&str>) -> Result<Option<String>, NodeError> {
+        let mut search =
+            Search { after: cursor.map(read_place).transpose()?, ..self.search.clone() };
+        let (vault, lookups) = (&self.parts.exchange.vault, self.wanted.lookups());
+        for _ in 0..MAX_VAULT_PAGES {
+            let (places, next) = vault.places_of_any(&search, &lookups).map_err(vault_error)?;
+            let [first, second] = in_halves(&places, |half| self.newest_at(half));
+            for (standing, entry) in first?.into_iter().chain(second?) {
+                self.add(standing, Some(entry))?;
+            }
+            search.after = next;
+            search.limit = self.room();
+            if search.after.is_none() || search.limit == 0 {
+                break;
+            }
+        }
+        Ok(search.after.map(write_place))
+    }
+
+    /// Reads the matching records at some places of the index, if the ledger has them as newest versions.
+    fn newest_at(&self, places: &[Place]) -> Result<Vec<(Standing, Entry)>, NodeError> {
+        let mut found = Vec::with_capacity(places.len());
+        for entry in self.parts.exchange.vault.entries_at(places) {
+            let entry = usable_entry(entry.map(Some))?;
+            let Some(entry) = entry.filter(|it| self.fits(it)) else { continue };
+            let record = RecordKey { owner: entry.member.clone(), id: entry.id };
+            let newest = self.agreed.ledger.record(&record.with(self.record_type))?;
+            // Otherwise it was corrected, or never reached the ledger.
+            if let Some(standing) = newest.filter(|it| it.0.commitment == entry.commitment) {
+                found.push((standing, entry));
+            }
+        }
+        Ok(found)
+    }
+
+    /// Fills the page with changes: first the versions that the ledger recorded since, then older
+    /// versions that arrived since. A cursor of the second phase is the number of an arrival.
+    fn changes(
+        &mut self,
+        since: ChangedSince,
+        cursor: Option<&str>,
+    ) -> Result<Option<String>, NodeError> {
+        if let Some(number) = cursor.and_then(|it| it.parse().ok()) {
+            return self.arrived(since, number);
+        }
+        let after: Option<RecordKey> = cursor.map(str::parse).transpose()?;
+        let (mut changed, mut examined, mut next) = (Vec::new(), 0, None);
+        self.agreed.ledger.each_after(self.record_type, None, after.as_ref(), |version| {
+            examined += 1;
+            if examined == MAX_EXAMINED {
+                next = Some(RecordKey::of(&version));
+            }
+            changed.extend((version.recorded_ms >= since.time_ms).then_some(version));
+            Ok(next.is_none())
+        })?;
+        for version in changed {
+            self.add_changed(&version)?;
+            if self.room() == 0 {
+                return Ok(Some(RecordKey::of(&version).to_string()));
+            }
+        }
+        match next {
+            Some(next) => Ok(Some(next.to_string())),
+            None => {
+                // A number beyond the next arrival is of a vault that was lost: all arrivals are new.
+                let next_arrival = self.parts.exchange.vault.newest_arrival() + 1;
+                self.arrived(since, since.arrival.filter(|it| *it <= next_arrival).unwrap_or(0))
+            }
+        }
+    }
+
+    fn arrived(&mut self, since: ChangedSince, from: u64) -> Result<Option<String>, NodeError> {
+        let arrivals =
+            self.parts.exchange.vault.arrivals(from, MAX_EXAMINED).map_err(vault_error)?;
+        for (at, arrival) in arrivals.into_iter().enumerate() {
+            let (record_type, wanted) = (self.record_type, arrival.record);
+            let is_new = since.arrival.is_some() || arrival.arrived_ms >= since.time_ms;
+            if is_new && wanted.record_type == record_type {
+                let record = RecordRef { owner: arrival.owner, record_type, id: wanted.id };
+                let newest = self.agreed.ledger.version(&record)?;
+                let is_old = |it: &Version<Facts>| it.recorded_ms < since.time_ms;
+                if let Some(version) =
+                    newest.filter(|it| it.commitment == wanted.commitment && is_old(it))
+                {
+                    self.add_changed(&version)?;
+                }
+            }
+            if self.room() == 0 || at + 1 == MAX_EXAMINED {
+                return Ok(Some((arrival.number + 1).to_string()));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Adds a changed record if it fits the search. If only an earlier version did, the record is added
+    /// without its document, so that the client drops its copy.
+    fn add_changed(&mut self, version: &Version<Facts>) -> Result<(), NodeError> {
+        let (exchange, record) =
+            (&self.parts.exchange, RecordKey::of(version).with(self.record_type));
+        let Some(standing) = self.agreed.ledger.record(&record)? else { return Ok(()) };
+        let entry = exchange.readable(&version.commitment)?;
+        let is_covered =
+            exchange.basis(&self.agreed, (self.record_type, version), self.purpose)?.is_some();
+        if entry.is_none() && is_covered && version.withdrawn.is_none() {
+            // The document is on its way, and is listed when it arrives.
+            return Ok(());
+        }
+        let entry = self.matching(version, entry.clone(), None)?.and(entry);
+        let is_shown = entry.is_some() && (is_covered || self.purpose.is_none());
+        if !is_shown && self.did_fit(version)? {
+            self.add(standing, None)
+        } else if entry.is_some() {
+            self.add(standing, entry)
+        } else {
+            Ok(())
+        }
+    }
+
+    fn fits(&self, entry: &Entry) -> bool {
+        (self.search.from_ms..=self.search.until_ms).contains(&entry.time_ms)
+            && (self.wanted.matches_stored(&entry.terms) || self.wanted.matches(&terms_of(entry)))
+    }
+
+    /// Whether an earlier version of a record may have been returned for this search.
+    fn did_fit(&self, version: &Version<Facts>) -> Result<bool, NodeError> {
+        if version.withdrawn == Some(WithdrawalReason::Rights) {
+            // Only the owner is still known of an erased record.
+            let mut owners = self.search.terms.iter().filter_map(|it| it.strip_prefix("member:"));
+            return Ok(owners.all(|owner| owner == version.member));
+        }
+        if version.number == 1 {
+            return Ok(false);
+        }
+        let exchange = &self.parts.exchange;
+        let held = exchange.vault.versions(&self.search.kind, &version.member, &version.id);
+        for commitment in held.map_err(vault_error)? {
+            if self.matching(version, exchange.readable(&commitment)?, None)?.is_some() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns what may be read of a copy, if that part fits the search: a match in a withheld field would disclose the field.
+    fn matching(
+        &self,
+        version: &Version<Facts>,
+        entry: Option<Entry>,
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Access>, NodeError> {
+        let Some(entry) = entry else { return Ok(None) };
+        let access = self.parts.exchange.access(
+            &self.agreed,
+            (self.record_type, version),
+            entry,
+            purpose,
+        )?;
+        Ok(access.filter(|it| self.fits(&it.entry)))
+    }
+
+    /// Adds a record as far as it is shared for the purpose.
+    fn add(&mut self, standing: Standing, entry: Option<Entry>) -> Result<(), NodeError> {
+        let (has_document, copy) = (entry.is_some(), self.purpose.and_then(|_| entry.clone()));
+        let access = self.matching(&standing.0, entry, self.purpose)?;
+        if has_document && access.is_none() {
+            self.excluded += u64::from(self.matching(&standing.0, copy, None)?.is_some());
+        } else {
+            self.records.push(self.parts.kept(self.record_type, standing, access));
+        }
+        Ok(())
+    }
+
+    fn room(&self) -> usize {
+        self.search.limit.saturating_sub(self.records.len())
+    }
+}
+
+/// Applies `work` to the two halves of a list; on two threads if the list is long.
+fn in_halves<T: Sync, R: Send>(items: &[T], work: impl Fn(&[T]) -> R + Sync) -> [R; 2] {
+    let (first, second) = items.split_at(items.len() / 2);
+    thread::scope(|scope| {
+        let helper = match items.len() >= SPLIT_FROM {
+            true => thread::Builder::new().spawn_scoped(scope, || work(second)).ok(),
+            false => None,
+        };
+        let first = work(first);
+        match helper {
+            Some(helper) => [first, helper.join().unwrap_or_else(|panic| resume_unwind(panic))],
+            None => [first, work(second)],
+        }
+    })
+}
+
+fn write_place(Place { time_ms, head }: Place) -> String {
+    format!("{time_ms}-{:016x}", u64::from_be_bytes(head))
+}
+
+fn read_place(cursor: &str) -> Result<Place, NodeError> {
+    let place = cursor.split_once('-').and_then(|(time_ms, head)| {
+        let head = u64::from_str_radix(head, 16).ok()?.to_be_bytes();
+        Some(Place { time_ms: time_ms.parse().ok()?, head })
+    });
+    place.ok_or_else(bad_cursor)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_halves_keep_the_order_of_the_list() {
+        for length in [0, 1, SPLIT_FROM - 1, SPLIT_FROM + 1] {
+            let items: Vec<usize> = (0..length).collect();
+            assert_eq!(in_halves(&items, |half| half.to_vec()).concat(), items);
+        }
+    }
+}

@@ -1,0 +1,552 @@
+//! Private records of the node's member: documents in the vault, their commitments on the ledger.
+//!
+//! A document is kept before its transaction is sent. Which of the kept ones count is for the ledger to say: a
+//! record is what its newest version there is the commitment of.
+
+mod approval;
+mod comparing;
+mod filing;
+mod finding;
+mod publishing;
+mod table_reading;
+pub(in crate::node) mod tables;
+
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, Mutex},
+};
+
+use futures::{StreamExt, stream};
+use precinto_api::{
+    BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
+    KeptRecord, LabelTable, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture,
+    Proposed, Reader, RecordQuestion, RecordsFound, RecordsPort, Submission, TableReceivers, Told,
+    Unfiled, Upload, codes,
+};
+use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
+use precinto_import::tables::{Contents, Correlation};
+use precinto_protocol::{
+    agreements::{Purpose, RecordRef, reading::Content},
+    commitment::{self, Disclosure, Secret},
+    hash::Hash,
+    records::{RecordId, WithdrawalReason},
+    statement::OnBehalf,
+    tables::{Publish, TableVersion},
+    transaction::TransactionId,
+};
+use precinto_records::{Checker, RecordType, Terms};
+use tokio::sync::watch;
+use zeroize::Zeroizing;
+
+use self::filing::{Draft, Filer, Step};
+use super::{
+    exchange::{Agreed, Exchange},
+    ledger_state::{Notarized, Standing, contract_of},
+};
+use crate::{
+    keyfile,
+    node::{owner, port::internal},
+    node_config::NodeConfig,
+    table_cache::{CONTENTS, CORRELATIONS, ReadContents, ReadCorrelation},
+    vault_key::VaultKey,
+};
+
+/// Approved proposals that are sent at once: each may be another person's, so that each is signed by itself.
+const APPROVED_AT_ONCE: usize = 16;
+
+/// Keeps the records of one member. Cheap to clone.
+#[derive(Clone)]
+pub(in crate::node) struct Keeper(Arc<Parts>);
+
+struct Parts {
+    node: Arc<dyn NodePort>,
+    /// Has the vault and the ledger.
+    exchange: Arc<Exchange>,
+    /// The delivery counters.
+    status: Arc<super::exchange::Status>,
+    /// Number of the newest record of others that has come.
+    received: watch::Receiver<u64>,
+    /// What the vault is sealed under.
+    vault_key: VaultKey,
+    /// Checks records by the tables of codes that are published.
+    codes: tables::Published,
+    /// The channel's lookup key.
+    lookup_key: Zeroizing<[u8; 32]>,
+    /// Types of records whose changes a second person approves.
+    approval: BTreeSet<RecordType>,
+    /// See [`Parts::deciding`].
+    deciding: Mutex<()>,
+}
+
+impl Keeper {
+    /// The records of `node`, in the vault of `exchange`; `received` is the number of the newest one that has come, until the
+    /// node stops.
+    pub(in crate::node) fn open(
+        config: &NodeConfig,
+        node: Arc<dyn NodePort>,
+        exchange: Arc<Exchange>,
+        received: watch::Receiver<u64>,
+    ) -> anyhow::Result<Keeper> {
+        Ok(Keeper(Arc::new(Parts {
+            node,
+            status: super::exchange::Status::start(exchange.clone()),
+            exchange,
+            received,
+            vault_key: config.vault_key.clone(),
+            codes: tables::Published::new(),
+            lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
+            approval: config.approval.clone(),
+            deciding: Mutex::default(),
+        })))
+    }
+
+    async fn blocking<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Parts) -> T + Send + 'static,
+    ) -> T {
+        let parts = self.0.clone();
+        owner::blocking(move || work(&parts)).await
+    }
+
+    /// Reads private records, once it is known which ones were taken back.
+    async fn read<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&Parts) -> Result<T, NodeError> + Send + 'static,
+    ) -> Result<T, NodeError> {
+        self.0.exchange.check_caught_up().await?;
+        self.blocking(work).await
+    }
+}
+
+impl Keeper {
+    /// Sends the calls of changes on behalf of an officer: one answer for each, in order.
+    async fn send(
+        &self,
+        officer: OnBehalf,
+        drafts: Vec<Result<Draft, Unfiled>>,
+    ) -> Vec<Result<Filed, Unfiled>> {
+        let call = |draft: &Result<Draft, _>| match &draft.as_ref().ok()?.step {
+            Step::Call(call) => Some(call.clone()),
+            Step::Nothing | Step::Approval(_) => None,
+        };
+        let calls: Vec<OfficerCall> = drafts.iter().filter_map(call).collect();
+        let mut sent = self.0.node.call_as(officer, calls).await.into_iter();
+        let filed = drafts.into_iter().map(|draft| {
+            let Draft { id, version, step } = draft?;
+            let filed = Filed { id, version, transaction: None, proposal: None };
+            Ok(match step {
+                Step::Nothing => filed,
+                Step::Approval(commitment) => Filed { proposal: Some(commitment), ..filed },
+                Step::Call(_) => {
+                    let sent = sent.next().expect("the node answers every call");
+                    Filed { transaction: Some(sent.map_err(Unfiled::Refused)?), ..filed }
+                }
+            })
+        });
+        filed.collect()
+    }
+}
+
+impl RecordsPort for Keeper {
+    fn check(
+        &self,
+        record_type: RecordType,
+        documents: Vec<Submission>,
+    ) -> PortFuture<'_, Vec<Checked>> {
+        Box::pin(async move {
+            let keys = self.0.exchange.id_keys().await?;
+            self.read(move |parts| parts.check(&keys, record_type, &documents)).await
+        })
+    }
+
+    fn file(
+        &self,
+        officer: OnBehalf,
+        record_type: RecordType,
+        documents: Vec<Submission>,
+        strict: bool,
+    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
+        Box::pin(async move {
+            let keys = match self.0.exchange.id_keys().await {
+                Ok(keys) => keys,
+                Err(error) => return vec![Err(error.into()); documents.len()],
+            };
+            let filer = Filer { officer, strict };
+            let drafts =
+                self.blocking(move |it| it.draft((filer, &keys), record_type, &documents)).await;
+            self.send(officer, drafts).await
+        })
+    }
+
+    fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>> {
+        Box::pin(self.blocking(|parts| parts.codes.label_tables(&parts.checker())))
+    }
+
+    fn withdraw(
+        &self,
+        officer: OnBehalf,
+        record_type: RecordType,
+        id: RecordId,
+        reason: WithdrawalReason,
+        follows: Option<u32>,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        Box::pin(async move {
+            let draft = self.blocking(move |parts| {
+                parts.withdraw(officer, &parts.own(record_type, id), reason, follows)
+            });
+            let drafts = vec![draft.await.map_err(Unfiled::Refused)];
+            self.send(officer, drafts).await.pop().expect("one answer for each")
+        })
+    }
+
+    fn pending(
+        &self,
+        record_type: RecordType,
+        after: Option<RecordId>,
+        limit: usize,
+    ) -> PortFuture<'_, PendingPage> {
+        Box::pin(self.read(move |parts| parts.pending(record_type, after.as_ref(), limit)))
+    }
+
+    fn approve(
+        &self,
+        officer: OnBehalf,
+        record_type: RecordType,
+        proposed: Vec<Proposed>,
+    ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
+        let approve = move |proposed: Proposed| async move {
+            let approved =
+                self.blocking(move |parts| parts.approve(officer, record_type, &proposed));
+            let (by, draft) = approved.await?;
+            self.send(by, vec![Ok(draft)]).await.pop().expect("one answer for each")
+        };
+        let approved = stream::iter(proposed.into_iter().map(approve));
+        Box::pin(approved.buffered(APPROVED_AT_ONCE).collect())
+    }
+
+    fn decline(&self, record_type: RecordType, proposed: Proposed) -> PortFuture<'_, ()> {
+        Box::pin(self.blocking(move |parts| parts.decline(record_type, &proposed)))
+    }
+
+    fn find(
+        &self,
+        record_type: RecordType,
+        question: RecordQuestion,
+    ) -> PortFuture<'_, RecordsFound> {
+        Box::pin(self.read(move |parts| parts.find(record_type, question)))
+    }
+
+    fn disclose(
+        &self,
+        record_type: RecordType,
+        id: RecordId,
+        version: Option<u32>,
+        fields: Vec<String>,
+    ) -> PortFuture<'_, Disclosure> {
+        Box::pin(
+            self.read(move |parts| parts.disclose(&parts.own(record_type, id), version, &fields)),
+        )
+    }
+
+    fn opening(
+        &self,
+        record_type: RecordType,
+        id: RecordId,
+        version: Option<u32>,
+    ) -> PortFuture<'_, Opened> {
+        Box::pin(self.read(move |parts| parts.opening(&parts.own(record_type, id), version)))
+    }
+
+    fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
+        Box::pin(self.read(move |parts| {
+            let Some((standing, entry)) = parts.version(&record, version)? else { return Ok(None) };
+            let agreed = Agreed::newest(&parts.exchange.ledger, &parts.exchange.member)?;
+            let access = entry.map(|it| {
+                parts.exchange.access(&agreed, (record.record_type, &standing.0), it, None)
+            });
+            Ok(Some(parts.kept(record.record_type, standing, access.transpose()?.flatten())))
+        }))
+    }
+
+    fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>> {
+        Box::pin(self.blocking(move |parts| {
+            // A client that finds its file here does not upload the file again.
+            parts.exchange.vault.renew_upload(&digest);
+            let found = parts.exchange.vault.file(&digest);
+            found.map(|it| it.map(state)).map_err(|error| internal(&error.into()))
+        }))
+    }
+
+    fn add_chunk(
+        &self,
+        digest: Hash,
+        bytes: u64,
+        index: u32,
+        content: Vec<u8>,
+    ) -> PortFuture<'_, FileState> {
+        Box::pin(self.blocking(move |parts| {
+            parts.exchange.check_room()?;
+            parts.exchange.vault.renew_upload(&digest);
+            let added = parts.exchange.vault.add_chunk(&digest, bytes, index, &content);
+            added.map(state).map_err(|error| parts.exchange.refused(error))
+        }))
+    }
+
+    fn chunk(&self, record: RecordRef, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>> {
+        Box::pin(async move {
+            self.0.exchange.check_caught_up().await?;
+            self.0.exchange.chunk(record, file, index).await
+        })
+    }
+
+    fn published_chunk(
+        &self,
+        reader: Reader,
+        file: Hash,
+        published_ms: u64,
+        index: u32,
+    ) -> PortFuture<'_, Vec<u8>> {
+        Box::pin(async move {
+            if self.blocking(move |it| it.had_before(file, published_ms)).await? {
+                let message = format!(
+                    "the file {file} belongs to a private record, not to a published table"
+                );
+                return Err(NodeError::new(codes::UNKNOWN_FILE, message));
+            }
+            if index == 0 {
+                self.0.exchange.fetch_tables(Some(file)).await?;
+            }
+            let here = self.file_state(file).await?;
+            if here.is_some_and(|it| it.complete)
+                && !self.blocking(move |it| it.exchange.is_partners_table(&file)).await?
+            {
+                let chunk = self.blocking(move |it| it.exchange.vault.chunk(&file, index)).await;
+                let chunk = chunk.map_err(|error| internal(&error.into()))?;
+                return Ok(chunk.unwrap_or_default());
+            }
+            let mut terms = Terms::default();
+            terms.reference(&file.to_hex());
+            let question = RecordQuestion {
+                terms,
+                from_ms: 0,
+                until_ms: u64::MAX,
+                after: None,
+                limit: MAX_FOUND,
+                purpose: None,
+                changed_since: None,
+                oldest_first: false,
+            };
+            let record_type = RecordType::ReferenceTable;
+            for KeptRecord { version, .. } in self.find(record_type, question).await?.records {
+                let record = RecordRef { owner: version.member, record_type, id: version.id };
+                if let Ok(chunk) = self.chunk(record.clone(), file, index).await {
+                    if index == 0 {
+                        self.note_reads(reader, Content::Attachment, vec![record]).await?;
+                    }
+                    return Ok(chunk);
+                }
+            }
+            let message = format!("no node that this node may query has the table's file {file}");
+            Err(NodeError::new(codes::FILE_NOT_HERE, message))
+        })
+    }
+
+    fn table_contents(
+        &self,
+        reader: Reader,
+        version: TableVersion,
+    ) -> PortFuture<'_, Arc<Contents>> {
+        let job =
+            ReadContents { name: version.name.clone(), source: version.edition.source.clone() };
+        Box::pin(async move { self.decode_table(reader, &version, &CONTENTS, job).await })
+    }
+
+    fn correlation(
+        &self,
+        reader: Reader,
+        version: TableVersion,
+        editions: [u16; 2],
+    ) -> PortFuture<'_, Arc<Correlation>> {
+        let job = ReadCorrelation { source: version.edition.source.clone(), editions };
+        Box::pin(async move { self.decode_table(reader, &version, &CORRELATIONS, job).await })
+    }
+
+    fn table_receivers(&self, file: Hash, common: bool) -> PortFuture<'_, TableReceivers> {
+        Box::pin(async move {
+            let keys = self.0.exchange.id_keys().await?;
+            self.blocking(move |parts| parts.table_receivers(&keys, &file, common)).await
+        })
+    }
+
+    fn describe_table(
+        &self,
+        officer: OnBehalf,
+        version: Publish,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        Box::pin(async move {
+            let document = self.0.table_description(&version).await?;
+            let record_type = RecordType::ReferenceTable;
+            let new = Submission::new(record_type, &document, None, Some(0));
+            self.file(officer, record_type, vec![new], true)
+                .await
+                .pop()
+                .expect("one answer for each")
+        })
+    }
+
+    fn note_reads(
+        &self,
+        reader: Reader,
+        content: Content,
+        records: Vec<RecordRef>,
+    ) -> PortFuture<'_, ()> {
+        Box::pin(self.blocking(move |parts| parts.exchange.note_reads(&reader, content, records)))
+    }
+
+    fn uploads(&self, after: Option<Hash>, limit: usize) -> PortFuture<'_, Vec<Upload>> {
+        Box::pin(self.read(move |parts| parts.exchange.uploads(after, limit)))
+    }
+
+    fn remove_upload(&self, file: Hash) -> PortFuture<'_, ()> {
+        Box::pin(self.read(move |parts| parts.exchange.remove_upload(&file)))
+    }
+
+    fn coverage(
+        &self,
+        record_type: RecordType,
+        purpose: Option<Purpose>,
+    ) -> PortFuture<'_, Coverage> {
+        Box::pin(self.read(move |parts| parts.exchange.coverage(record_type, purpose)))
+    }
+
+    fn partners(&self) -> PortFuture<'_, ExchangeStatus> {
+        Box::pin(self.0.status.current())
+    }
+
+    fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>> {
+        Box::pin(self.blocking(move |parts| parts.exchange.holders(record_type, id)))
+    }
+
+    fn told(&self, transaction: TransactionId) -> PortFuture<'_, Option<Told>> {
+        Box::pin(self.blocking(move |parts| parts.exchange.told(&transaction)))
+    }
+
+    fn received(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>> {
+        Box::pin(self.blocking(move |parts| parts.exchange.received(from, limit)))
+    }
+
+    fn received_heights(&self) -> watch::Receiver<u64> {
+        self.0.received.clone()
+    }
+
+    fn encrypt_note(&self, record: RecordId, text: String) -> PortFuture<'_, Vec<u8>> {
+        Box::pin(async move {
+            let note = self.0.exchange.id_keys().await?.encrypt_note(record, &text);
+            Ok(note.expect("the node has waited for a key"))
+        })
+    }
+
+    fn decrypt_note(&self, record: RecordId, note: Vec<u8>) -> PortFuture<'_, Option<String>> {
+        Box::pin(async move { Ok(self.0.exchange.id_keys().await?.decrypt_note(record, &note)) })
+    }
+
+    fn rotate_key(&self) -> PortFuture<'_, ()> {
+        Box::pin(async move {
+            self.blocking(|parts| parts.rotate_key()).await?;
+            owner::spawn("vault", {
+                let exchange = self.0.exchange.clone();
+                move || exchange.rewrap()
+            });
+            Ok(())
+        })
+    }
+}
+
+impl Parts {
+    fn rotate_key(&self) -> Result<(), NodeError> {
+        self.vault_key.rotate(&self.exchange.vault).map_err(|error| {
+            match error.downcast_ref() {
+                Some(VaultError::SameKey | VaultError::Rewrapping) => {
+                    NodeError::new(codes::KEY_NOT_ROTATED, error.to_string())
+                }
+                _ => internal(&error),
+            }
+        })?;
+        self.exchange.ids.save(&self.exchange.vault);
+        Ok(())
+    }
+
+    /// Checks by the tables that are in force; if those cannot be read, by those that were before.
+    fn checker(&self) -> Arc<Checker> {
+        let known = self.ledger().and_then(|ledger| self.codes.update(&ledger, &self.exchange));
+        if let Err(error) = known {
+            tracing::error!(%error, "failed to read the published code tables");
+        }
+        self.codes.checker()
+    }
+
+    fn ledger(&self) -> Result<Notarized, NodeError> {
+        Notarized::newest(&self.exchange.ledger)
+    }
+
+    /// A record of this node's member.
+    fn own(&self, record_type: RecordType, id: RecordId) -> RecordRef {
+        RecordRef { owner: self.node.member(), record_type, id }
+    }
+
+    /// A version of a record, the newest if none is named, with what the vault has of it.
+    fn version(
+        &self,
+        record: &RecordRef,
+        number: Option<u32>,
+    ) -> Result<Option<(Standing, Option<Entry>)>, NodeError> {
+        let ledger = self.ledger()?;
+        let Some(newest) = ledger.record(record)? else { return Ok(None) };
+        // Of what was taken back, the old versions are on their way out, too.
+        let taken_back = newest.0.withdrawn == Some(WithdrawalReason::Rights);
+        let standing = match number {
+            None => Some(newest),
+            Some(number) => ledger.numbered(record, number)?,
+        };
+        let Some(standing) = standing else { return Ok(None) };
+        let entry =
+            if taken_back { None } else { self.exchange.readable(&standing.0.commitment)? };
+        Ok(Some((standing, entry.filter(|it| it.member == record.owner))))
+    }
+
+    fn opening(&self, record: &RecordRef, version: Option<u32>) -> Result<Opened, NodeError> {
+        match self.version(record, version)? {
+            Some((
+                (version, _),
+                Some(Entry { schema, text, opening: Opening::Secret(secret), .. }),
+            )) => Ok(Opened { version: version.number, schema, document: text, secret }),
+            _ => {
+                let message = format!(
+                    "this node does not have the document of its member's record {}",
+                    record.id
+                );
+                Err(NodeError::new(codes::UNKNOWN_RECORD, message))
+            }
+        }
+    }
+
+    fn disclose(
+        &self,
+        record: &RecordRef,
+        version: Option<u32>,
+        fields: &[String],
+    ) -> Result<Disclosure, NodeError> {
+        let Opened { schema, document, secret, .. } = self.opening(record, version)?;
+        let record = commitment::Record::read(record.record_type, schema, &document);
+        let record = record.map_err(|error| internal(&error.into()))?;
+        let fields: Vec<&str> = fields.iter().map(String::as_str).collect();
+        let disclosed = record.disclose(&Secret::new(secret), &fields);
+        disclosed
+            .map_err(|error| NodeError::new(codes::INVALID_PARAMETER, format!("fields: {error}")))
+    }
+}
+
+fn state(state: precinto_exchange::FileState) -> FileState {
+    let precinto_exchange::FileState { bytes, chunks, complete } = state;
+    FileState { bytes, chunks, complete }
+}

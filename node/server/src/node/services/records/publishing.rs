@@ -1,0 +1,78 @@
+//! The record that describes a member's published table, and the members that receive a table's file.
+
+use std::collections::BTreeSet;
+
+use precinto_api::{NodeError, TableObstacle, TableReceivers};
+use precinto_exchange::IdKeys;
+use precinto_import::tables;
+use precinto_protocol::{
+    hash::Hash, identity::MemberId, outcome::code::UNKNOWN_CONTRACT, tables::Publish,
+};
+use precinto_records::RecordType;
+
+use super::{Parts, internal};
+use crate::{
+    decoding,
+    node::{owner, services::exchange::Agreed},
+};
+
+/// Size of the largest file whose headings are read for its description: the limit of an import preview.
+const MAX_READ_BYTES: u64 = 32 << 20;
+
+impl Parts {
+    /// Returns the other members that can fetch a file as a common table, or as a table of this node's member.
+    pub(super) fn table_receivers(
+        &self,
+        keys: &IdKeys,
+        file: &Hash,
+        common: bool,
+    ) -> Result<TableReceivers, NodeError> {
+        let exchange = &self.exchange;
+        if exchange.is_private(file, common)? {
+            return Ok(Err(TableObstacle::PrivateFile));
+        }
+        if exchange.stored_bytes(file).is_none() {
+            return Ok(Err(TableObstacle::NoFile));
+        }
+        let nodes = exchange.nodes.borrow().clone();
+        let others = nodes.iter().filter(|it| it.is_active() && it.member != exchange.member);
+        let others: BTreeSet<MemberId> = others.map(|it| it.member.clone()).collect();
+        if common {
+            return Ok(Ok(others.into_iter().collect()));
+        }
+        let Agreed { ledger, agreements } = Agreed::newest(&exchange.ledger, &exchange.member)?;
+        let record_type = RecordType::ReferenceTable;
+        let located = exchange.locate((&ledger, keys), record_type, &file.to_hex());
+        let version = match located.map(|it| (it.version, it.record.id)) {
+            Ok((Some(version), _)) if version.withdrawn.is_none() => version,
+            Ok((Some(_), _)) => return Ok(Err(TableObstacle::RecordWithdrawn)),
+            Ok((None, id)) if self.proposal(record_type, &id)?.is_some() => {
+                return Ok(Err(TableObstacle::AwaitsApproval));
+            }
+            Ok((None, _)) => return Ok(Err(TableObstacle::NoRecord)),
+            Err(error) if error.code == UNKNOWN_CONTRACT => {
+                return Ok(Err(TableObstacle::NoContract));
+            }
+            Err(error) => return Err(error),
+        };
+        let mut receivers = Vec::new();
+        for member in others {
+            let grant = ledger.grant(&agreements, &member, record_type, &version)?;
+            if grant.is_ok_and(|it| !it.share.withholds("/file/sha256")) {
+                receivers.push(member);
+            }
+        }
+        Ok(if receivers.is_empty() { Err(TableObstacle::NoAgreement) } else { Ok(receivers) })
+    }
+
+    /// Returns the document that describes a version whose file this node has.
+    pub(super) async fn table_description(&self, publish: &Publish) -> Result<String, NodeError> {
+        let (file, exchange) = (publish.edition.digest, self.exchange.clone());
+        let bytes = exchange.stored_bytes(&file).unwrap_or(0);
+        if bytes > MAX_READ_BYTES {
+            return Ok(tables::describe(publish, bytes, None).to_string());
+        }
+        let content = owner::blocking(move || super::tables::read(&exchange.vault, &file)).await;
+        decoding::describe(publish, content.map_err(|it| internal(&it))?).await
+    }
+}

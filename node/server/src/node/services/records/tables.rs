@@ -1,0 +1,369 @@
+//! By which published tables records are checked: schemas and codes. A code is refused while its table's file is missing.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    mem::take,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    thread::sleep,
+    time::{Duration, Instant},
+};
+
+use precinto_api::{LabelTable, NodeError};
+use precinto_decoder::Failure;
+use precinto_exchange::{Entry, Vault, VaultError};
+use precinto_import::tables;
+use precinto_protocol::{
+    aeo::Date,
+    agreements::RecordRef,
+    hash::Hash,
+    tables::{COMMON, TableKind, TableVersion},
+};
+use precinto_records::{Checker, RecordType, Schema, Tables};
+
+use super::Parts;
+use crate::{
+    decoding::{self, Codes},
+    node::{
+        health::clock::wall_clock_ms,
+        port::internal,
+        services::{exchange::Exchange, ledger_state::Notarized},
+    },
+};
+
+/// Versions of one table that are known at a time: records of years are filed late, not those of decades.
+const MAX_VERSIONS: usize = 12;
+
+/// The same of a taxonomy, of which records may name any version.
+const MAX_TAXONOMY_VERSIONS: usize = 100;
+
+/// Time after a publication during which a check waits for the table's file, in milliseconds.
+const ARRIVES_WITHIN_MS: u64 = 5_000;
+
+/// Pause before a table is read again after the host could not run its decoder.
+const RETRY_AFTER: Duration = Duration::from_secs(10);
+
+/// The result of reading a version's file.
+enum Content {
+    Codes(Codes),
+    /// Records cannot be checked by the file, on any node.
+    Unusable,
+    /// Other nodes may check records by the file, so this node refuses the codes. Has the time of the next attempt.
+    Unknown(Option<Instant>),
+}
+
+impl Content {
+    fn is_due(&self) -> bool {
+        matches!(self, Content::Unknown(Some(at)) if *at <= Instant::now())
+    }
+}
+
+/// A version of a list of codes. Of editions and taxonomies a record says which one it means, whatever is in force.
+#[derive(PartialEq, Eq, Debug)]
+enum List {
+    /// It has this name, and counts from this day on.
+    Codes(String, Date),
+    /// The edition of the Harmonized System that this label names, as it counts from this day on.
+    Edition(String, Date),
+    /// The taxonomy and the version with these names.
+    Labels(String, String),
+}
+
+/// What is published of a list.
+#[derive(PartialEq, Eq, Debug)]
+struct Source {
+    list: List,
+    /// The codes of records that the list checks.
+    checks: tables::List,
+    /// The file with its codes.
+    file: Hash,
+    /// The version's `source`, which may end with the file's layout.
+    text: String,
+    /// Whether this node has it.
+    here: bool,
+    /// Whether this node lacks the file, while other nodes may check records by it.
+    missing: bool,
+    /// Whether the table is common to all members.
+    common: bool,
+    /// Time of the publication, Unix time in milliseconds.
+    published_ms: u64,
+}
+
+/// Checks records by published tables.
+pub(super) struct Published(Mutex<Known>);
+
+/// What is known of them.
+struct Known {
+    sources: Vec<Source>,
+    /// The content of each source, so that a file is decoded once.
+    contents: Vec<Content>,
+    /// Checks by these sources.
+    checker: Arc<Checker>,
+    /// By the table of a schema, the last one in force that this program does not know.
+    unknown_schemas: BTreeMap<String, String>,
+}
+
+impl Published {
+    /// Knows no tables yet.
+    pub(super) fn new() -> Published {
+        let checker = Arc::new(Checker::new(Tables::default()));
+        Published(Mutex::new(Known {
+            sources: Vec::new(),
+            contents: Vec::new(),
+            checker,
+            unknown_schemas: BTreeMap::new(),
+        }))
+    }
+
+    /// Checks by the tables that were known at the last update.
+    pub(super) fn checker(&self) -> Arc<Checker> {
+        self.known().checker.clone()
+    }
+
+    /// Knows what has been published and is in the vault: the member's own tables before common ones.
+    pub(super) fn update(&self, ledger: &Notarized, exchange: &Exchange) -> Result<(), NodeError> {
+        let (mut sources, vault) = (sources(ledger, &exchange.member)?, &exchange.vault);
+        let now_ms = wall_clock_ms();
+        for source in &mut sources {
+            let is_missing = || {
+                exchange.stored_bytes(&source.file).is_none()
+                    && (source.common || !exchange.nodes_of(&exchange.member).is_empty())
+            };
+            let until_ms = source.published_ms.min(now_ms) + ARRIVES_WITHIN_MS;
+            while (now_ms..until_ms).contains(&wall_clock_ms()) && is_missing() {
+                sleep(Duration::from_millis(20));
+            }
+            source.missing = is_missing();
+            let bytes = exchange.stored_bytes(&source.file);
+            source.here = bytes.is_some_and(|it| it <= source.checks.max_bytes());
+        }
+        let mut known = self.known();
+        if known.sources != sources || known.contents.iter().any(Content::is_due) {
+            let mut before: Vec<_> =
+                take(&mut known.sources).into_iter().zip(take(&mut known.contents)).collect();
+            let content = |source: &Source| {
+                let at = before.iter().position(|it| it.0 == *source && !it.1.is_due());
+                at.map_or_else(|| source.load(vault), |at| before.swap_remove(at).1)
+            };
+            known.contents = sources.iter().map(content).collect();
+            // Oldest first: of two labels that name one HS edition on one day, the newer version counts.
+            let versions = sources.iter().zip(&known.contents).rev();
+            let tables = versions
+                .fold(Tables::default(), |tables, (source, content)| source.add(content, tables));
+            known.checker = Arc::new(Checker::new(tables));
+            known.sources = sources;
+        }
+        Ok(())
+    }
+
+    /// Returns the versions of the taxonomies whose labels `checker` knows.
+    pub(super) fn label_tables(&self, checker: &Checker) -> Vec<LabelTable> {
+        let table = |source: &Source| {
+            let List::Labels(table, version) = &source.list else { return None };
+            let labels = checker.tables().labels(table, version)?.iter().cloned().collect();
+            Some(LabelTable { table: table.clone(), version: version.clone(), labels })
+        };
+        self.known().sources.iter().filter_map(table).collect()
+    }
+
+    /// Whether it was not yet told that a version of a schema is unknown.
+    fn is_news(&self, table: &str, label: &str) -> bool {
+        let before = self.known().unknown_schemas.insert(table.into(), label.into());
+        before.is_none_or(|before| before != label)
+    }
+
+    fn known(&self) -> MutexGuard<'_, Known> {
+        // Whoever panicked while holding it has changed nothing yet.
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Parts {
+    /// Returns the newest published schema that is in force and known to this binary. A common table needs few people: if
+    /// an unknown schema counted, they could stop the filing everywhere.
+    pub(super) fn schema(
+        &self,
+        record_type: RecordType,
+    ) -> Result<Option<&'static Schema>, NodeError> {
+        let (mut known, mut unknown, today) = (None, None, Date::of_ms(wall_clock_ms()));
+        let name = format!("schema-{record_type}");
+        self.ledger()?.each_edition(COMMON, &name, |TableVersion { edition, .. }| {
+            if edition.effective <= today {
+                let schema = Schema::with_hash(edition.digest);
+                known = schema.filter(|it| it.record_type == record_type);
+                if known.is_none() {
+                    unknown.get_or_insert(edition.label);
+                }
+            }
+            known.is_none()
+        })?;
+        if let Some(label) = unknown.filter(|it| self.codes.is_news(&name, it)) {
+            self.exchange.metrics.alarms.with_label_values(&["record"]).inc();
+            tracing::error!(
+                code = "unknown-schema",
+                name,
+                label,
+                "this binary does not know the schema in force; using an older schema"
+            );
+        }
+        Ok(known)
+    }
+
+    /// Whether a private record that is here had a file before anybody published it: the digest of an image can be published by
+    /// everyone who knows it, and that does not make the image public.
+    pub(super) fn had_before(&self, file: Hash, published_ms: u64) -> Result<bool, NodeError> {
+        let (vault, ledger) = (&self.exchange.vault, self.ledger()?);
+        for commitment in vault.referring(&file) {
+            let commitment = commitment.map_err(|it| internal(&it.into()))?;
+            let entry = match vault.get(&commitment) {
+                // Nobody can tell what it was.
+                Err(VaultError::Damaged(_)) => return Ok(true),
+                entry => entry.map_err(|it| internal(&it.into()))?,
+            };
+            let Some(Entry { kind, member: owner, id, .. }) = entry else { continue };
+            let record_type = kind.parse().ok().filter(|it| *it != RecordType::ReferenceTable);
+            let Some(record_type) = record_type else { continue };
+            let record = RecordRef { owner, record_type, id };
+            // A later version may be all that is here.
+            let first = ledger.numbered(&record, 1)?;
+            if first.is_some_and(|(it, _)| it.recorded_ms < published_ms) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+impl Source {
+    fn add(&self, content: &Content, known: Tables) -> Tables {
+        let codes = match content {
+            Content::Codes(codes) => Some(codes),
+            Content::Unusable => None,
+            Content::Unknown(_) => return self.add_missing(known),
+        };
+        match (&self.list, codes) {
+            (List::Labels(name, version), codes) => {
+                known.with_taxonomy(name, version, codes.map(Codes::iter))
+            }
+            (List::Codes(name, from), Some(codes)) => known.with(name, *from, codes.iter()),
+            (List::Edition(_, from), Some(codes @ Codes { edition: Some(year), .. })) => {
+                known.with(&format!("hs-{year}"), *from, codes.iter())
+            }
+            _ => known,
+        }
+    }
+
+    /// Adds this version as one whose codes are unknown.
+    fn add_missing(&self, known: Tables) -> Tables {
+        match &self.list {
+            List::Labels(name, version) => known.with_missing_taxonomy(name, version),
+            List::Codes(name, from) => known.with_missing(name, *from),
+            List::Edition(label, from) => match tables::edition(label) {
+                Ok(year) => known.with_missing(&format!("hs-{year}"), *from),
+                Err(_) => known,
+            },
+        }
+    }
+
+    /// Reads the codes in a decoder process.
+    fn load(&self, vault: &Vault) -> Content {
+        let Source { list, checks, file, .. } = self;
+        if self.missing {
+            return Content::Unknown(None);
+        }
+        if !self.here {
+            return Content::Unusable;
+        }
+        let label = if let List::Edition(label, _) = list { label.as_str() } else { "" };
+        let layout = match tables::Layout::split(&self.text) {
+            Ok((_, layout)) => layout,
+            Err(error) => {
+                tracing::error!(?list, %file, %error, "failed to read the layout of a published table; refusing its codes");
+                return Content::Unknown(None);
+            }
+        };
+        let loaded = match read(vault, file) {
+            Ok(bytes) => decoding::load_codes(bytes, *checks, label, layout),
+            Err(error) => Err(std::io::Error::other(error).into()),
+        };
+        match loaded {
+            Ok(Ok(codes)) => {
+                if let Some(error) = &codes.warning {
+                    tracing::warn!(?list, %file, %error, "using a published table that has errors");
+                }
+                Content::Codes(codes)
+            }
+            Ok(Err(error)) => {
+                tracing::warn!(?list, %file, %error, "failed to read the codes of a published table");
+                Content::Unusable
+            }
+            Err(error) => {
+                tracing::error!(?list, %file, %error, "failed to decode a published table; refusing its codes");
+                let may_pass = matches!(error, Failure::Unavailable(_));
+                Content::Unknown(may_pass.then(|| Instant::now() + RETRY_AFTER))
+            }
+        }
+    }
+}
+
+/// What is published of the lists that records refer to.
+fn sources(ledger: &Notarized, member: &str) -> Result<Vec<Source>, NodeError> {
+    let mut sources: Vec<Source> = Vec::new();
+    let mut names: BTreeSet<String> = Tables::PUBLISHED.map(str::to_owned).into();
+    for owner in [member, COMMON] {
+        let tables = ledger.tables(owner)?.into_iter();
+        names.extend(tables.filter(|it| it.kind == TableKind::Labels).map(|it| it.name));
+    }
+    for name in &names {
+        let Some(checks) = tables::List::of(TableKind::Labels, name) else { continue };
+        let is_taxonomy = checks == tables::List::Labels;
+        let most = if is_taxonomy { MAX_TAXONOMY_VERSIONS } else { MAX_VERSIONS };
+        let own = versions(ledger, member, name, most)?;
+        let versions = if own.is_empty() { versions(ledger, COMMON, name, most)? } else { own };
+        for TableVersion { edition, owner, published_ms, .. } in versions {
+            let list = match name.as_str() {
+                name if is_taxonomy => List::Labels(name.into(), edition.label),
+                "hs" => List::Edition(edition.label, edition.effective),
+                name => List::Codes(name.into(), edition.effective),
+            };
+            // The newest of a day comes first, and is the one that counts.
+            if !sources.iter().any(|it| it.list == list) {
+                sources.push(Source {
+                    list,
+                    checks,
+                    file: edition.digest,
+                    text: edition.source,
+                    here: false,
+                    missing: false,
+                    common: owner == COMMON,
+                    published_ms,
+                });
+            }
+        }
+    }
+    Ok(sources)
+}
+
+/// The versions of a table that count, the latest first day first.
+fn versions(
+    ledger: &Notarized,
+    owner: &str,
+    name: &str,
+    most: usize,
+) -> Result<Vec<TableVersion>, NodeError> {
+    let mut versions = Vec::new();
+    ledger.each_edition(owner, name, |version| {
+        versions.push(version);
+        versions.len() < most
+    })?;
+    Ok(versions)
+}
+
+/// A whole file of the vault.
+pub(in crate::node) fn read(vault: &Vault, file: &Hash) -> anyhow::Result<Vec<u8>> {
+    let mut text = Vec::new();
+    for index in 0.. {
+        let Some(chunk) = vault.chunk(file, index)? else { break };
+        text.extend(chunk);
+    }
+    Ok(text)
+}

@@ -1,0 +1,255 @@
+//! Lookups across records, from in-memory indexes and the vault's own index.
+
+mod names;
+mod register;
+mod summary;
+mod transactions;
+
+use std::{sync::Arc, time::Duration};
+
+use precinto_api::{
+    BoxFuture, ControlSummary, Held, LoadProgress, NameMatches, NodeError, PortFuture, SearchPort,
+    TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
+};
+use precinto_exchange::Search;
+use precinto_protocol::identity::MemberId;
+use precinto_records::{Facts, RecordType, Terms};
+use precinto_register::{Grade, NameIndex, NameQuery, OperatorDetails, Register};
+use serde_json::Value;
+use tokio::{
+    sync::OwnedRwLockReadGuard,
+    time::{sleep, timeout},
+};
+
+use self::register::{LiveRegister, REGISTER};
+pub(in crate::node) use self::summary::Counters;
+use super::{
+    controls::Controls,
+    cursor::RecordKey,
+    exchange::{Agreed, Exchange, vault_error},
+    follower,
+    projection::{Live, Projection},
+};
+use crate::node::{owner, port::internal};
+
+/// Interval at which the indexes follow the ledger between requests.
+const FOLLOW_EVERY: Duration = Duration::from_millis(500);
+
+/// Pause after a failed update, so that a damaged vault does not flood the log.
+const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// Maximum number of index matches that one search checks against the vault and the agreements.
+const MAX_CANDIDATES: usize = 500;
+
+/// The indexes of one channel.
+pub(in crate::node) struct Indexes {
+    exchange: Arc<Exchange>,
+    names: Live<NameIndex>,
+    /// Built at the first request for the counters or the rates.
+    controls: Arc<follower::Live<Controls>>,
+    register: LiveRegister,
+}
+
+impl Indexes {
+    /// Starts building the name index in the background.
+    pub(in crate::node) fn start(
+        exchange: Arc<Exchange>,
+        controls: Arc<follower::Live<Controls>>,
+    ) -> Arc<Indexes> {
+        let names = Live::new(exchange.clone());
+        let indexes =
+            Arc::new(Indexes { exchange, names, controls, register: LiveRegister::default() });
+        owner::spawn_task("indexes", indexes.clone().follow());
+        owner::spawn_task("counters", indexes.clone().follow_controls());
+        indexes
+    }
+
+    /// A task of its own: the names must not wait for a pass over millions of control results.
+    async fn follow_controls(self: Arc<Self>) {
+        loop {
+            sleep(FOLLOW_EVERY).await;
+            if self.controls.is_in_use().await
+                && let Err(error) = self.controls.current().await
+            {
+                tracing::error!(%error, "failed to update the counts of control results");
+                sleep(RETRY_AFTER).await;
+            }
+        }
+    }
+
+    async fn follow(self: Arc<Self>) {
+        loop {
+            sleep(FOLLOW_EVERY).await;
+            if self.exchange.is_ready().await
+                && let Err(error) = self.names.current().await
+            {
+                tracing::error!(%error, "failed to update the index of operators' names");
+                sleep(RETRY_AFTER).await;
+            }
+            if self.register.is_in_use().await
+                && let Err(error) = self.register.current(&self.exchange).await
+            {
+                tracing::error!(%error, "failed to update the register of authorizations");
+                sleep(RETRY_AFTER).await;
+            }
+        }
+    }
+
+    fn incomplete(&self, index: &str, content: &str) -> NodeError {
+        let message = format!("the node is still loading {content}");
+        self.exchange.loading.error(index, codes::INDEX_INCOMPLETE, &message)
+    }
+
+    async fn read<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&Exchange, &Agreed) -> Result<T, NodeError> + Send + 'static,
+    ) -> Result<T, NodeError> {
+        self.exchange.check_caught_up().await?;
+        let exchange = self.exchange.clone();
+        owner::blocking(move || {
+            read(&exchange, &Agreed::newest(&exchange.ledger, &exchange.member)?)
+        })
+        .await
+    }
+}
+
+impl SearchPort for Indexes {
+    fn is_ready(&self) -> BoxFuture<'_, bool> {
+        Box::pin(self.exchange.is_ready())
+    }
+
+    fn loading(&self) -> Vec<LoadProgress> {
+        self.exchange.loading.all()
+    }
+
+    fn register(&self) -> PortFuture<'_, Held<Register>> {
+        Box::pin(async move {
+            let register = timeout(INDEX_WAIT, self.register.current(&self.exchange)).await;
+            Ok(Box::new(
+                register
+                    .map_err(|_| self.incomplete(REGISTER, "the register of authorizations"))??,
+            ) as Held<Register>)
+        })
+    }
+
+    fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let names = timeout(within, self.names.current()).await;
+            let names =
+                names.map_err(|_| self.incomplete(NameIndex::NAME, "the names of operators"))??;
+            Ok(Box::new(OwnedRwLockReadGuard::map(names, |it| &**it)) as Held<NameIndex>)
+        })
+    }
+
+    fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let (index, is_current) = self.names.latest().await?;
+            let find = move |exchange: &Exchange, agreed: &Agreed| {
+                let query = NameQuery::new(&text);
+                let mut found = NameMatches { indexing: !is_current, ..NameMatches::default() };
+                for (examined, (details, grade)) in index.find(&query).enumerate() {
+                    if found.authorizations.len() == limit || examined >= MAX_CANDIDATES {
+                        found.more = true;
+                        break;
+                    }
+                    if grade == Grade::Similar && found.similar.len() >= limit {
+                        continue;
+                    }
+                    // The index may be behind a withdrawal or a change of an agreement.
+                    let key = RecordKey { owner: details.member.clone(), id: details.id };
+                    let Some((number, document)) = usable(exchange, agreed, &key)? else {
+                        continue;
+                    };
+                    match query.grade_document(&document) {
+                        Some(Grade::Similar) => found.similar.push((key.owner, number)),
+                        Some(_) => found.authorizations.push((key.owner, number)),
+                        None => {}
+                    }
+                }
+                Ok(found)
+            };
+            self.read(find).await
+        })
+    }
+
+    fn control_summary(&self, member: Option<MemberId>) -> PortFuture<'_, ControlSummary> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let (controls, is_current) = self.controls.latest().await?;
+            Ok(ControlSummary {
+                indexing: !is_current,
+                ..controls.counters.summary(member.as_deref())
+            })
+        })
+    }
+
+    fn transactions(&self, filter: TransactionFilter) -> PortFuture<'_, TransactionPage> {
+        let view = self.exchange.ledger.view();
+        Box::pin(owner::blocking(move || {
+            transactions::page(&view, &filter).map_err(|error| internal(&error))
+        }))
+    }
+
+    fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>> {
+        Box::pin(self.read(move |exchange, agreed| {
+            let found = of.iter().map(|(member, number)| details(exchange, agreed, member, number));
+            found.filter_map(Result::transpose).collect()
+        }))
+    }
+}
+
+/// Returns the authorization number and the document of an `aeo` record, as far as the member may use it now.
+fn usable(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    key: &RecordKey,
+) -> Result<Option<(String, Value)>, NodeError> {
+    let version = agreed.ledger.version(&key.clone().with(RecordType::Aeo))?;
+    let Some(version) = version else { return Ok(None) };
+    let Some(basis) = NameIndex::basis(exchange, agreed, &version)? else { return Ok(None) };
+    let (Some(mut entry), Facts::Details(facts)) = (exchange.copy_of(&version)?, version.facts)
+    else {
+        return Ok(None);
+    };
+    basis.restrict(&mut entry)?;
+    let document = serde_json::from_str(&entry.text).map_err(|it| internal(&it.into()))?;
+    Ok(Some((facts.number, document)))
+}
+
+/// Looks up the details of an authorization in the vault's index, so that they do not depend on the name index.
+fn details(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    member: &str,
+    number: &str,
+) -> Result<Option<OperatorDetails>, NodeError> {
+    let (mut rare, mut frequent) = (Terms::default(), Terms::default());
+    rare.reference(number);
+    frequent.member(member);
+    let search = Search {
+        kind: RecordType::Aeo.name().into(),
+        terms: [rare.into_sorted(), frequent.into_sorted()].concat(),
+        from_ms: 0,
+        until_ms: u64::MAX,
+        after: None,
+        limit: MAX_CANDIDATES,
+        oldest_first: false,
+    };
+    let mut previous = None;
+    for commitment in exchange.vault.find(&search).map_err(vault_error)?.commitments {
+        let Some(entry) = exchange.readable(&commitment)? else { continue };
+        if previous.replace(entry.id) == Some(entry.id) {
+            continue;
+        }
+        let key = RecordKey { owner: member.into(), id: entry.id };
+        if let Some((number, document)) =
+            usable(exchange, agreed, &key)?.filter(|it| it.0 == number)
+            && let Some(details) = OperatorDetails::read(member, &number, key.id, &document)
+        {
+            return Ok(Some(details));
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,193 @@
+//! Keeps the register of authorizations current with the ledger. The first request starts its loading.
+
+use std::sync::Arc;
+
+use precinto_api::NodeError;
+use precinto_core::EventRecord;
+use precinto_protocol::{
+    aeo::{
+        self, ALIAS, AUTHORIZATION, Authorization, HISTORY, MRA, Transition, standing::Recorded,
+    },
+    cbor,
+    state::{RecordLogEntry, StateKey},
+};
+use precinto_register::Register;
+use precinto_storage::{LedgerView, Position};
+use tokio::sync::{OwnedRwLockReadGuard, RwLock};
+
+use crate::node::{
+    owner,
+    port::internal,
+    services::{exchange::Exchange, ledger_state::Notarized},
+};
+
+/// Name of the register in reports of its progress.
+pub(super) const REGISTER: &str = "register";
+
+/// Entries or events of one step, so that a node can stop while it loads a large register.
+const STEP: usize = 1000;
+
+/// The first components of the keys that loading reads, in its order.
+const LOADED: [&[u8]; 3] = [AUTHORIZATION, ALIAS, MRA];
+
+/// The register of one channel, shared between requests.
+#[derive(Default)]
+pub(super) struct LiveRegister(Arc<RwLock<Follower>>);
+
+/// The register, and the position up to which it has followed the ledger.
+#[derive(Default)]
+pub(super) struct Follower {
+    register: Register,
+    /// The first event that the register lacks; `None` before the first request.
+    next_event: Option<Position>,
+    /// While the register is loading: the index into [`LOADED`], and the last key that was read.
+    loading: Option<(usize, Option<Vec<u8>>)>,
+    /// Number of keys that loading has read.
+    loaded: u64,
+}
+
+impl LiveRegister {
+    /// Whether the register has been requested since the node started.
+    pub(super) async fn is_in_use(&self) -> bool {
+        self.0.read().await.next_event.is_some()
+    }
+
+    /// Returns the register once it has every block that the ledger had when this was called.
+    pub(super) async fn current(
+        &self,
+        exchange: &Arc<Exchange>,
+    ) -> Result<OwnedRwLockReadGuard<Follower, Register>, NodeError> {
+        let ledger = &exchange.ledger;
+        let head = ledger.view().head().map_err(|error| internal(&error.into()))?;
+        let end = Position { height: head.map_or(0, |it| it.block.height) + 1, index: 0 };
+        let mut follower = self.0.clone().read_owned().await;
+        while !follower.has_reached(end) {
+            drop(follower);
+            let mut writing = self.0.clone().write_owned().await;
+            // Read under the lock, so that no step sees an older state than the step before it.
+            let state = Notarized::newest(ledger)?;
+            let exchange = exchange.clone();
+            let (result, writing) = owner::blocking(move || {
+                let step = writing.step(&state);
+                (step.and_then(|()| writing.report_progress(&exchange, &state)), writing)
+            })
+            .await;
+            result.map_err(|error| internal(&error))?;
+            follower = writing.downgrade();
+        }
+        Ok(OwnedRwLockReadGuard::map(follower, |it| &it.register))
+    }
+}
+
+impl Follower {
+    /// Whether the register is that of one block, at or after the one before `end`.
+    fn has_reached(&self, end: Position) -> bool {
+        let after_block = Position { height: self.register.state().0 + 1, index: 0 };
+        self.loading.is_none() && self.next_event == Some(after_block) && after_block >= end
+    }
+
+    fn report_progress(&self, exchange: &Exchange, state: &Notarized) -> anyhow::Result<()> {
+        let mut progress = None;
+        if let (Some(_), Some(contract)) = (&self.loading, state.contract_id(aeo::CONTRACT)?) {
+            let count =
+                |part| StateKey::new(contract).component(part).map(|it| exchange.count_keys(&it));
+            progress = Some((self.loaded, LOADED.into_iter().map(count).sum::<Result<_, _>>()?));
+        }
+        exchange.loading.set(REGISTER, progress);
+        Ok(())
+    }
+
+    /// Does a bounded part of the outstanding work.
+    fn step(&mut self, state: &Notarized) -> anyhow::Result<()> {
+        let view = state.view();
+        let (height, time_ms) =
+            view.head()?.map_or((0, 0), |it| (it.block.height, it.block.time_ms));
+        let end = Position { height: height + 1, index: 0 };
+        // A snapshot leaves a gap. Its own block has a summary but no events, so the summary before the block decides.
+        let next = match self.next_event {
+            Some(next) if next >= end || view.summary(next.height - 1)?.is_some() => next,
+            _ => {
+                *self = Follower {
+                    next_event: Some(end),
+                    loading: Some((0, None)),
+                    ..Follower::default()
+                };
+                end
+            }
+        };
+        let Some(contract) = state.contract_id(aeo::CONTRACT)? else {
+            (self.next_event, self.loading) = (Some(end), None);
+            self.register.advance(height, time_ms);
+            return Ok(());
+        };
+        if let Some(position) = self.loading.clone() {
+            return self.load(view, contract, position);
+        }
+        let events = view.events(next, STEP)?;
+        for stored in &events {
+            let event = cbor::decode::<EventRecord>(&stored.bytes)?.event;
+            if event.contract != aeo::CONTRACT {
+            } else if event.topic.starts_with("aeo.alias-") {
+                self.register.set_alias(cbor::decode(&event.payload)?);
+            } else if event.topic.starts_with("aeo.mra-") {
+                self.register.set_mra(cbor::decode(&event.payload)?);
+            } else if let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload) {
+                self.read_history(view, contract, &authorization)?;
+            }
+        }
+        self.next_event = Some(match events.get(STEP - 1) {
+            Some(last) => Position { index: last.position.index + 1, ..last.position },
+            None => {
+                self.register.advance(height, time_ms);
+                end
+            }
+        });
+        Ok(())
+    }
+
+    /// Reads a page of the state. What changes meanwhile is read again from the events.
+    fn load(
+        &mut self,
+        view: &LedgerView,
+        contract: u32,
+        (part, after): (usize, Option<Vec<u8>>),
+    ) -> anyhow::Result<()> {
+        let prefix = StateKey::new(contract).component(LOADED[part])?;
+        let page = view.state_scan(prefix.as_bytes(), after.as_deref(), STEP)?;
+        for (_, value) in &page {
+            match LOADED[part] {
+                ALIAS => self.register.set_alias(cbor::decode(value)?),
+                MRA => self.register.set_mra(cbor::decode(value)?),
+                _ => self.read_history(view, contract, &cbor::decode(value)?)?,
+            }
+        }
+        self.loaded += page.len() as u64;
+        self.loading = match page.into_iter().nth(STEP - 1) {
+            Some((last, _)) => Some((part, Some(last))),
+            None => (part + 1 < LOADED.len()).then_some((part + 1, None)),
+        };
+        Ok(())
+    }
+
+    fn read_history(
+        &mut self,
+        view: &LedgerView,
+        contract: u32,
+        of: &Authorization,
+    ) -> anyhow::Result<()> {
+        let components =
+            [HISTORY, of.operator.as_bytes(), of.member.as_bytes(), of.number.as_bytes()];
+        let key =
+            components.iter().try_fold(StateKey::new(contract), |key, it| key.component(it))?;
+        let mut history = Vec::new();
+        while let Some(bytes) = view.record_log_entry(key.as_bytes(), history.len() as u64)? {
+            let entry: RecordLogEntry = cbor::decode(&bytes)?;
+            history.push(Recorded {
+                recorded_ms: entry.time_ms,
+                transition: cbor::decode(&entry.payload)?,
+            });
+        }
+        self.register.set_history(history);
+        Ok(())
+    }
+}

@@ -1,0 +1,155 @@
+//! Counters of the usable control results.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use precinto_analytics::{Hit, HitRate, HitRates};
+use precinto_api::{
+    CategoryCount, ChapterCount, ControlSummary, DelayCount, HitRateRow, OriginCount, SummaryRow,
+};
+use precinto_protocol::{
+    aeo::DAY_MS,
+    identity::MemberId,
+    records::{Category, ControlFacts, Finding, Month, Version},
+};
+use precinto_records::{Facts, RecordType, parse_time};
+use serde_json::Value;
+
+use crate::node::services::projection::Projection;
+
+/// Upper bounds of the ranges of delays, in whole days. The last range has no bound.
+const DELAYS: [Option<u8>; 5] = [Some(0), Some(1), Some(7), Some(30), None];
+
+/// The findings, in the order of a month's rows.
+const FINDINGS: [Finding; 4] =
+    [Finding::Conforming, Finding::Discrepancy, Finding::Minor, Finding::NotVerified];
+
+/// A counter of one member. Every result has a list of these, so the type is small.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::node) enum Key {
+    /// Month, index into [`FINDINGS`], and whether the selection was random.
+    Row(Month, u8, Option<bool>),
+    Category(Category),
+    Chapter(u8),
+    Origin([u8; 2]),
+    /// Index into [`DELAYS`].
+    Delay(u8),
+}
+
+/// Number of results, and of those with an irregularity.
+type Tally = (u64, u64);
+
+/// The counters of all members.
+#[derive(Default)]
+pub(in crate::node) struct Counters(BTreeMap<MemberId, (BTreeMap<Key, Tally>, HitRates)>);
+
+impl Projection for Counters {
+    const NAME: &str = "control-results";
+    const TYPE: RecordType = RecordType::ControlResult;
+
+    type Read = Self::Item;
+
+    /// The counters that include the result, whether it has an irregularity, and its hit.
+    type Item = (Box<[Key]>, bool, Option<Box<Hit>>);
+
+    fn read(version: &Version<Facts>, document: &Value) -> Self::Item {
+        let hit = Hit::read(document, &version.member, version.recorded_ms).map(Box::new);
+        let Facts::Control(facts) = &version.facts else { return (Box::default(), false, hit) };
+        let is_irregular = matches!(facts.finding, Finding::Minor | Finding::Discrepancy);
+        (keys(facts, document).into_iter().collect(), is_irregular, hit)
+    }
+
+    fn include(
+        &mut self,
+        version: &Version<Facts>,
+        (keys, is_irregular, hit): Self::Item,
+    ) -> Self::Item {
+        let (counters, rates) = self.0.entry(version.member.clone()).or_default();
+        hit.iter().for_each(|it| rates.add(it));
+        for key in &keys {
+            let tally = counters.entry(*key).or_default();
+            *tally = (tally.0 + 1, tally.1 + u64::from(is_irregular));
+        }
+        (keys, is_irregular, hit)
+    }
+
+    fn exclude(&mut self, owner: &str, (keys, is_irregular, hit): Self::Item) {
+        let (counters, rates) = self.0.entry(owner.into()).or_default();
+        hit.iter().for_each(|it| rates.remove(it));
+        for key in keys {
+            if let Some((count @ 2.., findings)) = counters.remove(&key) {
+                counters.insert(key, (count - 1, findings - u64::from(is_irregular)));
+            }
+        }
+    }
+}
+
+fn keys(facts: &ControlFacts, document: &Value) -> BTreeSet<Key> {
+    let random = document["selection"]["reason"].as_str().map(|reason| reason == "random");
+    let finding = match facts.finding {
+        Finding::Conforming => 0,
+        Finding::Discrepancy => 1,
+        Finding::Minor => 2,
+        Finding::NotVerified => 3,
+    };
+    let mut keys = BTreeSet::from([Key::Row(facts.month, finding, random)]);
+    keys.extend(facts.categories.iter().copied().map(Key::Category));
+    // The public chapter is known even if the lines are withheld.
+    keys.extend((facts.chapter != 0).then_some(Key::Chapter(facts.chapter)));
+    for line in document["lines"].as_array().into_iter().flatten() {
+        let chapter = line["hs"].as_str().and_then(|it| it.get(..2)?.parse().ok());
+        let origin = line["origin"].as_str().and_then(|it| it.as_bytes().try_into().ok());
+        keys.extend(chapter.map(Key::Chapter).into_iter().chain(origin.map(Key::Origin)));
+    }
+    let time = |name: &str| parse_time(document[name].as_str()?);
+    if let Some((controlled_ms, entered_ms)) = time("controlled").zip(time("entered")) {
+        let days = entered_ms.saturating_sub(controlled_ms) / DAY_MS;
+        let exceeded = DELAYS.iter().flatten().filter(|bound| days > u64::from(**bound));
+        keys.insert(Key::Delay(exceeded.count() as u8));
+    }
+    keys
+}
+
+impl Counters {
+    /// Returns the counts of one member, or of all members.
+    pub(super) fn summary(&self, wanted: Option<&str>) -> ControlSummary {
+        let delays = DELAYS.map(|days| DelayCount { days, count: 0 }).into();
+        let mut summary = ControlSummary { delays, ..ControlSummary::default() };
+        let mut totals: BTreeMap<Key, Tally> = BTreeMap::new();
+        for (member, (counters, rates)) in
+            self.0.iter().filter(|it| wanted.is_none_or(|id| id == it.0))
+        {
+            summary.hit_rates.extend(rates.rates().cloned().map(|rate| {
+                let HitRate { month, model, controls, findings, unlabelled } = rate;
+                HitRateRow { member: member.clone(), month, model, controls, findings, unlabelled }
+            }));
+            for (&key, &(count, findings)) in counters {
+                if let Key::Row(month, finding, random) = key {
+                    let (month, member) = (month.to_string(), member.clone());
+                    let finding = FINDINGS[usize::from(finding)].name();
+                    summary.rows.push(SummaryRow { month, member, finding, random, count });
+                } else {
+                    let total = totals.entry(key).or_default();
+                    *total = (total.0 + count, total.1 + findings);
+                }
+            }
+        }
+        summary.rows.sort_by(|a, b| a.month.cmp(&b.month));
+        for (key, (count, findings)) in totals {
+            match key {
+                Key::Row(..) => {}
+                Key::Category(it) => {
+                    summary.categories.push(CategoryCount { category: it.name(), count })
+                }
+                Key::Chapter(chapter) => {
+                    summary.chapters.push(ChapterCount { chapter, count, findings })
+                }
+                Key::Origin(code) => {
+                    let country = String::from_utf8_lossy(&code).into_owned();
+                    summary.origins.push(OriginCount { country, count, findings });
+                }
+                Key::Delay(range) => summary.delays[usize::from(range)].count = count,
+            }
+        }
+        summary
+    }
+}
