@@ -15,11 +15,12 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::{
-    accounts::AccountError,
-    audit::Unavailable,
+    access::{accounts::AccountError, audit::Unavailable},
     codes,
-    loading::LoadProgress,
-    port::{NodeError, TransactionView},
+    ports::{
+        loading::LoadProgress,
+        port::{NodeError, TransactionView},
+    },
 };
 
 /// Media type of problem documents.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
-use crate::{
+use crate::ports::{
     port::{Cursor, EventView, NodeError, NodePort, PortFuture},
     records::RecordsPort,
 };

@@ -25,94 +25,79 @@
 #![forbid(unsafe_code)]
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 
-mod accounts;
-mod analytics;
-pub mod audit;
-mod auth;
-mod channels;
+mod access;
 mod clock;
 pub mod codes;
-mod cookie;
 mod error;
-mod extract;
 mod feed;
-mod governance;
+mod http;
 mod json_file;
-mod library;
-pub mod limits;
-mod loading;
-mod metrics;
-mod middleware;
 mod model;
-mod outbound;
-mod pages;
-mod port;
-mod proof;
-mod reader;
-mod reading;
-mod records;
-mod request_id;
-mod restore_scope;
+mod ports;
 mod routes;
-mod search;
-mod serve;
-mod shedding;
-mod sso;
 mod state;
-mod submission;
-mod tlog;
-mod tls;
 mod training;
 pub mod trust;
-mod unread;
 mod watching;
 mod webhooks;
 
 /// What [`router`] makes and [`serve`] serves.
 pub use axum::Router;
 
-pub use accounts::restore::*;
-pub use accounts::{
-    Account, AccountError, Accounts, ApiToken, OpenError, SessionLimits, token_digest,
+pub use access::{
+    accounts::{
+        Account, AccountError, Accounts, ApiToken, OpenError, SessionLimits, restore::*,
+        token_digest,
+    },
+    audit,
+    sso::{Sso, SsoError, SsoSettings},
 };
-pub use analytics::{
-    AnalyticsPort, ModelHealth, ModelWarning, MoneyAtStake, ResultsPage, ResultsQuery,
-    ScoreDetails, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer, TrainingResult,
+pub use http::{
+    channels::{Channels, FurtherChannels, Siblings},
+    limits,
+    metrics::{HttpMetrics, MetricsError},
+    outbound::{Outbound, OutboundError},
+    pages::{Pages, with_pages},
+    serve::{serve, serve_with},
+    shedding::pause_before_idle,
+    tls::{Tls, TlsError, TlsFiles},
 };
-pub use channels::{Channels, FurtherChannels, Siblings};
-pub use governance::{
-    AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
+pub use ports::{
+    analytics::{
+        AnalyticsPort, ModelHealth, ModelWarning, MoneyAtStake, ResultsPage, ResultsQuery,
+        ScoreDetails, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer, TrainingResult,
+    },
+    governance::{
+        AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
+    },
+    library::LibraryPort,
+    loading::LoadProgress,
+    port::{
+        Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency,
+        Cursor, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
+        OfficerCall, ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole,
+        TransactionView, Wait,
+    },
+    proof::{ProofPort, StateValue},
+    reader::Reader,
+    records::{
+        ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState,
+        Filed, Holder, KeptRecord, LabelTable, LostRecord, LostRecords, Opened,
+        OutstandingErasures, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion,
+        RecordsFound, RecordsPort, Recovery, Sharing, TableObstacle, TableReceivers, Told,
+        UnerasedRecord, Unfiled,
+    },
+    search::{
+        CategoryCount, ChapterCount, ControlSummary, DelayCount, Held, HitRateRow, NameMatches,
+        OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline,
+        TransactionPage,
+    },
+    submission::{Comparison, RecordVerdict, Submission},
+    tlog::{Tile, TileKind, TlogPort},
 };
-pub use library::LibraryPort;
-pub use loading::LoadProgress;
-pub use metrics::{HttpMetrics, MetricsError};
-pub use outbound::{Outbound, OutboundError};
-pub use pages::{Pages, with_pages};
-pub use port::{
-    Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
-    EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
-    ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait,
+pub use routes::{
+    imports::ImportJob, no_fault_tolerance, openapi, read_time, router, uploads::Upload,
 };
-pub use proof::{ProofPort, StateValue};
-pub use reader::Reader;
-pub use records::{
-    ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState, Filed,
-    Holder, KeptRecord, LabelTable, LostRecord, LostRecords, Opened, OutstandingErasures, Partner,
-    Pending, PendingPage, Proposed, ReadBy, RecordQuestion, RecordsFound, RecordsPort, Recovery,
-    Sharing, TableObstacle, TableReceivers, Told, UnerasedRecord, Unfiled,
-};
-pub use routes::imports::ImportJob;
-pub use routes::{no_fault_tolerance, openapi, read_time, router, uploads::Upload};
-pub use search::{
-    CategoryCount, ChapterCount, ControlSummary, DelayCount, Held, HitRateRow, NameMatches,
-    OriginCount, SearchPort, SummaryRow, TransactionFilter, TransactionOutline, TransactionPage,
-};
-pub use serve::{serve, serve_with};
-pub use shedding::pause_before_idle;
-pub use sso::{Sso, SsoError, SsoSettings};
 pub use state::ApiConfig;
-pub use submission::{Comparison, RecordVerdict, Submission};
-pub use tlog::{Tile, TileKind, TlogPort};
-pub use tls::{Tls, TlsError, TlsFiles};
 pub use training::JOB_VARIABLE;
 pub use webhooks::{Webhooks, WebhooksError};

@@ -15,8 +15,8 @@ use utoipa::{IntoParams, ToSchema};
 use crate::{
     clock::now_ms,
     error::ApiError,
-    limits::{DEFAULT_WAIT, MAX_WAIT},
-    port::{Consistency, NodePort, QueryAnswer, TransactionView, Wait},
+    http::limits::{DEFAULT_WAIT, MAX_WAIT},
+    ports::port::{Consistency, NodePort, QueryAnswer, TransactionView, Wait},
 };
 
 /// Status and details of a transaction, as known to a node.

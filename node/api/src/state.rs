@@ -8,22 +8,18 @@ use prometheus::Registry;
 use tokio::sync::{Semaphore, watch};
 
 use crate::{
-    accounts::Accounts,
-    analytics::AnalyticsPort,
-    audit::Trail,
-    channels::{FurtherChannels, Siblings},
-    governance::GovernancePort,
-    library::LibraryPort,
-    limits::{MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
-    metrics::HttpMetrics,
-    port::NodePort,
-    reading::FilesRead,
-    records::RecordsPort,
+    access::{accounts::Accounts, audit::Trail, reading::FilesRead, sso::Sso},
+    http::{
+        channels::{FurtherChannels, Siblings},
+        limits::{MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
+        metrics::HttpMetrics,
+        shedding::Shedder,
+    },
+    ports::{
+        analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort, port::NodePort,
+        records::RecordsPort, search::SearchPort, tlog::TlogPort,
+    },
     routes::mappings::Mappings,
-    search::SearchPort,
-    shedding::Shedder,
-    sso::Sso,
-    tlog::TlogPort,
     training::Trainer,
     watching::Watching,
     webhooks::Webhooks,

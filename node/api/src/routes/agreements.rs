@@ -22,13 +22,13 @@ use super::common::{
     fields::{Wrong, bounded, date, hash, named, set},
 };
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     clock::now_ms,
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{ConsistencyParam, TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall},
+    ports::port::{NodePort, OfficerCall},
 };
 
 /// The role in which a member concludes, suspends and leaves agreements.

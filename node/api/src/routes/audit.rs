@@ -8,12 +8,14 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{common::fields::read_limit, filters::check_member};
 use crate::{
-    audit::{Entry, Kind, Search},
-    auth::Caller,
+    access::{
+        audit::{Entry, Kind, Search},
+        auth::Caller,
+        reading::Reading,
+    },
     codes,
     error::{ApiError, Cause},
-    extract::ApiQuery,
-    reading::Reading,
+    http::extract::ApiQuery,
     state::AppState,
 };
 

@@ -11,9 +11,9 @@ use super::common::fields::read_limit;
 use crate::{
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
+    http::extract::{ApiPath, ApiQuery},
     model::AsOf,
-    port::{BlockDetail, BlockItem, BlockSummary, NodePort},
+    ports::port::{BlockDetail, BlockItem, BlockSummary, NodePort},
 };
 
 /// Which blocks.

@@ -11,7 +11,7 @@ use axum::{
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{codes, error::ApiError, model::AsOf, port::NodePort};
+use crate::{codes, error::ApiError, model::AsOf, ports::port::NodePort};
 
 /// The newest checkpoint of each node.
 #[derive(Serialize, ToSchema)]

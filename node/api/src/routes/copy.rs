@@ -13,13 +13,14 @@ use serde_json::json;
 use utoipa::IntoParams;
 
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    limits::MAX_BLOCKS_BYTES,
-    port::NodePort,
-    reading::Reading,
+    http::{
+        extract::{ApiPath, ApiQuery},
+        limits::MAX_BLOCKS_BYTES,
+    },
+    ports::port::NodePort,
 };
 
 const CBOR: &str = "application/cbor";

@@ -16,7 +16,7 @@ use super::identities::of_member;
 use crate::{
     codes,
     error::ApiError,
-    extract::ApiQuery,
+    http::extract::ApiQuery,
     state::{AppState, Shared},
 };
 

@@ -21,12 +21,11 @@ use super::{
     records::{check_reader, read_id, read_type},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    reader::Reader,
-    reading::Reading,
+    http::extract::{ApiPath, ApiQuery},
+    ports::reader::Reader,
     state::AppState,
 };
 

@@ -28,15 +28,19 @@ use tokio_stream::wrappers::ReceiverStream;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    accounts::{Accounts, Credential},
-    auth::Caller,
+    access::{
+        accounts::{Accounts, Credential},
+        auth::Caller,
+        reading::Reading,
+    },
     codes,
     error::ApiError,
-    extract::ApiQuery,
     feed::{Feed, is_of_topic},
-    limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, LOGIN_CHECK, SLOW_CLIENT},
-    port::{Cursor, EventView, NodeError},
-    reading::Reading,
+    http::{
+        extract::ApiQuery,
+        limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, LOGIN_CHECK, SLOW_CLIENT},
+    },
+    ports::port::{Cursor, EventView, NodeError},
     routes::{aeo::AeoPayload, topics::Topics},
     state::AppState,
 };

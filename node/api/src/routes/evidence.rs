@@ -8,13 +8,15 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
+    access::reading::Reading,
     codes,
     error::ApiError,
-    extract::ApiPath,
+    http::extract::ApiPath,
     model::AsOf,
-    port::{EvidenceView, NodePort},
-    proof::download,
-    reading::Reading,
+    ports::{
+        port::{EvidenceView, NodePort},
+        proof::download,
+    },
 };
 
 /// The evidence of node misconduct that this node holds.

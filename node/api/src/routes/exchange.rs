@@ -10,12 +10,11 @@ use utoipa::ToSchema;
 
 use super::records::{check_reader, read_id, read_type};
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::ApiPath,
-    reading::Reading,
-    records::{
+    http::extract::ApiPath,
+    ports::records::{
         ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, ReadBy, RecordsPort,
         Recovery, Told,
     },

@@ -19,13 +19,14 @@ use super::{
     records::{check_reader, read_id, read_type},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiBytes, ApiPath, ApiQuery},
-    reader::Reader,
-    reading::Reading,
-    records::{FileState, RecordsPort},
+    http::extract::{ApiBytes, ApiPath, ApiQuery},
+    ports::{
+        reader::Reader,
+        records::{FileState, RecordsPort},
+    },
     state::AppState,
 };
 

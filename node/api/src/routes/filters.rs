@@ -6,7 +6,7 @@ use precinto_records::nearest;
 
 use crate::{
     error::{ApiError, Cause},
-    port::NodePort,
+    ports::port::NodePort,
 };
 
 /// Known values that an error lists in full.

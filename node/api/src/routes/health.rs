@@ -15,8 +15,8 @@ use utoipa::ToSchema;
 use crate::{
     codes,
     error::ApiError,
-    limits::MAX_READY_LAG,
-    port::{Health, NodePort},
+    http::limits::MAX_READY_LAG,
+    ports::port::{Health, NodePort},
     state::AppState,
 };
 

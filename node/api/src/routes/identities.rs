@@ -16,8 +16,14 @@ use utoipa::ToSchema;
 
 use super::{common::calls::ask_contract, receipts::SealsParams};
 use crate::{
-    auth::Caller, codes, error::ApiError, extract::ApiQuery, limits::MAX_PAGE,
-    model::ConsistencyParam, port::NodePort, state::AppState, trust::TrustFile,
+    access::auth::Caller,
+    codes,
+    error::ApiError,
+    http::{extract::ApiQuery, limits::MAX_PAGE},
+    model::ConsistencyParam,
+    ports::port::NodePort,
+    state::AppState,
+    trust::TrustFile,
 };
 
 /// Maximum number of identities in a response.

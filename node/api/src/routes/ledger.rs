@@ -9,14 +9,11 @@ use serde_json::json;
 use utoipa::ToSchema;
 
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading, restore_scope},
     error::ApiError,
-    extract::ApiJson,
-    limits::MAX_PAGE,
+    http::{extract::ApiJson, limits::MAX_PAGE},
     model::{AsOf, ConsistencyParam},
-    port::{NodePort, QueryCall},
-    reading::Reading,
-    restore_scope,
+    ports::port::{NodePort, QueryCall},
 };
 
 /// A query of a contract.

@@ -20,11 +20,11 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::imports::check_importer;
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     clock::now_ms,
     codes,
     error::{ApiError, Cause},
-    extract::{ApiJson, ApiPath},
+    http::extract::{ApiJson, ApiPath},
     json_file,
     state::AppState,
 };

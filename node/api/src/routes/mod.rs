@@ -64,12 +64,14 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 
 pub use self::governance::cautions::no_fault_tolerance;
 use crate::{
-    auth::require_metrics_access,
+    access::auth::require_metrics_access,
     codes,
     error::{ApiError, Problem},
-    limits::{MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
-    middleware::{
-        bound, bound_strangers, for_account, for_preview, for_reader, for_writer, observe,
+    http::{
+        limits::{MAX_IMPORT_BODY_BYTES, MAX_LOGIN_BYTES},
+        middleware::{
+            bound, bound_strangers, for_account, for_preview, for_reader, for_writer, observe,
+        },
     },
     state::{ApiConfig, AppState},
 };

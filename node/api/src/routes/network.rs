@@ -9,10 +9,12 @@ use utoipa::ToSchema;
 use crate::{
     clock::now_ms,
     error::ApiError,
-    governance::PendingSeal,
-    loading::LoadProgress,
     model::AsOf,
-    port::{NodePort, RaftRole},
+    ports::{
+        governance::PendingSeal,
+        loading::LoadProgress,
+        port::{NodePort, RaftRole},
+    },
     state::AppState,
 };
 

@@ -14,11 +14,10 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
+    access::reading::Reading,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    port::NodePort,
-    reading::Reading,
-    tlog::TlogPort,
+    http::extract::{ApiPath, ApiQuery},
+    ports::{port::NodePort, tlog::TlogPort},
 };
 
 /// Whether a response includes the seals. Its routes have always ignored other parameters.

@@ -33,15 +33,16 @@ use super::{
     register::rows::FlawAnswer,
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::ApiQuery,
-    loading::{LoadProgress, progress},
+    http::extract::ApiQuery,
     model::{AsOf, ConsistencyParam::Local},
-    reader::Reader,
-    reading::Reading,
-    records::{KeptRecord, RecordQuestion, Sharing},
+    ports::{
+        loading::{LoadProgress, progress},
+        reader::Reader,
+        records::{KeptRecord, RecordQuestion, Sharing},
+    },
     state::AppState,
 };
 

@@ -13,14 +13,17 @@ use zeroize::Zeroizing;
 
 use super::users::{audited, role_list};
 use crate::{
-    accounts::{AccountError, Credential, Login, NewSession},
-    audit::{Act, Kind},
-    auth::{Caller, source},
+    access::{
+        accounts::{AccountError, Credential, Login, NewSession},
+        audit::{Act, Kind},
+        auth::{Caller, source},
+        cookie,
+        reading::anonymous_act,
+    },
     clock::now_ms,
-    codes, cookie,
+    codes,
     error::ApiError,
-    extract::ApiJson,
-    reading::anonymous_act,
+    http::extract::ApiJson,
     state::AppState,
 };
 
@@ -183,7 +186,7 @@ pub(crate) async fn log_out(
         return Err(ApiError::new(codes::NO_SESSION, detail));
     };
     // Never refused for want of the trail: who leaves must be able to.
-    let _ = state.trail.record(crate::reading::act(&parts, &caller, Kind::Account));
+    let _ = state.trail.record(crate::access::reading::act(&parts, &caller, Kind::Account));
     state.accounts.log_out(digest);
     let by_cookie = !parts.headers.contains_key(header::AUTHORIZATION);
     let removal = by_cookie.then(|| [(header::SET_COOKIE, cookie::set(&parts.headers, None))]);

@@ -15,14 +15,17 @@ use super::{
     users::role_list,
 };
 use crate::{
-    accounts::{AccountError, NewSession},
-    audit::{Act, Kind},
-    auth::source,
-    codes, cookie,
+    access::{
+        accounts::{AccountError, NewSession},
+        audit::{Act, Kind},
+        auth::source,
+        cookie,
+        reading::anonymous_act,
+        sso::{Failure, Person, Sso},
+    },
+    codes,
     error::ApiError,
-    extract::ApiJson,
-    reading::anonymous_act,
-    sso::{Failure, Person, Sso},
+    http::extract::ApiJson,
     state::AppState,
 };
 

@@ -17,15 +17,12 @@ use super::{
     tables::{first_published, read_owner},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    port::NodePort,
-    reader::Reader,
-    reading::Reading,
-    records::RecordsPort,
+    ports::{port::NodePort, reader::Reader, records::RecordsPort},
 };
 
 /// Most rows of a page, and most codes of a request.

@@ -13,13 +13,17 @@ use super::{
     transactions::{miscounted, settle_each},
 };
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    limits::DEFAULT_WAIT,
+    http::{
+        extract::{ApiPath, ApiQuery},
+        limits::DEFAULT_WAIT,
+    },
     model::{TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall, Wait},
-    records::{RecordsPort, TableObstacle},
+    ports::{
+        port::{NodePort, OfficerCall, Wait},
+        records::{RecordsPort, TableObstacle},
+    },
 };
 
 /// Sends the call that publishes a version, and then files the describing record if partners need one.

@@ -27,16 +27,17 @@ use super::common::{
     fields::{Wrong, bounded, date, hash, named, read_limit},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall, ProofOf},
-    proof::{self, ProofParam},
-    reader::Reader,
-    reading::Reading,
-    records::RecordsPort,
+    ports::{
+        port::{NodePort, OfficerCall, ProofOf},
+        proof::{self, ProofParam},
+        reader::Reader,
+        records::RecordsPort,
+    },
     routes::read_time,
 };
 

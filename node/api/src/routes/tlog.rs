@@ -13,11 +13,11 @@ use axum::{
 use serde_json::json;
 
 use crate::{
+    access::reading::Reading,
     error::ApiError,
-    extract::ApiPath,
-    reading::Reading,
+    http::extract::ApiPath,
+    ports::tlog::{Tile, TlogPort},
     state::AppState,
-    tlog::{Tile, TlogPort},
 };
 
 const TEXT: &str = "text/plain; charset=utf-8";

@@ -4,7 +4,7 @@ use precinto_protocol::host::is_topic;
 use precinto_records::{FILED, contract};
 
 use super::filters::{check_contract, check_known, unknown};
-use crate::{error::ApiError, port::NodePort};
+use crate::{error::ApiError, ports::port::NodePort};
 
 /// The built-in contracts with their events. A topic is `<contract>.<event>`.
 const BUILT_IN: [(&str, &str); 11] = [

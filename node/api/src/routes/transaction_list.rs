@@ -24,11 +24,10 @@ use super::{
     filters::{check_contract, check_member, check_range},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::ApiQuery,
-    reading::Reading,
-    search::{TransactionFilter, TransactionOutline},
+    http::extract::ApiQuery,
+    ports::search::{TransactionFilter, TransactionOutline},
     state::AppState,
 };
 
@@ -286,7 +285,7 @@ mod tests {
     use serde_json::Value;
 
     use super::*;
-    use crate::port::Cursor;
+    use crate::ports::port::Cursor;
 
     fn event(contract: &str, topic: &str, payload: Vec<u8>) -> Event {
         Event { contract: contract.into(), topic: topic.into(), payload }

@@ -20,16 +20,18 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading, restore_scope},
     codes,
     error::{ApiError, Problem},
-    extract::{ApiBytes, ApiPath, ApiQuery},
-    limits::{EVENT_PAGE, MAX_BATCH},
+    http::{
+        extract::{ApiBytes, ApiPath, ApiQuery},
+        limits::{EVENT_PAGE, MAX_BATCH},
+    },
     model::{TransactionAnswer, WaitFor, WaitParams},
-    port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
-    proof::{self, ProofParam},
-    reading::Reading,
-    restore_scope,
+    ports::{
+        port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
+        proof::{self, ProofParam},
+    },
     routes::EventData,
 };
 

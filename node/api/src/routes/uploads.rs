@@ -12,10 +12,10 @@ use super::{
     files::digest,
 };
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    records::RecordsPort,
+    http::extract::{ApiPath, ApiQuery},
+    ports::records::RecordsPort,
 };
 
 const PAGE: usize = 1000;

@@ -10,12 +10,14 @@ use utoipa::ToSchema;
 use zeroize::Zeroizing;
 
 use crate::{
-    accounts::{Account, AccountError, ApiToken},
-    audit::{Act, Kind},
-    auth::Caller,
+    access::{
+        accounts::{Account, AccountError, ApiToken},
+        audit::{Act, Kind},
+        auth::Caller,
+        reading::act,
+    },
     error::ApiError,
-    extract::{ApiJson, ApiPath},
-    reading::act,
+    http::extract::{ApiJson, ApiPath},
     state::AppState,
 };
 

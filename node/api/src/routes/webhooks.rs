@@ -7,12 +7,12 @@ use utoipa::ToSchema;
 
 use super::topics::Topics;
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     clock::now_ms,
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath},
-    port::Cursor,
+    http::extract::{ApiJson, ApiPath},
+    ports::port::Cursor,
     state::AppState,
     webhooks::{Webhook, WebhookView},
 };

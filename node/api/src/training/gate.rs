@@ -17,8 +17,10 @@ use tokio::net::TcpListener;
 use zeroize::Zeroizing;
 
 use crate::{
-    accounts::{Accounts, Credential, Login, random_bytes, token_digest},
-    auth::{Caller, bearer_token},
+    access::{
+        accounts::{Accounts, Credential, Login, random_bytes, token_digest},
+        auth::{Caller, bearer_token},
+    },
     codes,
     error::ApiError,
     routes::router_of,
@@ -102,7 +104,7 @@ impl Delegation {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::accounts::{Account, SessionLimits};
+    use crate::access::accounts::{Account, SessionLimits};
 
     #[tokio::test]
     async fn a_job_acts_only_with_its_token_and_while_the_analyst_may() {

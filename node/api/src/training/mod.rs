@@ -26,8 +26,12 @@ use utoipa::ToSchema;
 
 use self::{child::Outcome, gate::Gate};
 use crate::{
-    accounts::random_bytes, auth::Caller, clock::now_ms, codes, error::ApiError,
-    limits::TRAINING_TIMEOUT, state::AppState,
+    access::{accounts::random_bytes, auth::Caller},
+    clock::now_ms,
+    codes,
+    error::ApiError,
+    http::limits::TRAINING_TIMEOUT,
+    state::AppState,
 };
 
 /// Longest wait of a cancellation for the end of the job.

@@ -18,9 +18,8 @@ use crate::{
     clock::now_ms,
     codes,
     feed::{Feed, is_of_topic},
-    limits::EVENT_PAGE,
-    outbound::Outbound,
-    port::{Cursor, EventView, NodeError},
+    http::{limits::EVENT_PAGE, outbound::Outbound},
+    ports::port::{Cursor, EventView, NodeError},
     routes::EventData,
 };
 

@@ -26,10 +26,11 @@ use crate::{
     codes,
     error::ApiError,
     feed::Feed,
-    limits::MAX_WEBHOOKS,
-    outbound::Outbound,
-    port::{Cursor, NodePort},
-    records::RecordsPort,
+    http::{limits::MAX_WEBHOOKS, outbound::Outbound},
+    ports::{
+        port::{Cursor, NodePort},
+        records::RecordsPort,
+    },
 };
 pub(crate) use delivery::DeliveryState;
 use delivery::{Delivery, Progress};

@@ -12,7 +12,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 
 use super::signature;
-use crate::{clock::now_ms, json_file, port::Cursor};
+use crate::{clock::now_ms, json_file, ports::port::Cursor};
 
 /// A webhook as it is stored.
 #[derive(Clone, Serialize, Deserialize)]
@@ -197,7 +197,7 @@ fn read(path: &Path) -> Result<BTreeMap<String, Webhook>, StoreError> {
 mod cursor_text {
     use serde::{Deserialize, Deserializer, Serializer, de::Error};
 
-    use crate::port::Cursor;
+    use crate::ports::port::Cursor;
 
     pub(super) fn serialize<S: Serializer>(cursor: &Cursor, to: S) -> Result<S::Ok, S::Error> {
         to.collect_str(cursor)

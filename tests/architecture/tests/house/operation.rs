@@ -57,8 +57,8 @@ fn the_table_of_metrics_names_what_the_sources_register() {
     let metrics = sources.iter().filter(|source| {
         let path = source.path.to_string_lossy();
         path.starts_with("node/server/src/node/health/metrics")
-            || path == "node/api/src/metrics.rs"
-            || path == "node/api/src/tls/mod.rs"
+            || path == "node/api/src/http/metrics.rs"
+            || path == "node/api/src/http/tls/mod.rs"
     });
     let mut registered = BTreeSet::new();
     for source in metrics {

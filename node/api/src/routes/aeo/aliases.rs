@@ -12,12 +12,11 @@ use super::{
     answers::AliasAnswer, commands::ROLE, fields::Operator, forms::call, queries::read_operator,
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    port::NodePort,
-    reading::Reading,
+    ports::port::NodePort,
     routes::common::{
         calls::{Answer, ask, run},
         fields::{self, Wrong},

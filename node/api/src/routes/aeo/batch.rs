@@ -13,12 +13,12 @@ use super::{
     forms::{BatchRow, read_row},
 };
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiQuery},
+    http::extract::{ApiJson, ApiQuery},
     model::{TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall},
+    ports::port::{NodePort, OfficerCall},
     routes::transactions::{ItemAnswer, check_count, miscounted, settle_each},
 };
 

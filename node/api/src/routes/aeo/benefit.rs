@@ -23,12 +23,14 @@ use super::{
     queries::read_operator,
 };
 use crate::{
+    access::reading::Reading,
     error::ApiError,
-    extract::ApiQuery,
+    http::extract::ApiQuery,
     model::ConsistencyParam,
-    port::NodePort,
-    proof::{self, ProofParam},
-    reading::Reading,
+    ports::{
+        port::NodePort,
+        proof::{self, ProofParam},
+    },
     routes::{
         common::{
             calls::ask,

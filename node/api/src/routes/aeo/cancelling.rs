@@ -12,11 +12,11 @@ use utoipa::ToSchema;
 
 use super::{commands::ROLE, fields, forms::own_authorization, guarding, versions::History};
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    extract::{ApiJson, ApiQuery},
+    http::extract::{ApiJson, ApiQuery},
     model::{ConsistencyParam, TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall},
+    ports::port::{NodePort, OfficerCall},
     routes::common::calls::{Answer, run},
 };
 

@@ -7,10 +7,10 @@ use precinto_protocol::{aeo::Action, identity::Role};
 
 use super::forms::{AmendForm, CertifyForm, ChangeForm};
 use crate::{
-    auth::Caller,
-    extract::{ApiJson, ApiQuery},
+    access::auth::Caller,
+    http::extract::{ApiJson, ApiQuery},
     model::{TransactionAnswer, WaitParams},
-    port::NodePort,
+    ports::port::NodePort,
     routes::common::calls::{Answer, run},
 };
 

@@ -17,13 +17,15 @@ use super::{
     queries::{aeo_now, by_number},
 };
 use crate::{
+    access::reading::Reading,
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    limits::{MAX_LIST_CALLS, MAX_PAGE},
+    http::{
+        extract::{ApiPath, ApiQuery},
+        limits::{MAX_LIST_CALLS, MAX_PAGE},
+    },
     model::ConsistencyParam,
-    port::NodePort,
-    reading::Reading,
+    ports::port::NodePort,
     routes::{
         common::{calls::ask, times},
         filters::removals,

@@ -10,7 +10,7 @@ use precinto_protocol::{
 
 use crate::{
     error::Cause,
-    port::NodePort,
+    ports::port::NodePort,
     routes::common::fields::{Wrong, bounded, named, set},
 };
 

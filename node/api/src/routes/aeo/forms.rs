@@ -20,7 +20,7 @@ use super::{
 use crate::{
     error::{ApiError, Cause},
     model::ConsistencyParam,
-    port::{NodePort, OfficerCall},
+    ports::port::{NodePort, OfficerCall},
     routes::common::{
         fields::{Wrong, date, hash, named, set},
         times::{self, TimeForm},

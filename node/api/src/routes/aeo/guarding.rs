@@ -17,7 +17,7 @@ use crate::{
     codes,
     error::ApiError,
     model::ConsistencyParam,
-    port::{NodePort, OfficerCall},
+    ports::port::{NodePort, OfficerCall},
     routes::common::calls::ask,
 };
 

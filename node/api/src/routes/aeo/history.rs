@@ -21,11 +21,11 @@ use super::{
     queries::{by_number, read_operator, unknown_authorization},
 };
 use crate::{
+    access::reading::Reading,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
+    http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    port::NodePort,
-    reading::Reading,
+    ports::port::NodePort,
     routes::common::{calls::ask, times},
 };
 

@@ -30,14 +30,12 @@ use super::{
     versions::History,
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::ApiQuery,
-    limits::MAX_LIST_CALLS,
+    http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
     model::{AsOf, ConsistencyParam},
-    port::NodePort,
-    reading::Reading,
+    ports::port::NodePort,
     routes::{
         common::{
             calls::ask,

@@ -26,13 +26,15 @@ use super::{
     forms::call,
 };
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    port::NodePort,
-    proof::{self, ProofParam},
+    ports::{
+        port::NodePort,
+        proof::{self, ProofParam},
+    },
     routes::{
         common::{
             calls::{Answer, ask, run},

@@ -15,7 +15,8 @@ use utoipa::ToSchema;
 
 use super::answers::{AsKnown, IdentifierAnswer, StandingAnswer};
 use crate::{
-    auth::Caller, error::ApiError, reader::Reader, routes::records::check_reader, state::AppState,
+    access::auth::Caller, error::ApiError, ports::reader::Reader, routes::records::check_reader,
+    state::AppState,
 };
 
 /// The operator's name and identifiers, from the private `aeo` record of an authorization.

@@ -17,12 +17,11 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::PendingAnswer, fields, forms::call, names::Names};
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::{ApiJson, ApiQuery},
+    http::extract::{ApiJson, ApiQuery},
     model::{AsOf, ConsistencyParam, WaitParams},
-    port::{NodePort, OfficerCall},
-    reading::Reading,
+    ports::port::{NodePort, OfficerCall},
     routes::common::{
         calls::{Answer, ask, run},
         fields::{Wrong, read_limit},

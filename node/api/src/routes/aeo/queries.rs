@@ -22,14 +22,15 @@ use super::{
     names::{Names, key},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
+    http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    port::NodePort,
-    proof::{self, ProofParam},
-    reading::Reading,
+    ports::{
+        port::NodePort,
+        proof::{self, ProofParam},
+    },
     routes::{
         common::{calls::ask, fields::Wrong, times},
         filters::removals,

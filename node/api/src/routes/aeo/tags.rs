@@ -7,7 +7,10 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::aliases::IdentifierForm;
-use crate::{error::ApiError, extract::ApiJson, port::NodePort, routes::transactions::check_count};
+use crate::{
+    error::ApiError, http::extract::ApiJson, ports::port::NodePort,
+    routes::transactions::check_count,
+};
 
 /// Identifiers for which to compute lookup tags.
 #[derive(Deserialize, ToSchema)]

@@ -20,12 +20,14 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::TermsAnswer, queries::by_number};
 use crate::{
+    access::reading::Reading,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    limits::MAX_PAGE,
+    http::{
+        extract::{ApiPath, ApiQuery},
+        limits::MAX_PAGE,
+    },
     model::{AsOf, ConsistencyParam},
-    port::NodePort,
-    reading::Reading,
+    ports::port::NodePort,
     routes::common::{calls::ask, times},
 };
 

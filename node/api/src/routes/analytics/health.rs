@@ -5,10 +5,10 @@ use precinto_records::RecordType;
 use serde_json::Value;
 
 use crate::{
-    analytics::ModelHealth,
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    extract::ApiPath,
+    http::extract::ApiPath,
+    ports::analytics::ModelHealth,
     routes::records::{check_reader, read_id},
     state::AppState,
 };

@@ -11,10 +11,10 @@ use utoipa::ToSchema;
 
 use super::reasons;
 use crate::{
-    auth::Caller,
-    extract::{ApiPath, ApiQuery, OptionalJson},
+    access::auth::Caller,
+    http::extract::{ApiPath, ApiQuery, OptionalJson},
     model::{TransactionAnswer, WaitParams},
-    port::OfficerCall,
+    ports::port::OfficerCall,
     routes::{
         common::calls::{Answer, run},
         records::read_id,

@@ -13,8 +13,12 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::{
-    codes, error::ApiError, limits::MAX_REASON_CHARACTERS, model::ConsistencyParam, port::NodePort,
-    records::RecordsPort, routes::common::calls::ask_contract,
+    codes,
+    error::ApiError,
+    http::limits::MAX_REASON_CHARACTERS,
+    model::ConsistencyParam,
+    ports::{port::NodePort, records::RecordsPort},
+    routes::common::calls::ask_contract,
 };
 
 /// The reason for an activation, in a model's history.

@@ -8,13 +8,14 @@ use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    analytics::{ResultsPage, ResultsQuery, TrainingResult},
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::ApiQuery,
-    reader::Reader,
-    reading::Reading,
+    http::extract::ApiQuery,
+    ports::{
+        analytics::{ResultsPage, ResultsQuery, TrainingResult},
+        reader::Reader,
+    },
     routes::{filters::check_member, records::check_reader},
     state::AppState,
 };

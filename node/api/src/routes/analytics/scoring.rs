@@ -7,14 +7,13 @@ use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    analytics::{
-        ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer,
-    },
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiQuery},
-    reading::Reading,
+    http::extract::{ApiJson, ApiQuery},
+    ports::analytics::{
+        ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer,
+    },
     routes::{
         records::{answers::FaultAnswer, check_reader},
         transactions::check_count,

@@ -11,10 +11,12 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    extract::OptionalJson,
-    limits::{MAX_TRAINING_DEPTH, MAX_TRAINING_TREES},
+    http::{
+        extract::OptionalJson,
+        limits::{MAX_TRAINING_DEPTH, MAX_TRAINING_TREES},
+    },
     routes::records::check_reader,
     state::AppState,
     training::{self, TrainingJob},

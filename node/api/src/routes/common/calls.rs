@@ -6,7 +6,7 @@ use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf};
 use crate::{
     error::ApiError,
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall, QueryCall},
+    ports::port::{NodePort, OfficerCall, QueryCall},
     routes::transactions::{miscounted, settle_each},
 };
 

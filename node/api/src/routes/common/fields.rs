@@ -12,7 +12,7 @@ use precinto_records::nearest;
 
 use crate::{
     error::{ApiError, Cause},
-    limits::{DEFAULT_PAGE, MAX_PAGE},
+    http::limits::{DEFAULT_PAGE, MAX_PAGE},
 };
 
 /// Text of a field, in bytes: more than anything that is meant, so that nothing larger is searched

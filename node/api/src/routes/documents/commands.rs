@@ -17,11 +17,11 @@ use utoipa::ToSchema;
 
 use super::logs::require_notes;
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall},
+    ports::port::{NodePort, OfficerCall},
     routes::common::{
         calls::{Answer, run},
         fields::{Wrong, date, hash, named},

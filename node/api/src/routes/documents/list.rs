@@ -22,15 +22,15 @@ use super::{
     queries::{DocumentView, view},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::ApiQuery,
-    limits::MAX_LIST_CALLS,
+    http::{extract::ApiQuery, limits::MAX_LIST_CALLS},
     model::{AsOf, ConsistencyParam},
-    port::NodePort,
-    reader::Reader,
-    reading::Reading,
-    records::{RecordQuestion, RecordsPort},
+    ports::{
+        port::NodePort,
+        reader::Reader,
+        records::{RecordQuestion, RecordsPort},
+    },
     routes::{
         common::{
             calls::ask_contract,

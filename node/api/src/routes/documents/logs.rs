@@ -14,7 +14,7 @@ use crate::{
     codes,
     error::ApiError,
     model::{AsOf, ConsistencyParam},
-    port::NodePort,
+    ports::port::NodePort,
     routes::common::calls::ask_contract,
 };
 

@@ -25,13 +25,15 @@ use super::{
     logs::{self, MovementView},
 };
 use crate::{
+    access::reading::Reading,
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
+    http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
-    port::{NodePort, ProofOf},
-    proof::{self, ProofParam},
-    reading::Reading,
+    ports::{
+        port::{NodePort, ProofOf},
+        proof::{self, ProofParam},
+    },
     routes::{common::calls::ask_contract, filters::removals, read_time},
 };
 

@@ -9,7 +9,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{cautions::Surroundings, preflight};
-use crate::{governance::GovernanceState, model::AsOf};
+use crate::{model::AsOf, ports::governance::GovernanceState};
 
 /// A proposal, with its ballots and its progress.
 #[derive(Serialize, ToSchema)]

@@ -6,7 +6,7 @@ use precinto_protocol::{
     registry::{NodeRole, SignerSet, parameter},
 };
 
-use crate::{error::ApiError, port::NodeView, state::AppState};
+use crate::{error::ApiError, ports::port::NodeView, state::AppState};
 
 pub(super) const NO_FAULT_TOLERANCE: &str = "no-fault-tolerance";
 const STOPS_CHANNEL: &str = "stops-channel";

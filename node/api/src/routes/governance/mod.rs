@@ -23,7 +23,7 @@ use precinto_protocol::{
 use crate::{
     codes,
     error::ApiError,
-    port::{NodePort, OfficerCall, Wait},
+    ports::port::{NodePort, OfficerCall, Wait},
 };
 
 /// Time for a call to be executed. With the checks and endorsements before it, a request stays within its deadline.

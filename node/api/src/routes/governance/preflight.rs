@@ -16,9 +16,11 @@ use super::{
 use crate::{
     codes,
     error::ApiError,
-    extract::ApiPath,
-    governance::{GovernanceState, PendingSeal},
-    port::NodeView,
+    http::extract::ApiPath,
+    ports::{
+        governance::{GovernanceState, PendingSeal},
+        port::NodeView,
+    },
     state::AppState,
 };
 

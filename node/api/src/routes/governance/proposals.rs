@@ -19,14 +19,16 @@ use super::{
     preflight, require_enabled,
 };
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     clock::now_ms,
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
-    governance::{GovernanceState, ProposalQuery},
-    limits::{DEFAULT_PAGE, MAX_PAGE},
+    http::{
+        extract::{ApiJson, ApiPath, ApiQuery},
+        limits::{DEFAULT_PAGE, MAX_PAGE},
+    },
     model::AsOf,
+    ports::governance::{GovernanceState, ProposalQuery},
     state::AppState,
 };
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{commit, decode_field, uploads::RootAnswer};
-use crate::{auth::Caller, error::ApiError, extract::ApiJson, state::AppState};
+use crate::{access::auth::Caller, error::ApiError, http::extract::ApiJson, state::AppState};
 
 /// The seal of the next signer set.
 #[derive(Serialize, Deserialize, ToSchema)]

@@ -12,10 +12,10 @@ use utoipa::ToSchema;
 
 use super::{commit, decode_field, require_enabled};
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     codes,
     error::ApiError,
-    extract::{ApiBytes, ApiJson},
+    http::extract::{ApiBytes, ApiJson},
     state::AppState,
 };
 

@@ -13,7 +13,7 @@ use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 
 use crate::{
-    codes, error::ApiError, limits::MAX_PREVIEW_BYTES,
+    codes, error::ApiError, http::limits::MAX_PREVIEW_BYTES,
     routes::records::comparison::ComparisonAnswer,
 };
 

@@ -28,9 +28,9 @@ use super::{
 };
 use crate::{
     error::ApiError,
-    limits::MAX_PAGE,
+    http::limits::MAX_PAGE,
     model::ConsistencyParam,
-    port::NodePort,
+    ports::port::NodePort,
     routes::{
         aeo::{read_row, versions::History},
         common::calls::ask,

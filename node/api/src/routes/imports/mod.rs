@@ -34,13 +34,14 @@ use super::{
     records::{authors, check_reader},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath},
-    limits::{MAX_IMPORT_BYTES, MAX_MAPPING_BYTES, PREVIEW_UPLOAD_TIMEOUT, PREVIEW_WAIT},
-    middleware::preview_timed_out,
-    reading::Reading,
+    http::{
+        extract::{ApiJson, ApiPath},
+        limits::{MAX_IMPORT_BYTES, MAX_MAPPING_BYTES, PREVIEW_UPLOAD_TIMEOUT, PREVIEW_WAIT},
+        middleware::preview_timed_out,
+    },
     state::AppState,
 };
 

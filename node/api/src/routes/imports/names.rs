@@ -11,10 +11,12 @@ use serde_json::Value;
 use super::answers::{ImportRowAnswer, raw};
 use crate::{
     error::ApiError,
-    limits::MAX_PAGE,
-    records::{RecordQuestion, RecordsPort, Unfiled},
+    http::limits::MAX_PAGE,
+    ports::{
+        records::{RecordQuestion, RecordsPort, Unfiled},
+        submission::{Comparison, Submission},
+    },
     state::AppState,
-    submission::{Comparison, Submission},
 };
 
 const AEO: RecordType = RecordType::Aeo;

@@ -26,9 +26,11 @@ use super::{
 use crate::{
     clock::now_rfc3339,
     error::ApiError,
-    records::{RecordsPort, Unfiled},
+    ports::{
+        records::{RecordsPort, Unfiled},
+        submission::Submission,
+    },
     state::AppState,
-    submission::Submission,
 };
 
 /// Records that are validated together. Few, because their parsed form is large.

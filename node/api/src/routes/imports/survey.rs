@@ -6,7 +6,7 @@ use precinto_import::{Error, Mapping, records::Summary};
 use precinto_tabular::{Head, Row};
 
 use super::answers::{ImportPreviewAnswer, too_much};
-use crate::{error::ApiError, limits::MAX_PREVIEW_ROWS};
+use crate::{error::ApiError, http::limits::MAX_PREVIEW_ROWS};
 
 /// Number of sample values of a column.
 pub(super) const SAMPLES: usize = 3;

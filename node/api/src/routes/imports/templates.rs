@@ -5,7 +5,7 @@ use precinto_import::Template;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{error::ApiError, extract::ApiPath};
+use crate::{error::ApiError, http::extract::ApiPath};
 
 /// The first two rows of an import file.
 #[derive(Serialize, ToSchema)]

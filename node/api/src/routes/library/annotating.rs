@@ -10,19 +10,19 @@ use utoipa::ToSchema;
 
 use super::scans::{compute, document};
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     clock::now_rfc3339,
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::WaitParams,
+    ports::submission::Submission,
     routes::records::{
         authors,
         filing::{FilingAnswer, settle_one},
         read_id, unknown_record,
     },
     state::AppState,
-    submission::Submission,
 };
 
 /// All annotations of the caller on one scan.

@@ -9,12 +9,13 @@ use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::ApiQuery,
-    loading::{LoadProgress, progress},
-    reading::Reading,
-    records::LabelTable,
+    http::extract::ApiQuery,
+    ports::{
+        loading::{LoadProgress, progress},
+        records::LabelTable,
+    },
     routes::{
         common::fields::read_limit,
         filters::{check_known, check_member},

@@ -9,13 +9,14 @@ use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    reader::Reader,
-    reading::Reading,
-    records::{KeptRecord, RecordQuestion},
+    http::extract::{ApiPath, ApiQuery},
+    ports::{
+        reader::Reader,
+        records::{KeptRecord, RecordQuestion},
+    },
     routes::{
         common::fields::read_limit,
         files::OwnerParams,

@@ -15,13 +15,15 @@ use utoipa::ToSchema;
 
 use super::{read_id, unknown_record};
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{TransactionAnswer, WaitParams},
-    port::{NodePort, OfficerCall},
-    records::RecordsPort,
+    ports::{
+        port::{NodePort, OfficerCall},
+        records::RecordsPort,
+    },
     routes::common::calls::{Answer, run},
 };
 

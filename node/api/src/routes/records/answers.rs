@@ -8,8 +8,10 @@ use utoipa::ToSchema;
 
 use crate::{
     error::ApiError,
-    port::NodeError,
-    records::{KeptRecord, Sharing},
+    ports::{
+        port::NodeError,
+        records::{KeptRecord, Sharing},
+    },
 };
 
 /// A validation error at one location in a document.

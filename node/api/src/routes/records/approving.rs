@@ -15,13 +15,14 @@ use super::{
     read_id, read_type,
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::WaitParams,
-    port::NodePort,
-    reading::Reading,
-    records::{Pending, PendingPage, Proposed, RecordsPort},
+    ports::{
+        port::NodePort,
+        records::{Pending, PendingPage, Proposed, RecordsPort},
+    },
     routes::{common::fields::read_limit, transactions::check_count},
 };
 

@@ -4,7 +4,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::{answers::FaultAnswer, history::ChangeAnswer};
-use crate::submission::{Comparison, RecordVerdict};
+use crate::ports::submission::{Comparison, RecordVerdict};
 
 /// A valid document, compared with the versions of its record.
 #[derive(Serialize, ToSchema)]

@@ -8,10 +8,10 @@ use utoipa::IntoParams;
 
 use super::{check_reader, finding::read, read_type};
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    records::{Coverage, RecordsPort},
+    http::extract::{ApiPath, ApiQuery},
+    ports::records::{Coverage, RecordsPort},
 };
 
 /// The purpose to count for.

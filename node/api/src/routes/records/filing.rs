@@ -11,20 +11,21 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::FaultAnswer, authors, comparison::ComparisonAnswer, read_id, read_type};
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::OccasionalReading},
     clock::now_rfc3339,
     codes,
     error::{ApiError, Problem},
-    extract::{ApiJson, ApiPath, ApiQuery},
+    http::extract::{ApiJson, ApiPath, ApiQuery},
     model::{TransactionAnswer, WaitFor, WaitParams},
-    port::{NodePort, TransactionView, Wait},
-    reading::OccasionalReading,
-    records::{Checked, Filed, RecordsPort, Unfiled},
+    ports::{
+        port::{NodePort, TransactionView, Wait},
+        records::{Checked, Filed, RecordsPort, Unfiled},
+        submission::Submission,
+    },
     routes::{
         aeo::batch::BatchMode,
         transactions::{check_count, miscounted, settle_each},
     },
-    submission::Submission,
 };
 
 /// Options of a filing request.

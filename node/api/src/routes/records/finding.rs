@@ -20,14 +20,15 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::{ApiError, Cause},
-    extract::{ApiPath, ApiQuery},
-    port::{NodeError, NodePort},
-    proof::{self, ProofParam},
-    reader::Reader,
-    reading::Reading,
-    records::{ChangedSince, RecordQuestion, RecordsPort},
+    http::extract::{ApiPath, ApiQuery},
+    ports::{
+        port::{NodeError, NodePort},
+        proof::{self, ProofParam},
+        reader::Reader,
+        records::{ChangedSince, RecordQuestion, RecordsPort},
+    },
     routes::{
         common::fields::{Wrong, read_limit},
         filters::{check_known, check_member, check_range, check_words},

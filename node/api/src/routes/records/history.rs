@@ -14,13 +14,14 @@ use utoipa::{
 
 use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    port::NodePort,
-    reader::Reader,
-    reading::Reading,
-    records::{KeptRecord, RecordsPort},
+    http::extract::{ApiPath, ApiQuery},
+    ports::{
+        port::NodePort,
+        reader::Reader,
+        records::{KeptRecord, RecordsPort},
+    },
     routes::analytics::reasons::ActivationReason,
 };
 

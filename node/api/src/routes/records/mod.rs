@@ -20,11 +20,13 @@ use precinto_protocol::{
 use precinto_records::{NOTARIZED, RecordType};
 
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     codes,
     error::ApiError,
-    reader::Reader,
-    records::{KeptRecord, RecordsPort},
+    ports::{
+        reader::Reader,
+        records::{KeptRecord, RecordsPort},
+    },
 };
 
 /// A record type as paths name it: one whose records are filed here.

@@ -9,13 +9,14 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{check_reader, read_id, read_type};
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiPath, ApiQuery},
-    port::NodePort,
-    reading::Reading,
-    records::{Opened, RecordsPort},
+    http::extract::{ApiPath, ApiQuery},
+    ports::{
+        port::NodePort,
+        records::{Opened, RecordsPort},
+    },
 };
 
 /// Selects a version.

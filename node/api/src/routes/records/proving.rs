@@ -10,12 +10,10 @@ use utoipa::ToSchema;
 
 use super::{check_reader, read_id, read_type};
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::{ApiJson, ApiPath},
-    port::NodePort,
-    proof,
-    reading::Reading,
+    http::extract::{ApiJson, ApiPath},
+    ports::{port::NodePort, proof},
     routes::transactions::check_count,
 };
 

@@ -8,13 +8,14 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::check_reader;
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
-    extract::ApiQuery,
-    loading::{LoadProgress, progress},
-    reading::Reading,
+    http::extract::ApiQuery,
+    ports::{
+        loading::{LoadProgress, progress},
+        search::ControlSummary,
+    },
     routes::filters::check_member,
-    search::ControlSummary,
     state::AppState,
 };
 

@@ -15,14 +15,15 @@ use super::{
     watch,
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiQuery},
-    limits::{DEFAULT_PAGE, MAX_BATCH, MAX_WATCHED},
-    loading::{LoadProgress, progress},
+    http::{
+        extract::{ApiJson, ApiQuery},
+        limits::{DEFAULT_PAGE, MAX_BATCH, MAX_WATCHED},
+    },
     model::AsOf,
-    reading::Reading,
+    ports::loading::{LoadProgress, progress},
     routes::common::fields,
     state::AppState,
     watching::Watch,

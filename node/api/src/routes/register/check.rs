@@ -21,13 +21,14 @@ use super::{
     rows::{CheckedAnswer, Rows, audited, public, shown},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::{ApiJson, ApiQuery},
-    port::NodePort,
-    proof::{self, ProofParam},
-    reading::Reading,
+    http::extract::{ApiJson, ApiQuery},
+    ports::{
+        port::NodePort,
+        proof::{self, ProofParam},
+    },
     routes::{
         aeo::answers::AsKnown,
         common::{fields, times},

@@ -13,12 +13,11 @@ use super::{
     rows::{CheckedAnswer, Rows, audited, shown},
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::ApiJson,
+    http::extract::ApiJson,
     model::AsOf,
-    reading::Reading,
     routes::{
         analytics::scoring::{ScoreForm, read_list},
         records::answers::FaultAnswer,

@@ -20,13 +20,14 @@ use super::{
     watch,
 };
 use crate::{
-    auth::Caller,
+    access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    extract::ApiQuery,
-    limits::{DEFAULT_PAGE, MAX_BATCH},
-    loading::{LoadProgress, progress},
-    reading::Reading,
+    http::{
+        extract::ApiQuery,
+        limits::{DEFAULT_PAGE, MAX_BATCH},
+    },
+    ports::loading::{LoadProgress, progress},
     routes::{
         aeo::answers::AsKnown,
         common::{

@@ -23,11 +23,11 @@ use super::{
     records::check_reader,
 };
 use crate::{
-    auth::Caller,
+    access::auth::Caller,
     error::ApiError,
-    limits::{INDEX_WAIT, NAMES_WAIT},
+    http::limits::{INDEX_WAIT, NAMES_WAIT},
     model::AsOf,
-    search::Held,
+    ports::search::Held,
     state::AppState,
 };
 

@@ -8,8 +8,13 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::{
-    auth::Caller, codes, error::ApiError, extract::ApiJson, limits::MAX_WATCHED,
-    routes::common::fields, state::AppState, watching::Watch,
+    access::auth::Caller,
+    codes,
+    error::ApiError,
+    http::{extract::ApiJson, limits::MAX_WATCHED},
+    routes::common::fields,
+    state::AppState,
+    watching::Watch,
 };
 
 /// A change of a watch list.

@@ -1,0 +1,75 @@
+//! Accounts of people who log in through the identity provider.
+
+use std::{net::IpAddr, sync::Arc, time::Instant};
+
+use serde::{Deserialize, Serialize};
+
+use super::{Account, AccountError, Accounts, End, NewSession, lock};
+use crate::access::sso::Person;
+
+/// Identifies a person at an identity provider, whatever their name.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SsoIdentity {
+    pub(crate) issuer: String,
+    pub(crate) subject: String,
+}
+
+impl Accounts {
+    /// Counts an attempt as failed until [`Accounts::forgive_sso`] is called with the returned time.
+    pub(crate) fn throttle_sso(&self, source: IpAddr) -> Result<Instant, AccountError> {
+        let mut throttle = lock(&self.0.throttle);
+        let now = Instant::now();
+        throttle.begin_sso(source, now).map(|()| now).map_err(AccountError::Throttled)
+    }
+
+    /// Takes back an attempt that the provider has confirmed.
+    pub(crate) fn forgive_sso(&self, source: IpAddr, began: Instant) {
+        lock(&self.0.throttle).forgive_sso(source, began);
+    }
+
+    /// Returns the account of an identity.
+    pub(crate) fn of_identity(&self, identity: &SsoIdentity) -> Option<Arc<Account>> {
+        self.0.book().of_identity(identity).cloned()
+    }
+
+    /// Returns the name for a person's new account. Names that differ only in case count as taken.
+    pub(crate) fn name_for(&self, person: &Person) -> String {
+        let book = self.0.book();
+        let is_taken = book.iter().any(|it| it.name.eq_ignore_ascii_case(&person.name));
+        if is_taken { person.distinct_name.clone() } else { person.name.clone() }
+    }
+
+    /// Replaces the roles of a person's account, or creates the account as `name`. Without a role, its sessions end.
+    pub(crate) async fn store_sso(&self, name: &str, person: &Person) -> Result<(), AccountError> {
+        let (identity, new) = (person.identity.clone(), Account::of_person(name, person)?);
+        let end = person.roles.is_empty().then_some(End { account: name, kept: None });
+        self.change(end, move |book| {
+            let Some(name) = book.of_identity(&identity).map(|it| it.name.clone()) else {
+                return book.add(new);
+            };
+            book.change(&name, |account| {
+                account.roles = new.roles;
+                Ok(())
+            })
+        })
+        .await
+    }
+
+    /// Begins a session, if the identity has an enabled account with a role.
+    pub(crate) fn log_in_sso(&self, identity: &SsoIdentity) -> Option<NewSession> {
+        // A change is in the book before it ends sessions, so either it is seen here or it ends this session.
+        let mut sessions = lock(&self.0.sessions);
+        let account =
+            self.of_identity(identity).filter(|it| !it.disabled && !it.roles.is_empty())?;
+        Some(NewSession::begin(&mut sessions, account))
+    }
+
+    /// Refuses an account whose credentials and roles belong to the identity provider.
+    pub(super) fn require_local(&self, name: &str) -> Result<(), AccountError> {
+        match self.get(name)?.uses_sso() {
+            true => Err(AccountError::NotLocal(name.to_owned())),
+            false => Ok(()),
+        }
+    }
+}

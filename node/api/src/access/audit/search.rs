@@ -1,0 +1,226 @@
+//! Reading the trail back, a bounded part at a time.
+
+use std::{
+    fmt,
+    fs::File,
+    io::{self, BufRead, BufReader, Read, Seek, SeekFrom},
+    os::unix::fs::FileExt,
+    path::Path,
+    str::FromStr,
+};
+
+use precinto_protocol::aeo::normalize_number;
+use serde_json::Value;
+
+use super::{Entry, Kind, entry::MAX_LINE_BYTES, file_name, files};
+
+/// Lines looked at for one answer: some hundred milliseconds of one core.
+const MAX_LOOKED_AT: usize = 50_000;
+
+/// Bytes of one read when searching backwards. Any whole line fits.
+const WINDOW_BYTES: u64 = 4 * MAX_LINE_BYTES as u64;
+
+/// Which lines.
+pub(crate) struct Search {
+    pub(crate) kind: Kind,
+    pub(crate) account: Option<String>,
+    /// Not before this time, milliseconds since 1970.
+    pub(crate) from_ms: u64,
+    /// Before this time.
+    pub(crate) to_ms: u64,
+    pub(crate) limit: usize,
+    /// If not empty, only lines that name one of these ids, lookup tags or authorizations (`member/number`).
+    pub(crate) subjects: Vec<String>,
+}
+
+/// A place in the trail: a file, by its first line, and a byte in it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+pub(crate) struct Position {
+    file: u64,
+    byte: u64,
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}", self.file, self.byte)
+    }
+}
+
+impl FromStr for Position {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Position, Self::Err> {
+        let parts = text.split_once('-').filter(|_| !text.contains('+'));
+        let parsed = parts.and_then(|(file, byte)| {
+            Some(Position { file: file.parse().ok()?, byte: byte.parse().ok()? })
+        });
+        parsed.ok_or("must be the `next` value of the previous page")
+    }
+}
+
+/// A page.
+pub(crate) struct Found {
+    pub(crate) entries: Vec<Entry>,
+    /// Where to go on; absent at the end of the trail.
+    pub(crate) next: Option<Position>,
+}
+
+impl Search {
+    /// Searches from `position` on.
+    ///
+    /// # Errors
+    /// If the files cannot be read.
+    pub(crate) fn run(&self, directory: &Path, position: Position) -> io::Result<Found> {
+        let mut entries = Vec::new();
+        let mut looked_at = 0;
+        for first in files(directory)?.into_iter().filter(|file| *file >= position.file) {
+            let mut at = Position { file: first, byte: 0 };
+            if first == position.file {
+                at.byte = position.byte;
+            }
+            let mut file = BufReader::new(File::open(directory.join(file_name(first)))?);
+            file.seek(SeekFrom::Start(at.byte))?;
+            let mut line = Vec::new();
+            loop {
+                line.clear();
+                file.by_ref().take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut line)?;
+                // Without an end it is being written: the rest of this file is for later.
+                if line.last() != Some(&b'\n') {
+                    break;
+                }
+                if entries.len() >= self.limit || looked_at >= MAX_LOOKED_AT {
+                    return Ok(Found { entries, next: Some(at) });
+                }
+                looked_at += 1;
+                at.byte += line.len() as u64;
+                // A line that somebody broke is verification's to find.
+                let entry = serde_json::from_slice::<Entry>(&line).ok();
+                entries.extend(entry.filter(|entry| self.matches(entry)));
+            }
+        }
+        Ok(Found { entries, next: None })
+    }
+
+    /// Searches backwards from `position`, or from the end of the trail.
+    ///
+    /// # Errors
+    /// If the files cannot be read.
+    pub(crate) fn run_backwards(
+        &self,
+        directory: &Path,
+        position: Option<Position>,
+    ) -> io::Result<Found> {
+        let position = position.unwrap_or(Position { file: u64::MAX, byte: u64::MAX });
+        let (mut entries, mut looked_at) = (Vec::new(), 0);
+        for first in files(directory)?.into_iter().rev().filter(|file| *file <= position.file) {
+            let file = File::open(directory.join(file_name(first)))?;
+            let mut at = Position { file: first, byte: file.metadata()?.len() };
+            if first == position.file {
+                at.byte = at.byte.min(position.byte);
+            }
+            while at.byte > 0 {
+                let start = at.byte.saturating_sub(WINDOW_BYTES);
+                let mut window = vec![0; (at.byte - start) as usize];
+                file.read_exact_at(&mut window, start)?;
+                for line in window.split_inclusive(|byte| *byte == b'\n').rev() {
+                    // The window's first line may begin earlier: the next window has all of it.
+                    let is_first = at.byte == start + line.len() as u64;
+                    if is_first && start > 0 && line.len() < window.len() {
+                        break;
+                    }
+                    if entries.len() >= self.limit || looked_at >= MAX_LOOKED_AT {
+                        return Ok(Found { entries, next: Some(at) });
+                    }
+                    looked_at += 1;
+                    at.byte -= line.len() as u64;
+                    // A line that is broken, or still being written, does not parse.
+                    let entry = serde_json::from_slice::<Entry>(line).ok();
+                    entries.extend(entry.filter(|entry| self.matches(entry)));
+                }
+            }
+        }
+        Ok(Found { entries, next: None })
+    }
+
+    /// Whether a request's parameters, or a part of them, name one of the subjects.
+    fn names_subject(&self, asked: &Value) -> bool {
+        let is_subject = |text: &str| self.subjects.iter().any(|it| it == text);
+        match asked {
+            Value::String(text) => text.split(',').any(is_subject),
+            Value::Array(items) => items.iter().any(|it| self.names_subject(it)),
+            Value::Object(fields) => {
+                let number = asked["number"].as_str().and_then(normalize_number);
+                let authorization = asked["member"].as_str().zip(number);
+                authorization.is_some_and(|(member, it)| is_subject(&format!("{member}/{it}")))
+                    || fields.values().any(|it| self.names_subject(it))
+            }
+            _ => false,
+        }
+    }
+
+    fn matches(&self, Entry { act, .. }: &Entry) -> bool {
+        act.kind == self.kind
+            && (self.from_ms..self.to_ms).contains(&act.time_ms)
+            && self.account.as_ref().is_none_or(|account| *account == act.account)
+            && (self.subjects.is_empty() || self.names_subject(&act.asked))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::access::audit::{Head, entry::tests::act};
+
+    fn search(subjects: &[&str]) -> Search {
+        let subjects = subjects.iter().map(|it| (*it).to_owned()).collect();
+        Search {
+            kind: Kind::Read,
+            account: None,
+            from_ms: 0,
+            to_ms: u64::MAX,
+            limit: 350,
+            subjects,
+        }
+    }
+
+    #[test]
+    fn backward_pages_list_every_whole_line_once() {
+        let (directory, mut head) = (tempfile::tempdir().unwrap(), Head::EMPTY);
+        let mut lines = |count: u64| -> Vec<u8> {
+            (0..count).flat_map(|time_ms| head.append(&act("ana", time_ms))).collect()
+        };
+        // Damage that is longer than a window, and a line that is being written.
+        let damage = [vec![b'x'; 2 * WINDOW_BYTES as usize], vec![b'\n']].concat();
+        let older = [lines(300), damage, lines(200)].concat();
+        let newer = [lines(500), b"{\"seq\":1001,".to_vec()].concat();
+        assert!(newer.len() as u64 > 2 * WINDOW_BYTES);
+        std::fs::write(directory.path().join(file_name(1)), older).unwrap();
+        std::fs::write(directory.path().join(file_name(501)), newer).unwrap();
+        let (mut numbers, mut position) = (Vec::new(), None);
+        for size in [350, 350, 300] {
+            let page = search(&[]).run_backwards(directory.path(), position).unwrap();
+            assert_eq!(page.entries.len(), size);
+            numbers.extend(page.entries.iter().map(|it| it.seq));
+            position = page.next;
+        }
+        assert_eq!((numbers, position), ((1..=1000).rev().collect::<Vec<u64>>(), None));
+    }
+
+    #[test]
+    fn a_subject_is_found_in_each_way_that_routes_record_it() {
+        let search = search(&["ab12", "uy-dna/UY-1"]);
+        for (asked, is_named) in [
+            (json!({ "id": "ab12" }), true),
+            (json!({ "records": ["cd34", "ab12"] }), true),
+            (json!({ "operator": "cd34,ab12" }), true),
+            (json!({ "authorizations": ["uy-dna/UY-1"] }), true),
+            (json!({ "member": "uy-dna", "number": "uy 1" }), true),
+            (json!({ "member": "br-rfb", "number": "UY-1" }), false),
+            (json!({ "id": "ab123", "authorizations": ["uy-dna/UY-10"] }), false),
+        ] {
+            assert_eq!(search.names_subject(&asked), is_named, "{asked}");
+        }
+    }
+}

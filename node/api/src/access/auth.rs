@@ -1,0 +1,181 @@
+//! Bearer tokens (RFC 6750) and session cookies of local accounts. Default deny.
+
+use std::{
+    collections::BTreeSet,
+    net::{IpAddr, Ipv4Addr, SocketAddr},
+};
+
+use axum::{
+    extract::{ConnectInfo, FromRequestParts, Request, State},
+    http::{Extensions, HeaderMap, HeaderValue, header, request::Parts},
+    middleware::Next,
+    response::Response,
+};
+use precinto_protocol::{hash::Hash, identity::Role, statement::OnBehalf};
+
+use crate::{
+    access::{
+        accounts::{Credential, Login},
+        cookie, restore_scope,
+    },
+    codes,
+    error::ApiError,
+    state::AppState,
+};
+
+/// Header that marks a request which must not extend a session's idle time.
+const BACKGROUND: &str = "precinto-background";
+
+/// Headers with which a reverse proxy names its client.
+const PROXY_HEADERS: [&str; 3] = ["x-forwarded-for", "forwarded", "x-real-ip"];
+
+/// The logged-in account of a request.
+#[derive(Clone)]
+pub(crate) struct Caller(Login);
+
+impl Caller {
+    /// The caller acting in `role` on the ledger.
+    ///
+    /// # Errors
+    /// `role-required` if the account does not have it.
+    pub(crate) fn acting_as(&self, role: Role, channel: &Hash) -> Result<OnBehalf, ApiError> {
+        self.require(role)?;
+        let officer = self.0.account.on_behalf(role, channel);
+        // The member's own record of who stands behind a pseudonym.
+        let pseudonym = hex::encode(officer.pseudonym);
+        tracing::info!(account = self.name(), pseudonym, %role, "acts on the ledger");
+        Ok(officer)
+    }
+
+    /// The caller acting in the first of these roles that the account has.
+    ///
+    /// # Errors
+    /// `role-required` if it has none of them.
+    pub(crate) fn acting_as_one_of(
+        &self,
+        roles: &[Role],
+        channel: &Hash,
+    ) -> Result<OnBehalf, ApiError> {
+        let role = roles.iter().find(|role| self.0.roles.contains(role));
+        self.acting_as(*role.unwrap_or(&roles[0]), channel)
+    }
+
+    /// Refuses a caller without `role`.
+    ///
+    /// # Errors
+    /// `role-required`.
+    pub(crate) fn require(&self, role: Role) -> Result<(), ApiError> {
+        if self.0.roles.contains(&role) { Ok(()) } else { Err(ApiError::role(self.name(), role)) }
+    }
+
+    /// Name of the account.
+    pub(crate) fn name(&self) -> &str {
+        self.0.account.name()
+    }
+
+    /// What this login may do.
+    pub(crate) fn roles(&self) -> &BTreeSet<Role> {
+        &self.0.roles
+    }
+
+    /// Whether the request has a restore token: the only valid token without roles.
+    pub(crate) fn has_restore_token(&self) -> bool {
+        self.0.roles.is_empty() && matches!(self.0.by, Credential::Token(_))
+    }
+
+    /// The account in use.
+    pub(crate) fn login(&self) -> &Login {
+        &self.0
+    }
+}
+
+impl From<Login> for Caller {
+    fn from(login: Login) -> Caller {
+        Caller(login)
+    }
+}
+
+impl<S: Send + Sync> FromRequestParts<S> for Caller {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Caller, ApiError> {
+        // Absent only if a route was put outside of `require_account`: refuse, never let pass.
+        parts.extensions.get::<Caller>().cloned().ok_or_else(|| missing("no token was sent"))
+    }
+}
+
+/// Adds the [`Caller`] to a request whose token is an account's, and refuses any other request.
+pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result<(), ApiError> {
+    let caller = log_in(state, request)?;
+    restore_scope::check_route(&caller, request)?;
+    request.extensions_mut().insert(caller);
+    Ok(())
+}
+
+/// Lets a request for `/metrics` pass: an auditor's, or one from this machine where the node's
+/// configuration says so. A request that a proxy on this machine forwarded is not local.
+pub(crate) async fn require_metrics_access(
+    State(state): State<AppState>,
+    request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    let local = peer(request.extensions()).is_some_and(|address| address.is_loopback());
+    let proxied = PROXY_HEADERS.iter().any(|name| request.headers().contains_key(*name));
+    if proxied || !(local && state.metrics_open_on_loopback) {
+        log_in(&state, &request)?.require(Role::Auditor)?;
+    }
+    Ok(next.run(request).await)
+}
+
+fn log_in(state: &AppState, request: &Request) -> Result<Caller, ApiError> {
+    // The port of a training job authenticates its requests itself.
+    if let Some(caller) = request.extensions().get::<Caller>() {
+        return Ok(caller.clone());
+    }
+    let headers = request.headers();
+    let is_activity = headers.get(BACKGROUND).is_none_or(|value| value != "1");
+    let Some(header) = headers.get(header::AUTHORIZATION) else {
+        let token = cookie::token(headers).ok_or_else(|| missing("no token was sent"))?;
+        cookie::check_origin(request.method(), headers)?;
+        // A browser reopens an event stream automatically, and cannot add a header to that request.
+        let is_activity = is_activity && request.uri().path() != "/v1/events";
+        let login = state.accounts.authenticate(token, is_activity);
+        let login = login.filter(|it| matches!(it.by, Credential::Session(..)));
+        return login.map(Caller).ok_or_else(|| missing("the session is unknown or has expired"));
+    };
+    let token = bearer_token(header)
+        .ok_or_else(|| missing("the Authorization header is not `Bearer <token>`"))?;
+    let login = state.accounts.authenticate(token, is_activity);
+    login.map(Caller).ok_or_else(|| missing("the token is unknown or has expired"))
+}
+
+/// Returns the token of an `Authorization` header.
+pub(crate) fn bearer_token(header: &HeaderValue) -> Option<&str> {
+    let (scheme, token) = header.to_str().ok()?.split_once(' ')?;
+    scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
+}
+
+/// The address that a request comes from, for throttling alone: a proxy's word is taken only from
+/// the one that the configuration names.
+pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &HeaderMap) -> IpAddr {
+    // Only without a socket, in tests.
+    let peer = peer(extensions).unwrap_or(Ipv4Addr::UNSPECIFIED.into());
+    if state.trusted_proxy.map(|proxy| proxy.to_canonical()) != Some(peer) {
+        return peer;
+    }
+    // The proxy adds whom it saw at the end; what stands before is the client's to invent.
+    let added = headers.get_all("x-forwarded-for").iter().next_back();
+    let added = added.and_then(|value| value.to_str().ok()?.rsplit(',').next());
+    let added = added.and_then(|address| address.trim().parse::<IpAddr>().ok());
+    added.map_or(peer, |address| address.to_canonical())
+}
+
+/// Who is at the other end of the socket. One that listens on IPv6, too, writes addresses of IPv4 as `::ffff:192.0.2.1`, all
+/// in one network.
+fn peer(extensions: &Extensions) -> Option<IpAddr> {
+    extensions.get::<ConnectInfo<SocketAddr>>().map(|ConnectInfo(peer)| peer.ip().to_canonical())
+}
+
+fn missing(detail: &str) -> ApiError {
+    ApiError::new(codes::UNAUTHORIZED, detail)
+}

@@ -1,0 +1,81 @@
+//! Session cookies for browsers, and their protection against cross-site request forgery.
+
+use axum::http::{HeaderMap, HeaderValue, Method, header, uri::Authority};
+
+use crate::{codes, error::ApiError, http::limits::SSO_ATTEMPT};
+
+const SESSION: &str = "precinto-session";
+const ATTEMPT: &str = "precinto-sso";
+
+/// Returns the session token in a request's cookies.
+pub(crate) fn token(headers: &HeaderMap) -> Option<&str> {
+    read(headers, SESSION)
+}
+
+/// Returns the cookie of a started single sign-on login.
+pub(crate) fn attempt(headers: &HeaderMap) -> Option<&str> {
+    read(headers, ATTEMPT)
+}
+
+fn read<'a>(headers: &'a HeaderMap, kind: &str) -> Option<&'a str> {
+    let prefix = format!("{}=", name(headers, kind));
+    let lines = headers.get_all(header::COOKIE).into_iter();
+    // Other applications on the same host may have set cookies that are not ASCII.
+    let mut cookies = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let value = cookies.find_map(|it| it.trim_ascii().strip_prefix(prefix.as_bytes()))?;
+    str::from_utf8(value).ok()
+}
+
+/// Returns the `Set-Cookie` value that stores a session token, or that removes the cookie.
+pub(crate) fn set(request: &HeaderMap, token: Option<&str>) -> HeaderValue {
+    write(request, SESSION, token, token.is_none().then_some(0))
+}
+
+/// Returns the `Set-Cookie` value that stores a started single sign-on login, or that removes the cookie.
+pub(crate) fn set_attempt(request: &HeaderMap, value: Option<&str>) -> HeaderValue {
+    write(request, ATTEMPT, value, Some(value.map_or(0, |_| SSO_ATTEMPT.as_secs())))
+}
+
+fn write(request: &HeaderMap, kind: &str, value: Option<&str>, age: Option<u64>) -> HeaderValue {
+    let is_https = text(request, "origin").is_some_and(|it| it.starts_with("https://"));
+    let cookie = format!(
+        "{}={}; HttpOnly; SameSite=Strict; Path=/{}{}",
+        name(request, kind),
+        value.unwrap_or_default(),
+        if is_https { "; Secure" } else { "" },
+        age.map(|seconds| format!("; Max-Age={seconds}")).unwrap_or_default(),
+    );
+    HeaderValue::try_from(cookie).expect("names and tokens are printable ASCII")
+}
+
+/// Refuses a request that a page of another origin may have caused.
+pub(crate) fn check_origin(method: &Method, headers: &HeaderMap) -> Result<(), ApiError> {
+    let is_read = matches!(*method, Method::GET | Method::HEAD);
+    let detail = match text(headers, "sec-fetch-site") {
+        Some("same-origin") => return Ok(()),
+        Some("none") | None if is_read => return Ok(()),
+        Some(_) => "the browser reports that the request comes from another origin",
+        None if is_origin_the_host(headers) => return Ok(()),
+        None => "the Origin header is missing or does not match the Host header",
+    };
+    Err(ApiError::new(codes::CROSS_ORIGIN, detail))
+}
+
+fn is_origin_the_host(headers: &HeaderMap) -> bool {
+    let origin = text(headers, "origin").and_then(|it| it.split_once("://"));
+    let pair = origin.zip(text(headers, "host"));
+    pair.is_some_and(|((_, authority), host)| authority.eq_ignore_ascii_case(host))
+}
+
+/// Returns the cookie's name. Cookies ignore ports, so the name separates the nodes of one host.
+fn name(headers: &HeaderMap, kind: &str) -> String {
+    let host = text(headers, "host").and_then(|it| it.parse::<Authority>().ok());
+    match host.and_then(|it| it.port_u16()) {
+        Some(port) => format!("{kind}-{port}"),
+        None => kind.into(),
+    }
+}
+
+fn text<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name).map(|value| value.to_str().unwrap_or_default())
+}

@@ -1,0 +1,9 @@
+//! Who may do what, and the record of it: accounts, sign-on, sessions and the audit trail.
+
+pub(crate) mod accounts;
+pub mod audit;
+pub(crate) mod auth;
+pub(crate) mod cookie;
+pub(crate) mod reading;
+pub(crate) mod restore_scope;
+pub(crate) mod sso;

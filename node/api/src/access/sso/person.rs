@@ -1,0 +1,129 @@
+//! From verified claims to an account name, roles and a pseudonym seed.
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::{hash::Hash, identity::Role};
+use serde_json::{Map, Value};
+
+use super::{Failure, SsoSettings, keyed_hash};
+use crate::access::accounts::{MAX_NAME_BYTES, SsoIdentity};
+
+/// Hexadecimal characters of the suffix that makes a name distinct.
+const SUFFIX: usize = 8;
+
+/// A person whom the provider has authenticated.
+pub(crate) struct Person {
+    pub(crate) identity: SsoIdentity,
+    /// Name for a new account.
+    pub(crate) name: String,
+    /// Name for a new account if `name` is taken.
+    pub(crate) distinct_name: String,
+    pub(crate) pseudonym_seed: Hash,
+    /// `None` if the provider did not send the groups claim.
+    pub(crate) groups: Option<Vec<String>>,
+    /// Whether the provider reports more groups than fit in a token.
+    pub(crate) has_overage: bool,
+    pub(crate) roles: BTreeSet<Role>,
+}
+
+impl Person {
+    pub(super) fn new(
+        settings: &SsoSettings,
+        key: &[u8; 32],
+        subject: String,
+        claims: &[Map<String, Value>],
+    ) -> Result<Person, Failure> {
+        let groups = claim(claims, &settings.groups_claim).map(|value| {
+            strings(value).ok_or_else(|| {
+                let name = &settings.groups_claim;
+                Failure::Unavailable(format!("claim {name:?} is not a string or a list of strings"))
+            })
+        });
+        let groups = groups.transpose()?;
+        let mapped = groups.iter().flatten().filter_map(|group| settings.roles.get(group));
+        let roles: BTreeSet<Role> = mapped.flatten().copied().collect();
+        let derive = |tag: &str| keyed_hash(key, &[tag, &settings.issuer, &subject]);
+        let pseudonym_seed = Hash(derive("precinto/sso-pseudonym"));
+        let suffix = hex::encode(&derive("precinto/sso-name")[..SUFFIX / 2]);
+        let claimed = claim(claims, &settings.name_claim).and_then(Value::as_str);
+        let name = account_name(claimed.unwrap_or_default());
+        let name = if name.is_empty() { format!("user-{suffix}") } else { name };
+        let distinct_name = format!("{name}-{suffix}");
+        let identity = SsoIdentity { issuer: settings.issuer.clone(), subject };
+        let has_overage = has_overage(claims, &settings.groups_claim);
+        Ok(Person { identity, name, distinct_name, pseudonym_seed, groups, has_overage, roles })
+    }
+}
+
+/// Returns a claim from the first source that has it. Dots descend into objects, unless a claim has the whole name.
+pub(super) fn claim<'a>(sources: &'a [Map<String, Value>], name: &str) -> Option<&'a Value> {
+    sources.iter().find_map(|claims| {
+        let value = claims.get(name).or_else(|| {
+            let mut steps = name.split('.');
+            let first = claims.get(steps.next()?)?;
+            steps.try_fold(first, |value, step| value.get(step))
+        });
+        value.filter(|value| !value.is_null())
+    })
+}
+
+/// Returns whether the provider replaced the groups with a reference to its directory, which the node does not follow.
+pub(super) fn has_overage(sources: &[Map<String, Value>], groups_claim: &str) -> bool {
+    claim(sources, "_claim_names").is_some_and(|names| names.get(groups_claim).is_some())
+        || (groups_claim == "groups" && claim(sources, "hasgroups") == Some(&Value::Bool(true)))
+}
+
+fn strings(value: &Value) -> Option<Vec<String>> {
+    let text = |item: &Value| item.as_str().map(str::to_owned);
+    match value {
+        // An entry of another type names no group, and so grants nothing.
+        Value::Array(items) => Some(items.iter().filter_map(text).collect()),
+        single => Some(vec![text(single)?]),
+    }
+}
+
+/// Maps a claimed name to the characters of account names, leaving room for a suffix.
+fn account_name(claimed: &str) -> String {
+    let lower = any_ascii::any_ascii(claimed).to_lowercase();
+    let allowed = lower.chars().map(|letter| match letter {
+        'a'..='z' | '0'..='9' | '.' | '_' => letter,
+        '@' => '_',
+        _ => '-',
+    });
+    let name: String = allowed.take(MAX_NAME_BYTES - SUFFIX - 1).collect();
+    name.trim_matches(['.', '_', '-']).to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn claimed_names_are_mapped_to_the_allowed_characters() {
+        for (claimed, name) in [
+            ("ana@customs.example", "ana_customs.example"),
+            ("João Muñoz", "joao-munoz"),
+            ("Jose\u{301} P", "jose-p"),
+            ("Jürgen Šimek", "jurgen-simek"),
+            ("Иван Петров", "ivan-petrov"),
+            ("李明", "liming"),
+            ("محمد@customs.example", "mhmd_customs.example"),
+            ("--help\n", "help"),
+            ("..", ""),
+        ] {
+            assert_eq!(account_name(claimed), name);
+        }
+        assert_eq!(account_name(&"é".repeat(100)).len() + 1 + SUFFIX, MAX_NAME_BYTES);
+    }
+
+    #[test]
+    fn a_whole_claim_name_precedes_a_path() {
+        let claims = json!({ "a": { "b": "nested", "c": ["x"] }, "a.b": "whole", "n": null });
+        let sources = [claims.as_object().unwrap().clone()];
+        assert_eq!(claim(&sources, "a.b"), Some(&json!("whole")));
+        assert_eq!(claim(&sources, "a.c"), Some(&json!(["x"])));
+        assert_eq!(claim(&sources, "n"), None);
+    }
+}

@@ -1,0 +1,210 @@
+//! The OpenID Connect exchanges with the identity provider, and the cache of its metadata and keys.
+
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+use openidconnect::{
+    AccessToken, AuthType, AuthorizationCode, ClaimsVerificationError, ClientId, ClientSecret,
+    EndpointMaybeSet, EndpointNotSet, EndpointSet, IssuerUrl, OAuth2TokenResponse,
+    PkceCodeChallenge, RedirectUrl, RequestTokenError, Scope,
+    core::{
+        CoreAuthPrompt, CoreAuthenticationFlow, CoreClient, CoreClientAuthMethod,
+        CoreErrorResponseType, CoreProviderMetadata, CoreRequestTokenError,
+    },
+    http::{Request, header},
+};
+use serde_json::{Map, Value};
+use tokio::sync::Mutex;
+
+use super::{
+    Failure, SsoSettings,
+    attempt::{Attempt, MAX_AUTHENTICATION_AGE},
+    http::{Filtered, Http, HttpError, causes, check_url},
+    id_token,
+};
+use crate::http::outbound::Outbound;
+
+/// How long metadata and keys are cached.
+const CACHED: Duration = Duration::from_secs(10 * 60);
+
+/// Shortest interval between fetches after a failure, or because of an unknown key.
+const RETRY: Duration = Duration::from_secs(5);
+
+type Client = CoreClient<
+    EndpointSet,
+    EndpointNotSet,
+    EndpointNotSet,
+    EndpointNotSet,
+    EndpointMaybeSet,
+    EndpointMaybeSet,
+>;
+
+type Discovered = Result<Arc<CoreProviderMetadata>, Failure>;
+
+pub(super) struct Provider {
+    issuer: IssuerUrl,
+    client_id: ClientId,
+    secret: Option<ClientSecret>,
+    redirect: RedirectUrl,
+    http: Http,
+    cache: Arc<Mutex<Cache>>,
+}
+
+#[derive(Default)]
+struct Cache {
+    /// The result of the last fetch, and when it expires.
+    last: Option<(Discovered, Instant)>,
+    /// When an unknown key last caused a fetch.
+    forced: Option<Instant>,
+}
+
+/// The verified result of redeeming a code.
+pub(super) struct Grant {
+    pub(super) subject: String,
+    /// The claims of the ID token, then those of the UserInfo endpoint if it was queried.
+    pub(super) claims: Vec<Map<String, Value>>,
+    access_token: AccessToken,
+    metadata: Arc<CoreProviderMetadata>,
+}
+
+impl Provider {
+    pub(super) fn new(
+        issuer: IssuerUrl,
+        client_id: ClientId,
+        secret: Option<ClientSecret>,
+        redirect: RedirectUrl,
+        outbound: Outbound,
+    ) -> Provider {
+        let (http, cache) = (Http(outbound), Arc::default());
+        Provider { issuer, client_id, secret, redirect, http, cache }
+    }
+
+    pub(super) async fn authorization_url(
+        &self,
+        attempt: &Attempt,
+        settings: &SsoSettings,
+    ) -> Result<String, Failure> {
+        let metadata = self.metadata(false).await?;
+        let client = self.client(&metadata);
+        let (state, nonce) = (attempt.state.clone(), attempt.nonce.clone());
+        let scopes = settings.scopes.iter().filter(|it| *it != "openid");
+        let mut request = client
+            .authorize_url(CoreAuthenticationFlow::AuthorizationCode, move || state, move || nonce)
+            .add_scopes(scopes.cloned().map(Scope::new))
+            .set_pkce_challenge(PkceCodeChallenge::from_code_verifier_sha256(&attempt.verifier()));
+        if settings.reauthenticate {
+            // `max_age` obliges the provider to state `auth_time`.
+            request = request.add_prompt(CoreAuthPrompt::Login).set_max_age(MAX_AUTHENTICATION_AGE);
+        }
+        Ok(request.url().0.into())
+    }
+
+    /// Redeems an authorization code and verifies the ID token.
+    pub(super) async fn redeem(&self, code: &str, attempt: &Attempt) -> Result<Grant, Failure> {
+        let mut metadata = self.metadata(false).await?;
+        let client = self.client(&metadata);
+        let request = client
+            .exchange_code(AuthorizationCode::new(code.to_owned()))
+            .map_err(|_| Failure::Unavailable("the provider has no token endpoint".into()))?
+            .set_pkce_verifier(attempt.verifier());
+        let http = Filtered::new(self.http.clone());
+        let tokens = request.request_async(&http).await.map_err(token_failure)?;
+        let token = http.id_token.get();
+        let token =
+            token.ok_or_else(|| Failure::Unavailable("the provider sent no ID token".into()))?;
+        let mut verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
+        if matches!(verified, Err(ClaimsVerificationError::SignatureVerification(_))) {
+            // The provider may have rotated its keys.
+            metadata = self.metadata(true).await?;
+            verified = id_token::verify(token, &metadata, &self.client_id, &attempt.nonce);
+        }
+        let refused = |cause: String| Failure::Refused(format!("the ID token is invalid: {cause}"));
+        let (subject, claims) = verified.map_err(|error| refused(causes(&error)))?;
+        let access_token = tokens.access_token().clone();
+        Ok(Grant { subject, claims: vec![claims], access_token, metadata })
+    }
+
+    /// Adds the claims of the UserInfo endpoint, if the provider has one.
+    pub(super) async fn add_user_info(&self, grant: &mut Grant) -> Result<(), Failure> {
+        let Some(url) = grant.metadata.userinfo_endpoint() else { return Ok(()) };
+        let failed = |cause: String| Failure::Unavailable(format!("UserInfo request: {cause}"));
+        let request = Request::get(url.url().as_str())
+            .header(header::ACCEPT, "application/json")
+            .header(header::AUTHORIZATION, format!("Bearer {}", grant.access_token.secret()))
+            .body(Vec::new())
+            .map_err(|error| failed(error.to_string()))?;
+        let response = self.http.send(request).await.map_err(|error| failed(error.0))?;
+        if !response.status().is_success() {
+            return Err(failed(format!("status {}", response.status())));
+        }
+        let claims: Map<String, Value> = serde_json::from_slice(response.body())
+            .map_err(|_| failed("the response is not a JSON object".into()))?;
+        if claims.get("sub").and_then(Value::as_str) != Some(grant.subject.as_str()) {
+            return Err(Failure::Refused("the UserInfo response names another subject".into()));
+        }
+        grant.claims.push(claims);
+        Ok(())
+    }
+
+    fn client(&self, metadata: &CoreProviderMetadata) -> Client {
+        let post_only = metadata.token_endpoint_auth_methods_supported().is_some_and(|methods| {
+            methods.contains(&CoreClientAuthMethod::ClientSecretPost)
+                && !methods.contains(&CoreClientAuthMethod::ClientSecretBasic)
+        });
+        let (client_id, secret) = (self.client_id.clone(), self.secret.clone());
+        Client::from_provider_metadata(metadata.clone(), client_id, secret)
+            .set_auth_type(if post_only { AuthType::RequestBody } else { AuthType::BasicAuth })
+            .set_redirect_uri(self.redirect.clone())
+    }
+
+    /// Returns the provider's metadata and keys. Concurrent callers share one fetch.
+    async fn metadata(&self, key_is_unknown: bool) -> Discovered {
+        let mut cache = self.cache.clone().lock_owned().await;
+        if key_is_unknown && cache.forced.is_none_or(|at| at.elapsed() >= RETRY) {
+            *cache = Cache { last: None, forced: Some(Instant::now()) };
+        }
+        if let Some((found, expires)) = &cache.last
+            && Instant::now() < *expires
+        {
+            return found.clone();
+        }
+        let (issuer, http) = (self.issuer.clone(), self.http.clone());
+        // The task fills the cache even if the client disconnects, which could otherwise cause a fetch per request.
+        let fetch = tokio::spawn(async move {
+            let found = discover(issuer, http).await.map_err(|cause| {
+                tracing::warn!(cause = cause.as_str(), "OpenID Connect discovery failed");
+                Failure::Unavailable(format!("discovery: {cause}"))
+            });
+            let lifetime = if found.is_ok() { CACHED } else { RETRY };
+            cache.last = Some((found.clone(), Instant::now() + lifetime));
+            found
+        });
+        fetch.await.map_err(|error| Failure::Unavailable(format!("discovery: {error}")))?
+    }
+}
+
+async fn discover(issuer: IssuerUrl, http: Http) -> Result<Arc<CoreProviderMetadata>, String> {
+    let metadata = CoreProviderMetadata::discover_async(issuer, &Filtered::new(http)).await;
+    let metadata = metadata.map_err(|error| causes(&error))?;
+    check_url(metadata.authorization_endpoint().url())?;
+    check_url(metadata.token_endpoint().ok_or("the provider has no token endpoint")?.url())?;
+    Ok(Arc::new(metadata))
+}
+
+/// Describes a failed token request without quoting the response, which can contain the code or tokens.
+fn token_failure(error: CoreRequestTokenError<HttpError>) -> Failure {
+    let cause = match error {
+        RequestTokenError::ServerResponse(response) => match response.error() {
+            CoreErrorResponseType::InvalidGrant => {
+                return Failure::Refused("the provider refused the code (invalid_grant)".into());
+            }
+            other => format!("the provider returned {other}; check the client id and secret"),
+        },
+        RequestTokenError::Request(error) => error.0,
+        RequestTokenError::Parse(error, _) => format!("malformed response at {}", error.path()),
+        RequestTokenError::Other(cause) => cause,
+    };
+    Failure::Unavailable(format!("token request: {cause}"))
+}

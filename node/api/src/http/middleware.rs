@@ -1,0 +1,184 @@
+//! What every request passes: metrics, concurrency limit, deadline, authentication, load shedding.
+//!
+//! Axum clones all inner layers each time a request enters a layer. A route of an account therefore has only two:
+//! [`observe`], and one of [`for_account`], [`for_reader`], [`for_preview`] and [`for_writer`].
+
+use std::time::{Duration, Instant};
+
+use axum::{
+    body::{Body, HttpBody},
+    extract::{DefaultBodyLimit, MatchedPath, Request, State},
+    http::{HeaderValue, header},
+    middleware::Next,
+    response::{IntoResponse, Response},
+};
+use futures::StreamExt;
+use precinto_protocol::identity::Role;
+use tokio::time::timeout;
+use tracing::Instrument;
+
+use crate::{
+    access::{
+        auth::{Caller, require_account},
+        reading::require_reading,
+    },
+    codes,
+    error::ApiError,
+    http::{
+        limits::{
+            DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, PREVIEW_TIMEOUT, REQUEST_TIMEOUT,
+        },
+        request_id::{RequestId, X_REQUEST_ID},
+    },
+    state::AppState,
+};
+
+/// Counts the request, logs it with its outcome, and sets the default body limit and the headers of every response.
+///
+/// A response is valid for one moment and one account, so no cache may store it. No browser may guess its media type,
+/// and no header allows other origins (CORS).
+pub(crate) async fn observe(
+    State(state): State<AppState>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let method = request.method().clone();
+    let matched = request.extensions().get::<MatchedPath>().cloned();
+    let route = matched.as_ref().map_or("unmatched", MatchedPath::as_str);
+    let id = RequestId::new();
+    let span = tracing::info_span!("request", id = id.0, %method, route);
+    let id_header = id.header();
+    request.extensions_mut().insert(id);
+    DefaultBodyLimit::max(MAX_BODY_BYTES).apply(&mut request);
+    let started = Instant::now();
+    let mut response = next.run(request).instrument(span.clone()).await;
+    let headers = response.headers_mut();
+    headers.insert(X_REQUEST_ID, id_header);
+    headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    let (status, took) = (response.status(), started.elapsed());
+    state.metrics.observe(method.as_str(), route, status, took);
+    let status = status.as_u16();
+    tracing::debug!(parent: &span, status, took_us = took.as_micros() as u64, "answered");
+    response
+}
+
+/// Serves a request of an account.
+pub(crate) async fn for_account(
+    State(state): State<AppState>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    require_account(&state, &mut request)?;
+    Ok(bounded(&state, next.run(request)).await)
+}
+
+/// Serves a request of an account that must leave a line in the audit trail.
+pub(crate) async fn for_reader(
+    State(state): State<AppState>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    require_account(&state, &mut request)?;
+    Ok(bounded(&state, require_reading(request, next)).await)
+}
+
+/// Serves the preview of an import: a read that may take minutes.
+pub(crate) async fn for_preview(
+    State(state): State<AppState>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    require_account(&state, &mut request)?;
+    let served = within(&state, PREVIEW_TIMEOUT, require_reading(request, next)).await;
+    served.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
+}
+
+/// Returns the error of a preview that ran out of time. It is not retryable, because a repetition only adds load.
+pub(crate) fn preview_timed_out(step: &str, limit: Duration) -> ApiError {
+    let detail = format!("{step} timed out after {} s; nothing was imported", limit.as_secs());
+    let hint = "Split the file, or import it with the command line, which reads the file locally.";
+    ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint)
+}
+
+/// Serves a write request of an account, or refuses it without parsing the body if the node is overloaded.
+pub(crate) async fn for_writer(
+    State(state): State<AppState>,
+    mut request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    require_account(&state, &mut request)?;
+    let is_privileged = may_be_governance(&request);
+    let Some(_admitted) = state.shedder.admit(&*state.node, is_privileged) else {
+        state.metrics.shed();
+        // After the timeout the client still gets the refusal, and its connection is closed.
+        let _ = timeout(DISCARD_TIMEOUT, discard(request.into_body())).await;
+        return Ok(overloaded("too many writes are waiting at this node; nothing was submitted"));
+    };
+    Ok(bounded(&state, next.run(request)).await)
+}
+
+/// Whether a write is small and an admin's: the CLI submits governance calls as signed transactions.
+fn may_be_governance(request: &Request) -> bool {
+    let caller = request.extensions().get::<Caller>();
+    caller.is_some_and(|caller| caller.roles().contains(&Role::Admin))
+        && request.body().size_hint().upper().is_some_and(|bytes| bytes <= MAX_EXEMPT_BYTES)
+}
+
+/// Reads a body without storing it: hyper closes a connection whose request was not read to its end.
+async fn discard(body: Body) {
+    let (mut chunks, mut bytes) = (body.into_data_stream(), 0);
+    while let Some(Ok(chunk)) = chunks.next().await {
+        bytes += chunk.len();
+        if bytes > MAX_BODY_BYTES {
+            return;
+        }
+    }
+}
+
+/// Serves a request that needs no account.
+pub(crate) async fn bound(State(state): State<AppState>, request: Request, next: Next) -> Response {
+    bounded(&state, next.run(request)).await
+}
+
+/// Bounds how many requests are served at once and how long each may take. A response that streams
+/// counts until it begins.
+async fn bounded(state: &AppState, serve: impl Future<Output = Response>) -> Response {
+    within(state, REQUEST_TIMEOUT, serve).await.unwrap_or_else(|| {
+        let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
+        ApiError::new(codes::REQUEST_TIMEOUT, detail).retryable().into_response()
+    })
+}
+
+/// Serves a request if the node has capacity. Returns `None` after `limit`.
+async fn within(
+    state: &AppState,
+    limit: Duration,
+    serve: impl Future<Output = Response>,
+) -> Option<Response> {
+    let Ok(_permit) = state.requests.try_acquire() else {
+        return Some(overloaded("too many concurrent requests"));
+    };
+    timeout(limit, serve).await.ok()
+}
+
+/// Bounds how many requests are served at once of parties that the node does not know, until the last
+/// byte is sent: who reads slowly holds one of these places, and no more of the node's memory.
+pub(crate) async fn bound_strangers(
+    State(state): State<AppState>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let Ok(permit) = state.strangers.clone().try_acquire_owned() else {
+        return overloaded("too many concurrent unauthenticated requests");
+    };
+    next.run(request).await.map(|body| {
+        Body::from_stream(body.into_data_stream().inspect(move |_| {
+            let _held = &permit;
+        }))
+    })
+}
+
+fn overloaded(detail: &str) -> Response {
+    ApiError::new(codes::OVERLOADED, detail).retryable().into_response()
+}

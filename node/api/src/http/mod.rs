@@ -1,0 +1,14 @@
+//! The transport: serving, TLS, middleware, limits and extractors.
+
+pub(crate) mod channels;
+pub(crate) mod extract;
+pub mod limits;
+pub(crate) mod metrics;
+pub(crate) mod middleware;
+pub(crate) mod outbound;
+pub(crate) mod pages;
+pub(crate) mod request_id;
+pub(crate) mod serve;
+pub(crate) mod shedding;
+pub(crate) mod tls;
+pub(crate) mod unread;

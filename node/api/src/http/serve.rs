@@ -1,0 +1,177 @@
+//! The HTTP server: axum's router on hyper, with TLS and limits on connections, header time and unread
+//! answers that `axum::serve` does not offer.
+
+use std::{io, net::SocketAddr, sync::Arc};
+
+use axum::{Router, body::Body, extract::ConnectInfo, http::header, response::IntoResponse};
+use hyper::{Request, body::Incoming, rt, server::conn::http1, service::service_fn};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::{
+    net::{TcpListener, TcpStream},
+    sync::{Semaphore, watch},
+    task::JoinSet,
+    time::{sleep, timeout},
+};
+use tokio_rustls::{TlsAcceptor, server::TlsStream};
+use tower::ServiceExt;
+
+use crate::{
+    codes,
+    error::ApiError,
+    http::{
+        limits::{HEADER_TIMEOUT, MAX_CONNECTIONS, SHUTDOWN_GRACE, UNREAD_TIMEOUT},
+        tls::Tls,
+        unread::Impatient,
+    },
+};
+
+/// Pause after a failed accept: usually the process is out of file descriptors, and trying again
+/// at once would burn a core.
+const ACCEPT_PAUSE: std::time::Duration = std::time::Duration::from_millis(100);
+
+/// First byte of every TLS connection: the content type of a handshake record.
+const TLS_HANDSHAKE: u8 = 22;
+
+/// A TCP connection with a deadline for writes. TLS is layered on top, so its flushes have the deadline too.
+type Socket = Impatient<TokioIo<TcpStream>>;
+
+/// Serves `router` until `shutdown` completes; then lets open requests end within
+/// [`SHUTDOWN_GRACE`].
+pub async fn serve(listener: TcpListener, router: Router, shutdown: impl Future<Output = ()>) {
+    serve_with(listener, None, router, shutdown).await;
+}
+
+/// Serves as [`serve`] does; with `tls`, serves HTTPS only and reloads the certificate when its files change.
+pub async fn serve_with(
+    listener: TcpListener,
+    tls: Option<Tls>,
+    router: Router,
+    shutdown: impl Future<Output = ()>,
+) {
+    // Builds the services of all routes once; axum would otherwise build some for each request.
+    let router: Router = router.with_state(());
+    // Dropping the set ends the task.
+    let mut reloading = JoinSet::new();
+    if let Some(tls) = &tls {
+        reloading.spawn(tls.clone().keep_current());
+    }
+    let permits = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    let (stop, stopping) = watch::channel(());
+    let mut connections = JoinSet::new();
+    tokio::pin!(shutdown);
+    loop {
+        let accept = async {
+            let permit = permits.clone().acquire_owned().await;
+            (listener.accept().await, permit.expect("the semaphore is never closed"))
+        };
+        tokio::select! {
+            () = &mut shutdown => break,
+            Some(_) = connections.join_next(), if !connections.is_empty() => {}
+            (accepted, permit) = accept => match accepted {
+                Ok((stream, peer)) => {
+                    let tls = tls.as_ref().map(Tls::acceptor);
+                    let connection = serve_connection(stream, peer, tls, router.clone(), stopping.clone());
+                    connections.spawn(async move {
+                        connection.await;
+                        drop(permit);
+                    });
+                }
+                Err(error) => pause_after(&error).await,
+            },
+        }
+    }
+    drop(listener);
+    drop(stop);
+    let all_done = async { while connections.join_next().await.is_some() {} };
+    if timeout(SHUTDOWN_GRACE, all_done).await.is_err() {
+        tracing::info!("closing HTTP connections that did not end in time");
+    }
+}
+
+async fn pause_after(error: &io::Error) {
+    tracing::warn!(%error, "failed to accept an HTTP connection");
+    sleep(ACCEPT_PAUSE).await;
+}
+
+async fn serve_connection(
+    stream: TcpStream,
+    peer: SocketAddr,
+    tls: Option<TlsAcceptor>,
+    router: Router,
+    mut stopping: watch::Receiver<()>,
+) {
+    // Small responses must not wait for the client's acknowledgement (Nagle).
+    if let Err(error) = stream.set_nodelay(true) {
+        tracing::debug!(%error, "TCP_NODELAY");
+    }
+    let Some(tls) = tls else { return serve_http(socket(stream), peer, router, stopping).await };
+    let opened = tokio::select! {
+        opened = timeout(HEADER_TIMEOUT, handshake(stream, tls)) => opened,
+        _ = stopping.changed() => return,
+    };
+    match opened {
+        Ok(Ok(Opened::Tls(stream))) => {
+            serve_http(TokioIo::new(stream), peer, router, stopping).await
+        }
+        Ok(Ok(Opened::Plain(stream))) => {
+            let router = Router::new().fallback(tls_required);
+            serve_http(socket(stream), peer, router, stopping).await;
+        }
+        Ok(Err(error)) => tracing::debug!(%peer, %error, "TLS handshake failed"),
+        Err(_) => tracing::debug!(%peer, "TLS handshake timed out"),
+    }
+}
+
+fn socket(stream: TcpStream) -> Socket {
+    Impatient::new(TokioIo::new(stream), UNREAD_TIMEOUT)
+}
+
+/// A new connection to the TLS port.
+enum Opened {
+    Tls(Box<TlsStream<TokioIo<Socket>>>),
+    /// The client did not start a handshake.
+    Plain(TcpStream),
+}
+
+async fn handshake(stream: TcpStream, tls: TlsAcceptor) -> io::Result<Opened> {
+    let mut first = [0];
+    stream.peek(&mut first).await?;
+    if first != [TLS_HANDSHAKE] {
+        return Ok(Opened::Plain(stream));
+    }
+    Ok(Opened::Tls(Box::new(tls.accept(TokioIo::new(socket(stream))).await?)))
+}
+
+/// Responds to a plain HTTP request on the TLS port. A redirect would let a client keep sending its token unencrypted.
+async fn tls_required() -> impl IntoResponse {
+    let detail = "this port serves HTTPS, but the request was plain HTTP";
+    ([(header::CONNECTION, "close")], ApiError::new(codes::TLS_REQUIRED, detail))
+}
+
+async fn serve_http(
+    stream: impl rt::Read + rt::Write + Unpin + Send + 'static,
+    peer: SocketAddr,
+    router: Router,
+    mut stopping: watch::Receiver<()>,
+) {
+    let service = service_fn(move |mut request: Request<Incoming>| {
+        request.extensions_mut().insert(ConnectInfo(peer));
+        router.clone().oneshot(request.map(Body::new))
+    });
+    let connection = http1::Builder::new()
+        .timer(TokioTimer::new())
+        .header_read_timeout(HEADER_TIMEOUT)
+        .serve_connection(stream, service);
+    tokio::pin!(connection);
+    let result = tokio::select! {
+        result = connection.as_mut() => result,
+        // The sender is dropped, never written to.
+        _ = stopping.changed() => {
+            connection.as_mut().graceful_shutdown();
+            connection.await
+        }
+    };
+    if let Err(error) = result {
+        tracing::debug!(%peer, %error, "HTTP connection ended");
+    }
+}

@@ -1,0 +1,195 @@
+//! Load shedding: decides whether the node takes another write request.
+//!
+//! The limit on the backlog is the number of transactions that finished in the last [`WINDOW`], so it follows the speed
+//! of the machine and of the network. A follower measures its own transactions, and therefore the wait of its own
+//! clients. The leader's backlog also holds the transactions that followers forwarded; [`OWN_SHARE`] keeps those from
+//! locking out the leader's own clients.
+
+use std::{
+    cell::Cell,
+    collections::VecDeque,
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::{Duration, Instant},
+};
+
+use crate::{
+    http::limits::{BACKLOG_FLOOR, BACKLOG_FLOOR_FEW_WRITES, FEW_WRITES, MAX_WRITES},
+    ports::port::{Backlog, Health, NodePort},
+};
+
+/// Time in which the backlog must drain: well below the usual expiry of a transaction, which is 20 seconds or more.
+const WINDOW: Duration = Duration::from_secs(4);
+
+/// Shortest interval between two samples; bounds the history to 17 samples.
+const SAMPLE_EVERY: Duration = Duration::from_millis(250);
+
+/// The node's own clients may always submit one transaction for this many that finish.
+const OWN_SHARE: u64 = 4;
+
+/// Shortest interval between two privileged requests that pass in spite of overload.
+const EXEMPT_EVERY: Duration = Duration::from_secs(1);
+
+/// Pause of a thread that has refused one of very many writes. The admitted writes then wait for seconds anyway.
+const PAUSE: Duration = Duration::from_millis(25);
+
+thread_local! {
+    /// Whether this thread has refused a write since its last pause, because [`MAX_WRITES`] were in progress.
+    static IS_FLOODED: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Returns the time for which a thread of the HTTP server must sleep before it waits for the next request.
+///
+/// In a flood of small writes, a thread that wakes for each request takes the processor and its caches from the
+/// transactions that were admitted. After a pause, the thread refuses many requests in one turn.
+pub fn pause_before_idle() -> Option<Duration> {
+    IS_FLOODED.take().then_some(PAUSE)
+}
+
+/// The recent past, from which admission is decided. Reads no clock.
+#[derive(Default)]
+struct History {
+    /// Samples of the backlog from the last [`WINDOW`], oldest first.
+    samples: VecDeque<(Instant, Backlog)>,
+    /// Time of the last exemption.
+    exempted: Option<Instant>,
+}
+
+impl History {
+    /// Records `backlog`, and returns whether a write request is admitted while `writes` others are in progress.
+    fn admits(&mut self, now: Instant, backlog: Backlog, writes: usize) -> bool {
+        while self.samples.front().is_some_and(|(at, _)| now.duration_since(*at) > WINDOW) {
+            self.samples.pop_front();
+        }
+        if self.samples.back().is_none_or(|(at, _)| now.duration_since(*at) >= SAMPLE_EVERY) {
+            self.samples.push_back((now, backlog));
+        }
+        let oldest = self.samples.front().map_or(backlog, |(_, oldest)| *oldest);
+        let finished = backlog.finished.saturating_sub(oldest.finished);
+        let submitted = backlog.submitted.saturating_sub(oldest.submitted);
+        let floor = if writes < FEW_WRITES { BACKLOG_FLOOR_FEW_WRITES } else { BACKLOG_FLOOR };
+        let has_capacity = backlog.unfinished < finished.max(floor);
+        writes < MAX_WRITES && (has_capacity || submitted < finished / OWN_SHARE)
+    }
+
+    /// Returns whether a privileged request passes in spite of overload, and records it if so.
+    fn exempts(&mut self, now: Instant) -> bool {
+        let is_due = self.exempted.is_none_or(|at| now.duration_since(at) >= EXEMPT_EVERY);
+        if is_due {
+            self.exempted = Some(now);
+        }
+        is_due
+    }
+}
+
+/// Admission control for the write requests of one channel.
+#[derive(Default)]
+pub(crate) struct Shedder {
+    history: Mutex<History>,
+    /// Number of admitted requests in progress.
+    writes: AtomicUsize,
+}
+
+/// An admitted request, which counts as in progress until this value is dropped.
+pub(crate) struct Admitted<'a>(&'a AtomicUsize);
+
+impl Shedder {
+    /// Admits a write request, or returns `None` if the node is overloaded. A privileged request may be a governance call.
+    pub(crate) fn admit(&self, node: &dyn NodePort, is_privileged: bool) -> Option<Admitted<'_>> {
+        let writes = self.writes.fetch_add(1, Ordering::Relaxed);
+        let admitted = Admitted(&self.writes);
+        let backlog = node.backlog();
+        // A panic under the lock leaves whole samples.
+        let mut history = self.history.lock().unwrap_or_else(PoisonError::into_inner);
+        let now = Instant::now();
+        let admits =
+            history.admits(now, backlog, writes) || (is_privileged && history.exempts(now));
+        drop(history);
+        if admits || is_stopped(&node.health()) {
+            return Some(admitted);
+        }
+        if writes >= MAX_WRITES {
+            IS_FLOODED.set(true);
+        }
+        None
+    }
+}
+
+impl Drop for Admitted<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// Whether the backlog has another cause than load. The node then queues the write, or refuses it with that cause.
+fn is_stopped(health: &Health) -> bool {
+    !health.leader_known || health.halted.is_some() || health.disputed || health.disk_full
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the decision after ten seconds in which the counters grew at these rates per second.
+    fn admits(finished: u64, submitted: u64, unfinished: u64, writes: usize) -> bool {
+        let (mut history, start, mut admits) = (History::default(), Instant::now(), false);
+        for step in 0..=1_000 {
+            let (finished, submitted) = (finished * step / 100, submitted * step / 100);
+            let now = start + Duration::from_millis(10 * step);
+            admits = history.admits(now, Backlog { unfinished, finished, submitted }, writes);
+            assert!(history.samples.len() <= 17);
+        }
+        admits
+    }
+
+    #[test]
+    fn ordinary_use_is_admitted() {
+        assert!(admits(0, 0, 512, 512), "single clients at a node that just started");
+        assert!(admits(1_000, 1_000, 8_000, 7), "large batches on a slow machine");
+        assert!(admits(280, 280, 900, 900), "a slow link");
+    }
+
+    #[test]
+    fn the_limit_follows_the_drain_rate() {
+        assert!(admits(10_000, 10_000, 35_000, 350));
+        assert!(!admits(10_000, 10_000, 41_000, 410));
+        assert!(admits(1_000, 1_000, 3_500, 35));
+        assert!(!admits(1_000, 1_000, 4_100, 41));
+    }
+
+    #[test]
+    fn clients_that_do_not_wait_are_limited_too() {
+        assert!(!admits(1_000, 1_000, BACKLOG_FLOOR_FEW_WRITES, 0));
+    }
+
+    #[test]
+    fn writes_leave_capacity_for_other_requests() {
+        assert!(admits(1_000, 1_000, 960, MAX_WRITES - 1));
+        assert!(!admits(1_000, 1_000, 960, MAX_WRITES));
+    }
+
+    #[test]
+    fn forwarded_transactions_do_not_lock_out_the_clients_of_the_leader() {
+        assert!(admits(2_000, 400, 30_000, 50));
+        assert!(!admits(2_000, 600, 30_000, 50));
+    }
+
+    #[test]
+    fn exemptions_are_rate_limited() {
+        let (mut history, start) = (History::default(), Instant::now());
+        assert!(history.exempts(start));
+        assert!(!history.exempts(start + EXEMPT_EVERY / 2));
+        assert!(history.exempts(start + EXEMPT_EVERY));
+    }
+
+    #[test]
+    fn an_old_drain_rate_is_forgotten() {
+        let (mut history, start) = (History::default(), Instant::now());
+        let busy = Backlog { unfinished: 20_000, finished: 50_000, submitted: 70_000 };
+        assert!(history.admits(start, Backlog::default(), 0));
+        assert!(history.admits(start + WINDOW, busy, 0));
+        assert!(!history.admits(start + 2 * WINDOW, busy, 0));
+    }
+}

@@ -1,0 +1,197 @@
+//! What the HTTP API needs of a node's analytics.
+
+use precinto_protocol::records::{RecordId, Version};
+use precinto_records::{Facts, Problem};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::ports::port::PortFuture;
+
+/// Training data and scoring at a node.
+pub trait AnalyticsPort: Send + Sync + 'static {
+    /// Returns a page of the control results that the node's member may use for training.
+    fn results(&self, query: ResultsQuery) -> PortFuture<'_, ResultsPage>;
+
+    /// Scores declarations with live rates.
+    fn score(&self, request: ScoreRequest) -> PortFuture<'_, Scores>;
+
+    /// Compares a risk model's training data with the results that may be used now.
+    fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth>;
+
+    /// Returns the exchange rates and HS correlations that the member's models use.
+    fn tables(&self) -> PortFuture<'_, serde_json::Value>;
+
+    /// Checks that this node can score with a registered model.
+    fn check_model(&self, id: RecordId) -> PortFuture<'_, ()>;
+}
+
+/// A query for a page of training data.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ResultsQuery {
+    /// Owner of the results; all members if `None`.
+    pub member: Option<String>,
+    /// Cursor from the previous page.
+    pub after: Option<String>,
+    /// Most results on the page.
+    pub limit: usize,
+    /// Whether documents are left out.
+    pub outline: bool,
+}
+
+/// A page of training data.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ResultsPage {
+    /// The results, by owner and id.
+    pub results: Vec<TrainingResult>,
+    /// Cursor of the next page; `None` after the last.
+    pub next: Option<String>,
+}
+
+/// A control result that may be used for training.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct TrainingResult {
+    /// The newest version.
+    pub version: Version<Facts>,
+    /// The agreement that allows training; `None` for an own result.
+    pub agreement: Option<String>,
+    /// Whether the agreement shares findings only.
+    pub findings_only: bool,
+    /// The document without the fields that the agreement withholds; `None` in an outline.
+    pub document: Option<String>,
+}
+
+/// A request for scores.
+#[derive(Clone, PartialEq, Debug)]
+pub struct ScoreRequest {
+    /// Name of the model; the active model if `None`.
+    pub model: Option<String>,
+    /// The declarations as JSON texts, not yet validated.
+    pub declarations: Vec<String>,
+    /// Most reasons for each score.
+    pub reasons: usize,
+    /// Share of the declarations that is marked for a random control, from 0 to 1.
+    pub random_share: f64,
+}
+
+/// The response to a [`ScoreRequest`].
+#[derive(Clone, PartialEq, Debug)]
+pub struct Scores {
+    /// Name of the model.
+    pub model: String,
+    /// Control results behind the rates.
+    pub results: u64,
+    /// Warnings about the model and the tables that it uses.
+    pub warnings: Vec<ModelWarning>,
+    /// The score or the validation errors of each declaration, in order.
+    pub scores: Vec<Result<Scored, Vec<Problem>>>,
+}
+
+/// The score of a declaration.
+#[derive(Clone, PartialEq, Debug)]
+pub struct Scored {
+    /// The declaration's reference.
+    pub reference: String,
+    /// Score of the riskiest line, from 0 to 1.
+    pub score: f64,
+    /// Number of that line.
+    pub line: u16,
+    /// Whether the declaration is drawn for a random control.
+    pub random: bool,
+    /// The reasons, the strongest first.
+    pub reasons: Vec<ScoreReason>,
+    /// The scores by threat, and the limits of the scores.
+    pub details: ScoreDetails,
+}
+
+/// The scores by threat, and the limits of a declaration's scores.
+#[derive(Clone, PartialEq, Debug)]
+pub struct ScoreDetails {
+    /// The score of each threat for which the model has a head.
+    pub threats: Vec<ThreatAnswer>,
+    /// The money at stake.
+    pub at_stake: Option<MoneyAtStake>,
+    /// Fields on which the model relies, and which some line lacks.
+    pub absent: Vec<&'static str>,
+    /// Fields that are stated, but cannot be compared.
+    pub unchecked: Vec<&'static str>,
+    /// Whether the rates include controls of a later day than the declaration.
+    pub later_results: bool,
+}
+
+/// The score of a declaration for one threat.
+#[derive(Clone, PartialEq, Debug, Serialize, ToSchema)]
+pub struct ThreatAnswer {
+    /// `revenue`, `restricted`, `narcotics`, `weapons` or `serious`.
+    pub threat: &'static str,
+    /// Score of the riskiest line for this threat, from 0 to 1.
+    pub score: f64,
+    /// Number of that line.
+    pub line: u16,
+    /// The features that moved this score most, the strongest first. Their findings are those of this threat.
+    pub reasons: Vec<ScoreReason>,
+    /// For revenue, the HS codes that controls found under the line's declared code, at most three.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub found_codes: Vec<String>,
+}
+
+/// The sum over the lines of the score for revenue times the line's taxes, or else its value.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct MoneyAtStake {
+    /// The amount, as a decimal number.
+    #[schema(example = "1234.50")]
+    pub amount: String,
+    /// The model's currency, or that of the declaration if there is no exchange rate.
+    pub currency: String,
+    /// `taxes` if every line states them, otherwise `value`. Only amounts of one currency and basis are comparable.
+    pub basis: &'static str,
+}
+
+/// A model's training data, compared with the control results that may be used now.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct ModelHealth {
+    /// Number of records that the model was trained on.
+    pub records: u64,
+    /// Number of those that are withdrawn, erased, or no longer covered by an agreement.
+    pub uncovered: u64,
+    /// Members whose results are in the rates, but were not in the training data.
+    pub new_members: Vec<String>,
+    /// Warnings with the codes `uncovered-data` and `new-members`.
+    pub warnings: Vec<ModelWarning>,
+}
+
+/// A warning about a model.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct ModelWarning {
+    /// Stable code (docs/using/ANALYTICS.md).
+    #[schema(example = "uncovered-data")]
+    pub code: String,
+    /// Explanation in English.
+    pub message: String,
+}
+
+/// Contribution of one feature to a score.
+#[derive(Clone, PartialEq, Debug, Serialize, ToSchema)]
+pub struct ScoreReason {
+    /// Name of the feature (docs/using/ANALYTICS.md).
+    #[schema(example = "rate_exporter_hs6")]
+    pub feature: &'static str,
+    /// TreeSHAP contribution to the log-odds of the score. A positive contribution raises the score.
+    pub contribution: f64,
+    /// Value of the feature; absent if the declaration lacks the fields for it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<f64>,
+    /// Currency of a value that is the logarithm of an amount of money. Without a `value`, the amount has no exchange rate
+    /// to this currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+    /// Number of controls on which a rate is based; 0 for features that are not rates.
+    pub controls: u64,
+    /// Number of these controls that had a finding.
+    pub findings: u64,
+    /// Number of administrations that made these findings.
+    pub members: u64,
+    /// The most frequent types of irregularities among these findings, at most three.
+    pub irregularities: Vec<String>,
+    /// The reason as an English sentence.
+    pub text: String,
+}

@@ -1,0 +1,129 @@
+//! The port through which the HTTP interface reads governance state and stores contract modules.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use precinto_protocol::{
+    checkpoint::Checkpoint,
+    governance::{Configuration, Proposal, ProposalId, ProposalStatus, SignedStatement},
+    hash::Hash,
+    identity::NodeId,
+    proof::Seal,
+};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::ports::port::PortFuture;
+
+/// A node's view of the governance of one channel.
+pub trait GovernancePort: Send + Sync + 'static {
+    /// Returns the newest applied state.
+    fn state(&self) -> PortFuture<'_, GovernanceState>;
+
+    /// Returns a page of proposals, with the state from which it was read.
+    fn proposals(&self, query: ProposalQuery) -> PortFuture<'_, ProposalPage>;
+
+    /// Returns the root statements that took effect, oldest first.
+    fn root_statements(&self) -> PortFuture<'_, Vec<AppliedStatement>>;
+
+    /// Admits, compiles and stores a module, and returns its code hash.
+    fn store_module(&self, module: Vec<u8>) -> PortFuture<'_, Hash>;
+
+    /// Returns the change of the signer set that awaits its seal, as of the last second.
+    fn pending_seal(&self) -> Option<PendingSeal>;
+
+    /// Returns the pending seal with the cosignatures that nodes have made.
+    fn draft_seal(&self) -> PortFuture<'_, Option<Seal>>;
+
+    /// Checks that a statement fits this ledger, and can be executed by every active node.
+    fn check_statement(&self, signed: SignedStatement) -> PortFuture<'_, ()>;
+}
+
+/// The configuration of a channel at one height.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct GovernanceState {
+    /// The height.
+    pub height: u64,
+    /// Ledger time of that height, milliseconds since 1970.
+    pub time_ms: u64,
+    /// The end of the log at that height.
+    pub checkpoint: Checkpoint,
+    /// Members, nodes, contracts and parameters.
+    pub configuration: Configuration,
+    /// The open and accepted proposals.
+    pub pending: Vec<ProposalId>,
+    /// Whether the ledger awaits the signatures of a recovery.
+    pub recovery_pending: bool,
+}
+
+/// A selection of proposals.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct ProposalQuery {
+    /// Only proposals with this status.
+    pub status: Option<ProposalStatus>,
+    /// Only proposals with a lower number.
+    pub before: Option<ProposalId>,
+    /// Maximum number of proposals; at least 1.
+    pub limit: usize,
+}
+
+/// A page of proposals.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ProposalPage {
+    /// The state that was read.
+    pub state: GovernanceState,
+    /// Newest first.
+    pub proposals: Vec<Proposal>,
+    /// The `before` of the next page. A filtered page can be short, or empty, and still have a next one.
+    pub next: Option<ProposalId>,
+}
+
+/// A root statement on the ledger.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AppliedStatement {
+    /// The statement and its signatures.
+    pub signed: SignedStatement,
+    /// Height of the block that recorded it.
+    pub height: u64,
+    /// Ledger time of that block, milliseconds since 1970.
+    pub time_ms: u64,
+}
+
+/// A change of the signer set that awaits its seal.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct PendingSeal {
+    /// Version of the next signer set.
+    pub version: u64,
+    /// Number of the members of the set in force that must sign.
+    pub needed: usize,
+    /// Members with a connected node in the set in force.
+    pub signing: Vec<String>,
+    /// Members whose nodes in that set are not connected.
+    pub offline: Vec<String>,
+    /// Members whose nodes in that set are all retired.
+    pub root_key_only: Vec<String>,
+    /// Whether the seal is overdue.
+    pub stuck: bool,
+}
+
+impl PendingSeal {
+    /// Returns who could seal the next signer set of `configuration`.
+    pub fn of(configuration: &Configuration, connected: &[NodeId]) -> PendingSeal {
+        let set = &configuration.signers;
+        let all: BTreeSet<&String> = set.signers.iter().map(|it| &it.member).collect();
+        let active = configuration.sealing_members(|_| true);
+        let signing = configuration.sealing_members(|node| connected.contains(&node));
+        PendingSeal {
+            version: set.version + 1,
+            needed: set.majority(),
+            offline: active.difference(&signing).copied().cloned().collect(),
+            root_key_only: all.difference(&active).copied().cloned().collect(),
+            signing: signing.into_iter().cloned().collect(),
+            stuck: false,
+        }
+    }
+
+    /// Returns the time after which the seal is overdue. Enough connected signers may still have to catch up.
+    pub fn patience(&self) -> Duration {
+        Duration::from_secs(if self.signing.len() < self.needed { 5 } else { 60 })
+    }
+}

@@ -1,0 +1,13 @@
+//! The traits that a node implements for the API, and the types that cross them.
+
+pub(crate) mod analytics;
+pub(crate) mod governance;
+pub(crate) mod library;
+pub(crate) mod loading;
+pub(crate) mod port;
+pub(crate) mod proof;
+pub(crate) mod reader;
+pub(crate) mod records;
+pub(crate) mod search;
+pub(crate) mod submission;
+pub(crate) mod tlog;

@@ -1,0 +1,231 @@
+//! Proof bundles in the place of answers: `?proof=bundle`.
+
+use std::collections::BTreeSet;
+
+use axum::{
+    http::header,
+    response::{IntoResponse, Response},
+};
+use precinto_protocol::{
+    aeo, cbor,
+    commitment::Disclosure,
+    hash::Hash,
+    proof::{DatedSeal, MAX_BUNDLE_BYTES, ProofBundle},
+    records::{HISTORY, RecordId},
+};
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use crate::{
+    codes,
+    error::ApiError,
+    ports::port::{NodeError, NodePort, ProofOf},
+};
+
+/// Media type of a `.precinto` file (docs/assurance/FORMATS.md).
+pub(crate) const MEDIA_TYPE: &str = "application/vnd.precinto.proof";
+
+/// Direct state reads, with which a proof request finds its keys without a contract call.
+pub trait ProofPort {
+    /// Returns the plain value under a key of `contract` in the node's newest state. Returns `None` if
+    /// there is none or it cannot be read; the caller then runs the contract's query, which reports why.
+    fn state_value(&self, contract: &str, components: &[&[u8]]) -> Option<StateValue>;
+
+    /// Returns the plain values under a prefix of `contract` in the node's newest state, 4,096 at most.
+    ///
+    /// # Errors
+    /// The contract is not active, or the state cannot be read.
+    fn state_values(&self, contract: &str, prefix: &[&[u8]]) -> Result<Vec<Vec<u8>>, NodeError>;
+
+    /// Returns all seals since the genesis.
+    ///
+    /// # Errors
+    /// The ledger cannot be read.
+    fn seals(&self) -> Result<Vec<DatedSeal>, NodeError>;
+
+    /// Returns the consistency proof between two sizes of the log, where `from <= to`.
+    ///
+    /// # Errors
+    /// `node-behind` or `history-not-held`, if the node lacks that part of the log.
+    fn consistency_proof(&self, from: u64, to: u64) -> Result<Vec<Hash>, NodeError>;
+}
+
+/// A value of a contract's state.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StateValue {
+    /// The stored bytes.
+    pub value: Vec<u8>,
+    /// Height of the state that was read.
+    pub height: u64,
+}
+
+/// Looks up a normalized number in the contract's index. Returns the operator's tag and the height read.
+pub(crate) fn operator_of(node: &dyn NodePort, member: &str, number: &str) -> Option<(Hash, u64)> {
+    let key = [aeo::NUMBER, member.as_bytes(), number.as_bytes()];
+    let found = node.state_value(aeo::CONTRACT, &key)?;
+    Some((cbor::decode(&found.value).ok()?, found.height))
+}
+
+/// Format of the requested proof.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ProofParam {
+    /// A file that proves the answer to anybody, without this node.
+    Bundle,
+    /// The same without the seals, for verifiers that have a current trust file.
+    Short,
+}
+
+/// Proves `what` as of the newest state that members have signed. The file is named `name`.
+pub(crate) async fn bundle(
+    node: &dyn NodePort,
+    format: ProofParam,
+    name: &str,
+    what: Vec<ProofOf>,
+) -> Result<Response, ApiError> {
+    let file = match format {
+        ProofParam::Bundle => node.prove(what).await?,
+        ProofParam::Short => decoded(node, format, what).await?.encode(),
+    };
+    Ok(download(name, file))
+}
+
+/// The same with fields of a private record that is among it.
+pub(crate) async fn bundle_with(
+    node: &dyn NodePort,
+    format: ProofParam,
+    name: &str,
+    what: Vec<ProofOf>,
+    disclosure: Disclosure,
+) -> Result<Response, ApiError> {
+    Ok(download(name, with_fields(decoded(node, format, what).await?, disclosure)?))
+}
+
+/// Returns the bundle that proves `what`.
+pub(crate) async fn decoded(
+    node: &dyn NodePort,
+    format: ProofParam,
+    what: Vec<ProofOf>,
+) -> Result<ProofBundle, ApiError> {
+    let bundle = ProofBundle::decode(&node.prove(what).await?);
+    let bundle = bundle.map_err(|error| ApiError::undecodable("a proof", error))?;
+    Ok(if format == ProofParam::Short { bundle.short() } else { bundle })
+}
+
+fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8>, ApiError> {
+    bundle.disclosure = Some(disclosure);
+    let file = bundle.encode();
+    // The node has made sure of that for what is on the ledger alone.
+    if file.len() > MAX_BUNDLE_BYTES {
+        let message = format!("with these fields, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
+        return Err(ApiError::new(codes::PROOF_TOO_LARGE, message));
+    }
+    if bundle.disclosed().is_err() {
+        let message =
+            "too few members have signed a state that contains this version of the record";
+        return Err(ApiError::new(codes::NOT_ATTESTED, message).retryable());
+    }
+    Ok(file)
+}
+
+/// Answers with a `.precinto` file.
+pub(crate) fn download(name: &str, file: Vec<u8>) -> Response {
+    // Names come from identifiers and numbers; a header takes no quotes or controls.
+    let name: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
+    let disposition = format!("attachment; filename=\"{name}.precinto\"");
+    let headers =
+        [(header::CONTENT_TYPE, MEDIA_TYPE.to_owned()), (header::CONTENT_DISPOSITION, disposition)];
+    (headers, file).into_response()
+}
+
+/// All versions of a notarized record.
+pub(crate) fn of_record(contract: &str, member: &str, id: &RecordId) -> ProofOf {
+    let components = [HISTORY, member.as_bytes(), &id.0].map(<[u8]>::to_vec).into();
+    ProofOf::Records { contract: contract.into(), components }
+}
+
+/// The histories of all authorizations of an operator: they tell how each stood at any time.
+fn of_operator(operator: &Hash) -> ProofOf {
+    of_aeo([aeo::HISTORY, operator.as_bytes()])
+}
+
+/// What an identifier leads to: the operator of its tag, and if it leads to others, those and the
+/// declarations that lead there.
+pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
+    let others: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
+    let mut what = vec![of_operator(&tag)];
+    if !others.is_empty() {
+        what.push(of_aeo([aeo::ALIAS, tag.as_bytes()]));
+        what.extend(others.iter().map(of_operator));
+    }
+    what
+}
+
+/// All inputs of a benefit decision, for any time and any two `parties`: the arrangement, the aliases of
+/// the identifier, and the histories of every operator that a party ever declared it to mean.
+pub(crate) fn of_benefit(
+    node: &dyn NodePort,
+    tag: Hash,
+    mra: &str,
+    parties: &[String],
+) -> Result<Vec<ProofOf>, ApiError> {
+    let aliases: [&[u8]; 2] = [aeo::ALIAS, tag.as_bytes()];
+    let mut operators = BTreeSet::from([tag]);
+    for value in node.state_values(aeo::CONTRACT, &aliases)? {
+        let alias: aeo::Alias =
+            cbor::decode(&value).map_err(|error| ApiError::undecodable("an alias", error))?;
+        if parties.contains(&alias.member) {
+            operators.insert(alias.operator);
+        }
+    }
+    Ok(operators.iter().map(of_operator).chain([of_aeo(aliases), of_mra(mra)]).collect())
+}
+
+/// All inputs of the verdicts on these `tags`, whose aliases have these `meanings`.
+pub(crate) fn of_list(tags: &BTreeSet<Hash>, meanings: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
+    let operators: BTreeSet<Hash> = meanings.chain(tags.iter().copied()).collect();
+    let aliases = tags.iter().map(|tag| of_aeo([aeo::ALIAS, tag.as_bytes()]));
+    operators.iter().map(of_operator).chain(aliases).chain([of_aeo([aeo::MRA])]).collect()
+}
+
+/// The history of one authorization.
+pub(crate) fn of_authorization(operator: &Hash, member: &str, number: &str) -> ProofOf {
+    of_aeo([aeo::HISTORY, operator.as_bytes(), member.as_bytes(), number.as_bytes()])
+}
+
+/// An arrangement.
+pub(crate) fn of_mra(id: &str) -> ProofOf {
+    of_aeo([aeo::MRA, id.as_bytes()])
+}
+
+fn of_aeo<const N: usize>(components: [&[u8]; N]) -> ProofOf {
+    ProofOf::Records {
+        contract: aeo::CONTRACT.into(),
+        components: components.map(<[u8]>::to_vec).into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use base64ct::{Base64, Encoding};
+    use serde_json::Value;
+
+    use super::*;
+
+    #[test]
+    fn fields_that_a_verifier_would_not_read_are_not_put_into_a_proof() {
+        let vectors = include_str!("../../../../schemas/vectors/proof.json");
+        let vectors: Value = serde_json::from_str(vectors).unwrap();
+        let bundle = |vector: &Value| {
+            let file = Base64::decode_vec(vector["bundle"].as_str().unwrap()).unwrap();
+            ProofBundle::decode(&file).unwrap()
+        };
+        let mut accepted = vectors["accepted"].as_array().unwrap().iter().map(bundle);
+        let bundle = accepted.find(|it| it.disclosure.is_some()).unwrap();
+        let shown = bundle.disclosure.clone().unwrap();
+        assert!(with_fields(bundle.clone(), shown.clone()).is_ok());
+        let hashes = vec![Hash::ZERO; MAX_BUNDLE_BYTES / 32];
+        let refused = with_fields(bundle, Disclosure { hashes, ..shown }).unwrap_err();
+        assert_eq!(refused.problem().code, codes::PROOF_TOO_LARGE);
+    }
+}

@@ -1,0 +1,26 @@
+//! The caller of a read, as far as the owner's access report depends on it.
+
+use precinto_protocol::{agreements::Purpose, identity::Role};
+
+use crate::access::auth::Caller;
+
+/// The roles and the stated intent of a read. The node decides what it reports.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Reader {
+    /// The caller's roles, sorted.
+    pub roles: Vec<Role>,
+    /// The purpose that the request names.
+    pub purpose: Option<Purpose>,
+    /// Whether the request is for training data.
+    pub trains: bool,
+}
+
+impl Reader {
+    pub(crate) fn of(caller: &Caller) -> Reader {
+        Reader { roles: caller.roles().iter().copied().collect(), purpose: None, trains: false }
+    }
+
+    pub(crate) fn training(caller: &Caller) -> Reader {
+        Reader { purpose: Some(Purpose::RiskModels), trains: true, ..Reader::of(caller) }
+    }
+}

@@ -1,0 +1,205 @@
+//! The port for lookups across records: operators' names, counts of control results, and recent
+//! transactions.
+
+use std::{ops::Deref, time::Duration};
+
+use precinto_protocol::{
+    identity::MemberId,
+    outcome::{Event, Outcome},
+    transaction::TransactionId,
+};
+use precinto_register::{NameIndex, OperatorDetails, Register};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::ports::{
+    loading::LoadProgress,
+    port::{BoxFuture, Cursor, PortFuture},
+};
+
+/// Read access to an index, which does not follow the ledger meanwhile.
+pub type Held<T> = Box<dyn Deref<Target = T> + Send + Sync>;
+
+/// Lookups in the ledger, and in the private records that the node's member may use now. No method scans the vault.
+pub trait SearchPort: Send + Sync + 'static {
+    /// Whether private records can be read: the node has caught up with the ledger since its start.
+    /// Does not wait while there is no leader.
+    fn is_ready(&self) -> BoxFuture<'_, bool>;
+
+    /// Returns the progress of every index of the channel that is loading now. Does not wait.
+    fn loading(&self) -> Vec<LoadProgress>;
+
+    /// Returns the register with everything that the node has executed; `index-incomplete` if that takes too long.
+    fn register(&self) -> PortFuture<'_, Held<Register>>;
+
+    /// Returns the names that the member may use now; `index-incomplete` if that takes longer than `within`.
+    fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>>;
+
+    /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is similar.
+    fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches>;
+
+    /// Returns the details of those authorizations, given by member and number, that have a usable record.
+    fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>>;
+
+    /// Counts the usable control results of one member, or of all members.
+    fn control_summary(&self, member: Option<MemberId>) -> PortFuture<'_, ControlSummary>;
+
+    /// Returns a page of executed transactions, newest first.
+    fn transactions(&self, filter: TransactionFilter) -> PortFuture<'_, TransactionPage>;
+}
+
+/// The result of a search by name.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct NameMatches {
+    /// Member and number of each matching authorization.
+    pub authorizations: Vec<(MemberId, String)>,
+    /// Member and number of each authorization with a similar name.
+    pub similar: Vec<(MemberId, String)>,
+    /// Whether there may be further matches.
+    pub more: bool,
+    /// Whether the index is incomplete.
+    pub indexing: bool,
+}
+
+/// Counts of the control results that a member may use. Withdrawn results are not counted.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct ControlSummary {
+    /// Whether the counts are incomplete because the node is still reading its records.
+    pub indexing: bool,
+    /// Counts by month, member, finding and selection.
+    pub rows: Vec<SummaryRow>,
+    /// Counts by category of irregularity. A result counts once in each of its categories.
+    pub categories: Vec<CategoryCount>,
+    /// Counts by HS chapter. A result counts once for each chapter among its lines.
+    pub chapters: Vec<ChapterCount>,
+    /// Counts by country of origin. A result counts once for each origin among its lines.
+    pub origins: Vec<OriginCount>,
+    /// Counts by the time from control to entry, shortest first.
+    pub delays: Vec<DelayCount>,
+    /// Outcomes of the controls that were selected by a model or at random, by member, month and model.
+    pub hit_rates: Vec<HitRateRow>,
+}
+
+/// The controls that one method selected at one member in one month.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct HitRateRow {
+    /// Id of the member that owns the results.
+    pub member: String,
+    /// Month of the controls in local time, YYYY-MM.
+    pub month: String,
+    /// Name of the model in `selection.model`; absent for random controls.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub model: Option<String>,
+    /// Number of controls whose result says whether the goods were in order.
+    pub controls: u64,
+    /// Number of these controls with a finding.
+    pub findings: u64,
+    /// Number of other selections, such as dismissals and document checks.
+    pub unlabelled: u64,
+}
+
+/// The number of control results with one month, member, finding and selection.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct SummaryRow {
+    /// Month of the control, YYYY-MM.
+    pub month: String,
+    /// Id of the member that owns the results.
+    pub member: String,
+    /// Finding: `conforming`, `minor`, `discrepancy` or `not-verified`.
+    pub finding: &'static str,
+    /// Whether the consignments were selected at random; absent if the selection is withheld.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub random: Option<bool>,
+    /// Number of results.
+    pub count: u64,
+}
+
+/// The number of control results with one category of irregularity.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct CategoryCount {
+    /// Category, such as `narcotics`.
+    pub category: &'static str,
+    /// Number of results.
+    pub count: u64,
+}
+
+/// The number of control results with goods of one HS chapter.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct ChapterCount {
+    /// HS chapter.
+    pub chapter: u8,
+    /// Number of results.
+    pub count: u64,
+    /// Number of these results whose finding is `minor` or `discrepancy`.
+    pub findings: u64,
+}
+
+/// The number of control results with goods of one origin.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct OriginCount {
+    /// ISO 3166-1 alpha-2 code.
+    pub country: String,
+    /// Number of results.
+    pub count: u64,
+    /// Number of these results whose finding is `minor` or `discrepancy`.
+    pub findings: u64,
+}
+
+/// The number of control results in one range of delays.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct DelayCount {
+    /// Upper bound of the delay in whole days, rounded down: 0, 1, 7 or 30. Absent for longer delays.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub days: Option<u8>,
+    /// Number of results.
+    pub count: u64,
+}
+
+/// The conditions of a list of transactions.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct TransactionFilter {
+    /// Only transactions of this member.
+    pub member: Option<MemberId>,
+    /// Only calls of this contract.
+    pub contract: Option<String>,
+    /// Only committed transactions, or only rejected ones.
+    pub committed: Option<bool>,
+    /// Earliest ledger time, Unix time in milliseconds.
+    pub from_ms: u64,
+    /// Latest ledger time.
+    pub until_ms: u64,
+    /// Height and index of the newest item to examine.
+    pub start: Option<Cursor>,
+    /// Maximum number of transactions.
+    pub limit: usize,
+}
+
+/// A page of transactions.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct TransactionPage {
+    /// The transactions, newest first. The page may be empty although more follow.
+    pub transactions: Vec<TransactionOutline>,
+    /// Start of the next page; `None` after the last page.
+    pub next: Option<Cursor>,
+}
+
+/// An executed transaction without its arguments.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct TransactionOutline {
+    /// Id of the transaction.
+    pub id: TransactionId,
+    /// Height of the block, and index in the block.
+    pub position: Cursor,
+    /// Ledger time, Unix time in milliseconds.
+    pub time_ms: u64,
+    /// The author's member.
+    pub member: MemberId,
+    /// Name of the contract.
+    pub contract: String,
+    /// Name of the method.
+    pub method: String,
+    /// Outcome of the execution.
+    pub outcome: Outcome,
+    /// The events that the transaction emitted, in order.
+    pub events: Vec<Event>,
+}
