@@ -9,7 +9,8 @@ use precinto_client::{
 use precinto_protocol::agreements::Purpose;
 use tokio::time::sleep;
 
-use super::{exit::Failure, output, progress::Progress};
+use super::{exit::Failure, output};
+use crate::output::progress::Progress;
 
 /// How long no record may arrive before the wait ends: longer than a node's pause between attempts.
 const STALLED_AFTER: Duration = Duration::from_secs(20);

@@ -10,10 +10,10 @@ use precinto_import::{
 use precinto_tabular::{MAX_DOCUMENT_BYTES, MAX_FILE_BYTES, json_documents};
 
 use crate::{
+    commands::record::documents::{self, Document},
     exit::Failure,
     input, output,
     reading::{self, Reading},
-    record::documents::{self, Document},
 };
 
 /// Options for a table of declarations.

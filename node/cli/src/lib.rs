@@ -7,72 +7,37 @@
 //! This crate must never depend on a crate of `tests/` or `benches/`.
 #![forbid(unsafe_code)]
 
-pub mod aeo;
-pub mod agreement;
-pub mod audit;
-pub mod backup;
-pub mod block;
-pub mod channel;
-pub mod completions;
-pub mod contract;
+pub mod commands;
 pub mod coverage;
-mod csv_writer;
 mod declarations;
-pub mod devnet;
-pub mod document;
 pub mod embedded;
-mod error_file;
-pub mod events;
-pub mod evidence;
-pub mod exchange;
 pub mod exit;
-pub mod export;
-pub mod founding;
-pub mod fsck;
-pub mod identity;
-pub mod import;
 pub mod input;
 mod interrupt;
 pub mod job;
-pub mod library;
-mod loading;
-pub mod login;
 pub mod members;
-pub mod model;
 pub mod named;
-pub mod network;
-pub mod node;
 pub mod output;
 mod pages;
 pub mod program;
-pub mod progress;
 pub mod proof;
-pub mod proposal;
-pub mod qr;
 pub mod reading;
-pub mod receipt;
-pub mod received;
-pub mod record;
 #[cfg(test)]
 mod reference;
-pub mod root;
-pub mod sample;
-pub mod score;
 pub mod statement;
 pub mod suggest;
-pub mod table;
-mod table_writer;
 pub mod target;
-pub mod tx;
-pub mod user;
-pub mod verify;
-pub mod webhook;
 
 use std::time::Duration;
 
 use clap::{Parser, Subcommand};
 use precinto_server::logging::{self, LogFormat};
 
+use commands::{
+    aeo, agreement, audit, block, channel, completions, contract, document, events, evidence,
+    exchange, fsck, identity, library, login, model, network, node, proposal, record, root, sample,
+    score, table, tx, user, verify, webhook,
+};
 use target::{Target, TargetArgs};
 
 /// How long a command waits for its transaction to be final.

@@ -1,5 +1,13 @@
 //! What people and machines read on standard output.
 
+pub(crate) mod csv_writer;
+pub(crate) mod error_file;
+pub(crate) mod loading;
+pub mod progress;
+pub mod qr;
+pub mod received;
+pub(crate) mod table_writer;
+
 use std::{
     fmt,
     io::{self, Write},

@@ -16,7 +16,8 @@ use precinto_protocol::proof::ProofBundle;
 use precinto_server::node_config::MAIN_CHANNEL;
 use tokio::time::sleep;
 
-use super::{exit::Failure, output, qr, verify::current};
+use super::{exit::Failure, output};
+use crate::{commands::verify::current, output::qr};
 
 /// How long members may take to sign what the node has answered.
 const SIGNED_WITHIN: Duration = Duration::from_secs(5);

@@ -4,7 +4,8 @@ use std::{fmt::Write, fs, path::Path};
 
 use clap::{Arg, Command, CommandFactory};
 
-use super::{Cli, exit, import};
+use super::{Cli, exit};
+use crate::commands::aeo::import;
 
 const HEAD: &str = "\
 # Command line

@@ -5,7 +5,7 @@ use precinto_protocol::keys::SigningKey;
 use precinto_server::keyfile;
 
 use super::WAIT;
-use crate::received::{Receive, Received};
+use crate::output::received::{Receive, Received};
 
 /// Half of the time that the channel lets a transaction wait at most, by default.
 const EXPIRES_AFTER_MS: u64 = 5 * 60 * 1000;

@@ -13,7 +13,8 @@ use precinto_server::{
     node_config::{MAIN_CHANNEL, NODE_FILE, NodeConfig, is_channel_name},
 };
 
-use super::{exit::Failure, login::session_file, suggest};
+use super::{exit::Failure, suggest};
+use crate::commands::login::session_file;
 
 /// Options common to all commands that talk to a node.
 #[derive(Debug, clap::Args)]

@@ -41,7 +41,15 @@ fn an_overview_says_what_its_crate_must_never_depend_on() {
 #[test]
 fn csv_is_written_only_by_the_writer_that_escapes_formulas() {
     let writers = paths(|it| it.path.starts_with("node") && it.text.contains("csv::Writer"));
-    assert_eq!(writers, ["node/cli/src/csv_writer.rs"]);
+    assert_eq!(writers, ["node/cli/src/output/csv_writer.rs"]);
+}
+
+#[test]
+fn the_ledger_of_a_node_does_not_import_its_services() {
+    let ledger = |it: &Source| it.path.starts_with("node/server/src/node/ledger");
+    assert!(!paths(ledger).is_empty(), "the test found no file of the ledger");
+    let importers = paths(|it| ledger(it) && it.text.contains("services::"));
+    assert!(importers.is_empty(), "these files import `services`: {importers:?}");
 }
 
 fn paths(concerned: impl Fn(&Source) -> bool) -> Vec<String> {

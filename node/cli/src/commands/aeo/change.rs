@@ -1,0 +1,331 @@
+//! What officers do to one authorization.
+
+use clap::{ArgAction, Args};
+use precinto_client::{
+    Client, Consistency,
+    types::{
+        AmendRequest, Asked, BatchRow, CertifyRequest, ChangeGuard, ChangeRequest, DecideRequest,
+        Detailed, Terms, TransactionAnswer,
+    },
+};
+use precinto_protocol::{
+    aeo::{Date, ReasonClass, SupplyChainRole, schedule::Term},
+    transaction::TransactionId,
+};
+
+use super::{
+    args::{Authorization, Existing, Kinds, TYPE_NAMES, names},
+    report,
+    scheduled::announced,
+    show::name,
+};
+use crate::{
+    WAIT,
+    commands::network::print_as_of,
+    exit::Failure,
+    named::Named,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+};
+
+/// `aeo certify`.
+#[derive(Debug, Args)]
+pub struct Certify {
+    #[command(flatten)]
+    authorization: Authorization,
+    #[command(flatten)]
+    kinds: Kinds,
+    /// First day (UTC) of validity, YYYY-MM-DD
+    #[arg(long, value_name = "DATE")]
+    from: String,
+    /// Last day (UTC) of validity, YYYY-MM-DD; default: no end date
+    #[arg(long, value_name = "DATE")]
+    until: Option<String>,
+    /// Record that the holder consents to benefits abroad
+    #[arg(long)]
+    consent: bool,
+    /// Write the identifier to the ledger in plaintext; use this if your law makes the identifier public
+    #[arg(long)]
+    publish: bool,
+    /// Commitment of the private record: 64 hexadecimal characters
+    #[arg(long, value_name = "HASH")]
+    record: Option<String>,
+    /// Accept a Mexican RFC whose check digit does not fit; compare the RFC with the tax register first
+    #[arg(long)]
+    accept_irregular_rfc: bool,
+}
+
+impl Certify {
+    /// Grants it.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let Authorization { operator, number } = self.authorization;
+        let request = CertifyRequest {
+            scheme: operator.scheme.to_string(),
+            identifier: operator.identifier,
+            number,
+            types: names(&self.kinds.types),
+            roles: names(&self.kinds.roles),
+            valid_from: self.from,
+            valid_until: self.until,
+            consent: self.consent,
+            publish: self.publish,
+            record: self.record,
+        };
+        let client = if self.accept_irregular_rfc {
+            &client.clone().accepting_irregular_rfc()
+        } else {
+            client
+        };
+        report(&client.aeo_certify(&request, Some(WAIT)).received().await?, json)
+    }
+}
+
+/// `aeo amend`.
+#[derive(Debug, Args)]
+#[group(id = "change", required = true, multiple = true, args = ["types", "roles", "until", "no_until", "consent", "publish", "record"])]
+pub struct Amend {
+    #[command(flatten)]
+    authorization: Existing,
+    /// Authorization types, separated by +; AEOF means both
+    #[arg(long, value_delimiter = '+', ignore_case = true, value_parser = TYPE_NAMES)]
+    types: Vec<String>,
+    /// Roles in the supply chain, separated by +
+    #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    roles: Vec<SupplyChainRole>,
+    /// Last day (UTC) of validity, YYYY-MM-DD
+    #[arg(long, value_name = "DATE")]
+    until: Option<String>,
+    /// Remove the end date
+    #[arg(long, conflicts_with = "until")]
+    no_until: bool,
+    /// Whether the holder consents to benefits abroad
+    #[arg(long, action = ArgAction::Set, value_name = "BOOL")]
+    consent: Option<bool>,
+    /// Whether the identifier is on the ledger in plaintext
+    #[arg(long, action = ArgAction::Set, value_name = "BOOL")]
+    publish: Option<bool>,
+    /// Commitment of the private record: 64 hexadecimal characters
+    #[arg(long, value_name = "HASH")]
+    record: Option<String>,
+    /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
+    #[arg(long, value_name = "TIME")]
+    effective: Option<String>,
+    /// Fail unless the authorization still has this version; `aeo history` prints the versions
+    #[arg(long, value_name = "VERSION")]
+    follows: Option<u32>,
+}
+
+/// Attempts of an amendment while colleagues change the same authorization.
+const AMEND_ATTEMPTS: u32 = 8;
+
+impl Amend {
+    /// Amends it: the terms as they stand when it takes effect, with what was named changed.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let (_, _, number) = &self.authorization.parts()?;
+        announced(client, number, self.write(client, number), json).await.map(drop)
+    }
+
+    /// Reads the terms and writes them back as the next version, so that a colleague's change is never undone.
+    async fn write(
+        &self,
+        client: &Client,
+        number: &str,
+    ) -> anyhow::Result<Received<TransactionAnswer>> {
+        let member = client.status().await?.member;
+        let mut guard = ChangeGuard::default();
+        guard.overwrite = self.named_terms();
+        let mut attempts = if self.follows.is_some() { 1 } else { AMEND_ATTEMPTS };
+        loop {
+            let read =
+                client.aeo_versions(&member, number, None, Consistency::Linearizable).await?;
+            guard.follows = self.follows.or(Some(read.version));
+            // What is not valid yet is amended from its first day on, unless another time is named.
+            let first_ms = read.versions.first().map_or(0, |grant| grant.effective_ms);
+            let begins = match &self.effective {
+                // In a query, a date would mean the end of the day.
+                Some(text) => {
+                    Date::parse(text).map_or_else(|| text.clone(), |day| day.start_ms().to_string())
+                }
+                None => first_ms.max(read.as_of.time_ms).to_string(),
+            };
+            let asked = Asked { effective: Some(begins), ..Asked::default() };
+            let then = client.aeo_number(&member, number, asked).await?.authorization;
+            let change = BatchRow::Amend(self.amended(then.authorization.terms)?);
+            attempts -= 1;
+            match client.aeo_change(&change, &guard, Some(WAIT)).received().await {
+                Err(error) if attempts > 0 && error.code() == Some("not-newest") => {}
+                done => return Ok(done?),
+            }
+        }
+    }
+
+    /// Returns the terms that the options name. Their values also replace those of later amendments.
+    fn named_terms(&self) -> Vec<String> {
+        let named = [
+            (Term::Types, !self.types.is_empty()),
+            (Term::Roles, !self.roles.is_empty()),
+            (Term::ValidUntil, self.until.is_some() || self.no_until),
+            (Term::Consent, self.consent.is_some()),
+            (Term::Publish, self.publish.is_some()),
+            (Term::Record, self.record.is_some()),
+        ];
+        named.iter().filter(|it| it.1).map(|it| it.0.to_string()).collect()
+    }
+
+    /// These terms, with what was named changed.
+    fn amended(&self, terms: Terms) -> Result<AmendRequest, Failure> {
+        let (scheme, identifier, number) = self.authorization.parts()?;
+        let named = |named: Vec<String>, present| if named.is_empty() { present } else { named };
+        Ok(AmendRequest {
+            scheme,
+            identifier,
+            number,
+            types: named(names(&self.types), terms.types),
+            roles: named(names(&self.roles), terms.roles),
+            valid_until: self.until.clone().or(terms.valid_until).filter(|_| !self.no_until),
+            consent: self.consent.unwrap_or(terms.consent),
+            publish: self.publish.unwrap_or(terms.identifier.is_some()),
+            record: self.record.clone().or(terms.record),
+            effective: self.effective.clone(),
+        })
+    }
+}
+
+/// A change of an authorization's status.
+#[derive(Debug, Args)]
+pub struct Change {
+    #[command(flatten)]
+    authorization: Existing,
+    /// Reason for the change
+    #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    reason: ReasonClass,
+    /// Your own reference for the decision; must not contain personal data
+    #[arg(long, default_value = "", hide_default_value = true)]
+    reference: String,
+    /// Effective time of the change: a date (start of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
+    #[arg(long, value_name = "TIME")]
+    effective: Option<String>,
+    /// Fail unless the authorization still has this version; `aeo history` prints the versions
+    #[arg(long, value_name = "VERSION")]
+    follows: Option<u32>,
+}
+
+/// Which change.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Kind {
+    /// Suspend.
+    Suspend,
+    /// Reinstate.
+    Reinstate,
+    /// Withdraw.
+    Withdraw,
+    /// Propose to revoke.
+    Revoke,
+    /// Propose to annul.
+    Annul,
+}
+
+impl Change {
+    /// Changes it, or proposes to.
+    pub async fn run(self, client: &Client, kind: Kind, json: bool) -> anyhow::Result<()> {
+        let (scheme, identifier, number) = self.authorization.parts()?;
+        let request = ChangeRequest {
+            scheme,
+            identifier,
+            number,
+            class: self.reason.to_string(),
+            reference: self.reference,
+            effective: self.effective,
+        };
+        let change = match kind {
+            Kind::Suspend => BatchRow::Suspend,
+            Kind::Reinstate => BatchRow::Reinstate,
+            Kind::Withdraw => BatchRow::Withdraw,
+            Kind::Revoke => BatchRow::Revoke,
+            Kind::Annul => BatchRow::Annul,
+        }(request.clone());
+        let mut guard = ChangeGuard::default();
+        guard.follows = self.follows;
+        let write = async { Ok(client.aeo_change(&change, &guard, Some(WAIT)).received().await?) };
+        let done = announced(client, &request.number, write, json).await?;
+        if matches!(kind, Kind::Revoke | Kind::Annul) && !json {
+            explain_proposal(&request, &done);
+        }
+        Ok(())
+    }
+}
+
+fn explain_proposal(request: &ChangeRequest, proposal: &TransactionAnswer) {
+    output::line(format_args!(
+        "This is a proposal. Another person in your administration must approve it with:\n  precinto \
+         --account supervisor aeo approve {} --proposal {}",
+        request.number, proposal.id
+    ));
+}
+
+/// A decision about a proposal.
+#[derive(Debug, Args)]
+pub struct Decide {
+    /// Authorization number
+    number: String,
+    /// Id of the transaction that made the proposal; ensures that you decide on the proposal that you reviewed
+    #[arg(long, value_name = "TRANSACTION")]
+    proposal: TransactionId,
+}
+
+impl Decide {
+    /// Approves, or declines.
+    pub async fn run(self, client: &Client, approve: bool, json: bool) -> anyhow::Result<()> {
+        let request = DecideRequest { number: self.number, proposal: self.proposal };
+        let done = if approve {
+            client.aeo_approve(&request, Some(WAIT)).received().await?
+        } else {
+            client.aeo_decline(&request, Some(WAIT)).received().await?
+        };
+        report(&done, json)
+    }
+}
+
+/// Shows what waits for another person of the member.
+pub async fn pending(client: &Client, json: bool) -> anyhow::Result<()> {
+    let (mut all, mut cursor) = (Received::list(), None::<String>);
+    let as_of = loop {
+        let page = client.aeo_pending_with_names(cursor.as_deref(), None).received().await?;
+        let page = all.gather(page, "pending", |it| &mut it.pending);
+        match page.next {
+            Some(next) => cursor = Some(next),
+            None => break page.as_of,
+        }
+    };
+    if json {
+        output::json(&serde_json::json!({ "pending": all, "as_of": as_of }));
+        return Ok(());
+    }
+    let headings = [
+        "AUTHORIZATION NO.",
+        "NAME",
+        "ACTION",
+        "REASON",
+        "PROPOSED (UTC)",
+        "EXPIRES (UTC)",
+        "PROPOSAL",
+    ];
+    let mut table = Table::new(headings);
+    for Detailed { public: action, details } in all.value {
+        let until = output::time(action.expires_ms);
+        table.row([
+            action.number,
+            name(details.as_ref()),
+            action.action,
+            action.class,
+            output::time(action.proposed_ms),
+            if action.expired { format!("{until} (expired)") } else { until },
+            action.proposal.to_string(),
+        ]);
+    }
+    output::table(&table);
+    print_as_of(&as_of);
+    Ok(())
+}

@@ -1,0 +1,106 @@
+//! `aeo check --declarations`: the eligibility of the operators in declarations.
+
+use std::path::Path;
+
+use precinto_client::{
+    Client,
+    types::{CheckedDeclaration, Fault},
+};
+use precinto_records::{Problem, read_declaration};
+use serde_json::{json, value::RawValue};
+
+use super::check::cells;
+use crate::{
+    commands::record::{
+        batches,
+        documents::{self, Document},
+        is_fit,
+    },
+    exit::Found,
+    output::{
+        self, Table,
+        loading::OPERATORS,
+        received::{Receive, Received},
+    },
+};
+
+/// Checks the declarations of a file. Invalid ones are reported, and make the command end with status 1.
+pub(super) async fn run(file: &Path, client: &Client, json: bool) -> anyhow::Result<()> {
+    let documents = documents::read(file)?;
+    let mut checked = Received::list();
+    for batch in batches(&documents) {
+        // A text that is not JSON cannot be part of a request. The node refuses the null in its place.
+        let text = |it: &Document| {
+            RawValue::from_string(if is_fit(&it.text) { it.text.clone() } else { "null".into() })
+        };
+        let texts = batch.iter().map(text).collect::<Result<Vec<_>, _>>()?;
+        let answer =
+            OPERATORS.shown(client, client.aeo_check_declarations(&texts).received()).await?;
+        checked.gather(answer, "declarations", |it| &mut it.declarations);
+    }
+    for (document, result) in
+        documents.iter().zip(&mut checked.value).filter(|it| !it.1.faults.is_empty())
+    {
+        if let Err(problems) = read_declaration(document.text.as_bytes()) {
+            let fault = |it: Problem| Fault {
+                pointer: it.pointer,
+                code: it.code.code().into(),
+                hint: it.hint,
+            };
+            result.faults = problems.into_iter().map(fault).collect();
+        }
+        for Fault { pointer, code, hint } in &result.faults {
+            output::notice(format_args!(
+                "line {}: {pointer:?} {} [{code}]",
+                document.place,
+                output::plain(hint)
+            ));
+        }
+    }
+    let refused = checked.iter().filter(|it| !it.faults.is_empty()).count();
+    if json {
+        output::json(&json!({ "declarations": checked, "refused": refused }));
+    } else {
+        print(&checked);
+    }
+    if refused > 0 {
+        output::notice(format_args!("Invalid declarations that were not checked: {refused}"));
+        return Err(Found.into());
+    }
+    Ok(())
+}
+
+fn print(checked: &[CheckedDeclaration]) {
+    let mut table = Table::new([
+        "DECLARATION",
+        "ROLE",
+        "MATCH",
+        "ELIGIBLE",
+        "REASON",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
+        "STATUS",
+        "NAME",
+    ]);
+    for declaration in checked {
+        let reference = output::plain(declaration.reference.as_deref().unwrap_or_default());
+        for operator in &declaration.operators {
+            let unchecked = || ["-", "-", "role-not-checked", "", "", "", ""].map(String::from);
+            let [matched, eligible, reason, member, number, standing, name] =
+                operator.result.as_ref().map_or_else(unchecked, cells);
+            let (role, name) = (operator.role.clone(), output::plain(&name));
+            table.row([
+                reference.clone(),
+                role,
+                matched,
+                eligible,
+                reason,
+                member,
+                number,
+                standing,
+                name,
+            ]);
+        }
+    }
+    output::table(&table);
+}

@@ -1,0 +1,302 @@
+//! `aeo export`: the authorizations of a member as a list that `aeo import` reads.
+
+mod holders;
+
+use std::{io::Write, path::PathBuf};
+
+use anyhow::Context;
+use clap::{Args, ValueEnum};
+use precinto_api::codes::{ROLE_REQUIRED, UNKNOWN_PATH};
+use precinto_client::{
+    Client, ClientError, Consistency,
+    types::{ListFilter, StandingAuthorization},
+};
+use precinto_import::{
+    Error,
+    aeo::{COLUMNS, DETAIL_COLUMNS, Holder, OPERATOR, STATUS_COLUMNS, WIDTH, wco},
+};
+use precinto_protocol::aeo::Scheme;
+
+use self::holders::{Exported, Holders};
+use super::list::Pages;
+use crate::{
+    commands::aeo::import::ledger::{to_recorded, unknown_value},
+    exit::Failure,
+    members::known_member,
+    output::{
+        self,
+        progress::Progress,
+        table_writer::{Destination, TableWriter, is_xlsx},
+    },
+};
+
+/// Authorizations of one page: the most that the interface gives.
+const PAGE: u32 = 100;
+
+/// Authorizations that a warning names.
+const MAX_NAMED: usize = 20;
+
+/// `aeo export`.
+#[derive(Debug, Args)]
+pub struct Export {
+    /// Member whose authorizations to export; default: the target node's member
+    #[arg(long)]
+    member: Option<String>,
+    /// Include expired, revoked, withdrawn and annulled authorizations
+    #[arg(long)]
+    all: bool,
+    /// Output format; default: xlsx for a file named *.xlsx, jsonl for standard output with --json, otherwise csv
+    #[arg(long, value_enum)]
+    format: Option<Format>,
+    /// For --format wco: two-letter code of the country that receives the message
+    #[arg(long, value_name = "COUNTRY", value_parser = country, required_if_eq("format", "wco"))]
+    to: Option<String>,
+    /// Output file; default: standard output
+    #[arg(long, short, value_name = "FILE")]
+    output: Option<PathBuf>,
+}
+
+/// How a list is written.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+enum Format {
+    /// CSV (RFC 4180)
+    Csv,
+    /// One JSON object per line
+    Jsonl,
+    /// Excel workbook, with every value as text
+    Xlsx,
+    /// XML that follows the structure of the WCO's AEO Master Data package, with only the holders who consent
+    Wco,
+}
+
+/// What ended, or will not begin again.
+const ENDED: [&str; 4] = ["expired", "revoked", "withdrawn", "annulled"];
+
+/// Parses a country code.
+fn country(text: &str) -> Result<String, &'static str> {
+    let is_code = text.len() == 2 && text.bytes().all(|it| it.is_ascii_alphabetic());
+    is_code.then(|| text.to_ascii_uppercase()).ok_or("expected two letters, such as BR")
+}
+
+impl Export {
+    /// Writes the list.
+    pub async fn run(mut self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if json && self.output.is_none() {
+            self.format.get_or_insert(Format::Jsonl);
+        }
+        if self.output.as_deref().is_some_and(is_xlsx) {
+            self.format.get_or_insert(Format::Xlsx);
+        }
+        if let Some(member) = &self.member {
+            known_member(client, member).await?;
+        }
+        let node = client.status().await?;
+        let member = self.member.clone().unwrap_or_else(|| node.member.clone());
+        if self.to.is_some() && (self.format != Some(Format::Wco) || member != node.member) {
+            let message =
+                "--to applies only to --format wco, and to your own member's authorizations";
+            return Err(Failure::usage(
+                "usage",
+                message,
+                "omit --to, or correct --format and --member",
+            )
+            .into());
+        }
+        let holders = self.holders(client, &member, member == node.member).await?;
+        let source = Source { client, member: &member, holders };
+        let xlsx = self.format == Some(Format::Xlsx);
+        let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
+        let mut result = serde_json::json!({});
+        if let Some(to) = &self.to {
+            result = self.write_message(source, to, node.as_of.time_ms, &mut out).await?;
+            out.flush().context("cannot write the export")?;
+        } else if self.format == Some(Format::Jsonl) {
+            self.each(source, |it| Ok(writeln!(out, "{}", object(it))?)).await?;
+            out.flush().context("cannot write the export")?;
+        } else {
+            let headings =
+                COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS).chain(DETAIL_COLUMNS);
+            let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
+            self.each(source, |it| table.row(columns(it))).await?;
+            table.finish()?;
+        }
+        destination.publish()?;
+        if let Some(file) = self.output.filter(|_| json) {
+            result["file"] = file.display().to_string().into();
+            output::json(&result);
+        }
+        Ok(())
+    }
+
+    /// Reads the private details, which only a member's own export has. A table is still useful without them.
+    async fn holders(
+        &self,
+        client: &Client,
+        member: &str,
+        is_own: bool,
+    ) -> Result<Holders, ClientError> {
+        if !is_own {
+            return Ok(Holders::default());
+        }
+        match Holders::read(client, member).await {
+            // A node of the first release has no records.
+            Err(error)
+                if self.to.is_none()
+                    && matches!(error.code(), Some(ROLE_REQUIRED | UNKNOWN_PATH)) =>
+            {
+                output::notice(format_args!(
+                    "warning: this account cannot read aeo records here, so the export has no names and only published identifiers"
+                ));
+                Ok(Holders::default())
+            }
+            read => read,
+        }
+    }
+
+    /// Writes the XML message. Reports and returns what the message lacks.
+    async fn write_message(
+        &self,
+        source: Source<'_>,
+        to: &str,
+        time_ms: u64,
+        out: &mut (impl Write + Send),
+    ) -> anyhow::Result<serde_json::Value> {
+        let failure = |subject: &str, error: Error| {
+            Failure::failed("failed", format!("cannot export {subject}: {error}"), error.hint)
+        };
+        let members = source.client.members().await?.members;
+        let own = members.iter().find(|it| it.id == source.member);
+        let from = &own.context("the node's member has left the network")?.country;
+        let start =
+            wco::Writer::start(from, to, time_ms).map_err(|it| failure("the header", it))?;
+        out.write_all(start.as_bytes()).context("cannot write the export")?;
+        let mut writer = wco::Writer::default();
+        let (mut written, mut without_consent, mut without_identifier) = (0_u64, 0_u64, Vec::new());
+        self.each(source, |Exported { standing, identifier, holder }| {
+            let number = &standing.authorization.number;
+            match identifier {
+                _ if !standing.authorization.terms.consent => without_consent += 1,
+                None => without_identifier.push(number.clone()),
+                Some((scheme, value)) => {
+                    let known = to_recorded(standing).zip(scheme.parse::<Scheme>().ok());
+                    let (recorded, scheme) = known.ok_or_else(|| unknown_value(number))?;
+                    let parties = writer.parties(
+                        number,
+                        &recorded,
+                        &(scheme, value.clone()),
+                        holder.as_ref(),
+                    );
+                    out.write_all(parties.map_err(|it| failure(number, it))?.as_bytes())?;
+                    written += 1;
+                }
+            }
+            Ok(())
+        })
+        .await?;
+        out.write_all(wco::Writer::END.as_bytes()).context("cannot write the export")?;
+        let notices = writer.notices();
+        notices.iter().for_each(|it| output::notice(format_args!("warning: {}", it.detail)));
+        if let count @ 1.. = without_identifier.len() {
+            let first = without_identifier[..count.min(MAX_NAMED)].join(", ");
+            let more = if count > MAX_NAMED { ", ..." } else { "" };
+            output::notice(format_args!(
+                "warning: {count} authorizations are left out, because their identifier is neither published nor in their aeo record: {first}{more}"
+            ));
+        }
+        output::notice(format_args!(
+            "The message has {written} authorizations; {without_consent} are left out because their holders do not consent"
+        ));
+        Ok(serde_json::json!({
+            "written": written,
+            "without_consent": without_consent,
+            "without_identifier": without_identifier,
+            "notices": notices,
+        }))
+    }
+
+    async fn each(
+        &self,
+        mut source: Source<'_>,
+        mut write: impl FnMut(&Exported) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let filter = ListFilter {
+            member: Some(source.member.to_owned()),
+            asked: Consistency::Linearizable.into(),
+            ..ListFilter::default()
+        };
+        let mut pages = Pages::new(source.client, filter);
+        let mut progress = Progress::new("Exporting", None, self.output.is_some());
+        while pages.more() {
+            let (mut authorizations, _) = pages.next(PAGE).await?;
+            progress.add(authorizations.len());
+            authorizations.retain(|it| self.all || !ENDED.contains(&it.standing.as_str()));
+            let exported = source.holders.add_to(source.client, authorizations).await?;
+            exported.iter().try_for_each(&mut write)?;
+        }
+        Ok(())
+    }
+}
+
+/// The origin of the authorizations and their details.
+struct Source<'a> {
+    client: &'a Client,
+    member: &'a str,
+    holders: Holders,
+}
+
+/// The columns of an authorization.
+fn columns(exported: &Exported) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAIL_COLUMNS.len()] {
+    let standing = &exported.standing;
+    let authorization = &standing.authorization;
+    let terms = &authorization.terms;
+    let yes = |yes: bool| if yes { "yes" } else { "no" }.to_owned();
+    let (scheme, identifier) = exported.identifier.clone().unwrap_or_default();
+    let Holder { name, city, country, .. } = exported.holder.clone().unwrap_or_default();
+    [
+        scheme,
+        identifier,
+        authorization.number.clone(),
+        terms.types.join("+"),
+        terms.roles.join("+"),
+        authorization.valid_from.clone(),
+        terms.valid_until.clone().unwrap_or_default(),
+        yes(terms.consent),
+        yes(terms.identifier.is_some()),
+        authorization.operator.clone(),
+        standing.standing.clone(),
+        since(standing),
+        name,
+        city,
+        country,
+    ]
+}
+
+/// Returns the time since which the status applies, in RFC 3339.
+fn since(standing: &StandingAuthorization) -> String {
+    output::time(standing.since_ms).replace(' ', "T") + "Z"
+}
+
+/// The same as an object.
+fn object(Exported { standing, identifier, holder }: &Exported) -> serde_json::Value {
+    let authorization = &standing.authorization;
+    let terms = &authorization.terms;
+    let (identifier, holder) = (identifier.as_ref(), holder.as_ref());
+    let addressed = holder.filter(|it| !it.city.is_empty());
+    serde_json::json!({
+        "scheme": identifier.map(|it| &it.0),
+        "identifier": identifier.map(|it| &it.1),
+        "number": authorization.number,
+        "types": terms.types,
+        "roles": terms.roles,
+        "valid_from": authorization.valid_from,
+        "valid_until": terms.valid_until,
+        "consent": terms.consent,
+        "publish": terms.identifier.is_some(),
+        "operator": authorization.operator,
+        "status": standing.standing,
+        "status_since": since(standing),
+        "name": holder.map(|it| &it.name),
+        "city": addressed.map(|it| &it.city),
+        "country": addressed.map(|it| &it.country),
+    })
+}

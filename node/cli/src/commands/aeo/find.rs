@@ -1,0 +1,254 @@
+//! `aeo find` and `aeo eligibility`: commands that take a name, an identifier or a number.
+
+use std::collections::BTreeSet;
+
+use clap::Args;
+use precinto_client::{
+    Client, ClientError, Consistency,
+    types::{Asked, DetailedNumber, DetailedSearch, EligibilityAnswer, OperatorHit, SearchAnswer},
+};
+use serde_json::json;
+
+use super::{
+    args::{Times, normal_number},
+    scheduled::Schedule,
+    show::print_as_known,
+};
+use crate::{
+    exit::{Failure, Negative},
+    members::{known_member, print_former},
+    output::{
+        self, Table,
+        loading::OPERATORS,
+        received::{Receive, Received},
+    },
+};
+
+/// Largest number of matches that a node returns.
+const MAX_MATCHES: u32 = 50;
+
+/// `aeo find`.
+#[derive(Debug, Args)]
+pub struct Find {
+    /// Beginnings of words in a name (accents and case are ignored), an identifier, or an authorization number.
+    /// Similar names are listed separately
+    #[arg(required = true)]
+    text: Vec<String>,
+    /// Maximum number of authorizations to list
+    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=i64::from(MAX_MATCHES)))]
+    limit: u32,
+}
+
+impl Find {
+    /// Lists the matching authorizations.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let text = self.text.join(" ");
+        let request = || client.search_in_detail(&text, self.limit).received();
+        let search = OPERATORS.when_complete(client, request, |it| it.matches.indexing).await?;
+        let found = &search.matches;
+        if json {
+            output::json(&json!({
+                "operators": search.part("operators", |it| it.matches.operators.clone()),
+                "similar": search.part("similar", |it| it.similar.clone()),
+                "flaw": search.part("flaw", |it| it.flaw.clone()),
+                "more": found.more, "indexing": found.indexing,
+            }));
+            return Ok(());
+        }
+        if found.indexing && found.operators.is_empty() {
+            return Err(still_indexing());
+        }
+        print_matches(&text, &found.operators);
+        print_suggestions(&search);
+        print_former(
+            client,
+            found.operators.iter().chain(&search.similar).map(|it| &it.member).collect(),
+        )
+        .await?;
+        if found.more {
+            output::line(format_args!("There may be more matches: add words, or use --limit"));
+        }
+        if found.indexing {
+            output::notice(format_args!(
+                "The node is still indexing names: matches may be missing"
+            ));
+        }
+        Ok(())
+    }
+}
+
+/// Returns the error of a search that cannot say that a name is unknown.
+fn still_indexing() -> anyhow::Error {
+    let hint = "try again, or specify the authorization number; a node needs a leader for its names (`precinto status`)";
+    Failure::retry("indexing", "the node is still indexing names", hint).into()
+}
+
+fn print_matches(text: &str, matches: &[OperatorHit]) {
+    if matches.is_empty() {
+        return output::line(format_args!("No authorization matches {text:?}"));
+    }
+    let mut table = Table::new(["ISSUED BY", "AUTHORIZATION NO.", "NAME", "OPERATOR", "STATUS"]);
+    for OperatorHit { member, number, standing, name, identifier } in matches.iter().cloned() {
+        let identifier = identifier.map(|it| format!("{} {}", it.scheme, it.value));
+        let [name, identifier] = [name, identifier].map(|it| it.unwrap_or_else(|| "-".into()));
+        table.row([member, number, output::plain(&name), identifier, standing]);
+    }
+    output::table(&table);
+}
+
+/// Prints the flaw of a mistyped identifier, and the similar names.
+fn print_suggestions(search: &DetailedSearch) {
+    if let Some(flaw) = &search.flaw {
+        output::line(format_args!(
+            "The text may be mistyped: {} [{}]",
+            output::plain(&flaw.explanation),
+            flaw.code
+        ));
+    }
+    if !search.similar.is_empty() {
+        output::line(format_args!("Similar names, which may be those of other companies:"));
+        print_matches("", &search.similar);
+    }
+}
+
+/// `aeo eligibility`.
+#[derive(Debug, Args)]
+pub struct Eligibility {
+    /// An authorization number, an identifier, or enough of a name to match one operator. A similar name is only
+    /// suggested
+    #[arg(required = true)]
+    text: Vec<String>,
+    /// Only authorizations that this member issued
+    #[arg(long)]
+    member: Option<String>,
+    #[command(flatten)]
+    times: Times,
+    /// Exit with code 5 if the operator is not eligible under any arrangement
+    #[arg(long)]
+    check: bool,
+}
+
+impl Eligibility {
+    /// Checks each matching authorization of one operator.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if let Some(member) = &self.member {
+            known_member(client, member).await?;
+        }
+        let (text, asked) = (self.text.join(" "), Asked::from(self.times));
+        let own = client.status().await?.member;
+        let mut results = Vec::new();
+        // A number needs no names, so an officer at the border does not wait for them.
+        let number = normal_number(&text);
+        let is_partial = |DetailedSearch { matches, .. }: &DetailedSearch| {
+            matches.indexing && matches.operators.iter().all(|it| it.number != number)
+        };
+        let request = || client.search_in_detail(&text, MAX_MATCHES);
+        let mut search = OPERATORS.when_complete(client, request, is_partial).await?;
+        search.similar.retain(|it| self.member.as_ref().is_none_or(|member| *member == it.member));
+        for hit in
+            of_one_operator(client, (&text, &search.matches), self.member.as_deref(), json).await?
+        {
+            let found = match client
+                .aeo_number_with_names(&hit.member, &hit.number, &asked)
+                .received()
+                .await
+            {
+                // The authorization was recorded after the time that --known specifies.
+                Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => continue,
+                found => found?,
+            };
+            results.push((
+                found,
+                client.aeo_eligibility(&hit.member, &hit.number, &asked).received().await?,
+            ));
+        }
+        let due = results.iter().flat_map(|it| &it.1.arrangements).any(|it| it.due);
+        let as_of = results.last().map(|it| it.1.as_of);
+        if json {
+            let entry =
+                |(found, answer): &(Received<DetailedNumber>, Received<EligibilityAnswer>)| {
+                    let authorization = found.part("authorization", |it| it.authorization.clone());
+                    let arrangements = answer.part("arrangements", |it| it.arrangements.clone());
+                    json!({ "authorization": authorization, "arrangements": arrangements })
+                };
+            let results: Vec<_> = results.iter().map(entry).collect();
+            output::json(&json!({
+                "due": due, "results": results, "as_of": as_of, "similar": search.similar, "flaw": search.flaw,
+            }));
+        } else if let Some(as_of) = &as_of {
+            for (found, answer) in &results {
+                print_eligibility(&own, found, answer);
+                Schedule::read(client, &found.authorization.public.authorization, as_of)
+                    .await?
+                    .print();
+            }
+            let issuers = results.iter().map(|it| &it.0.authorization.public.authorization.member);
+            print_former(client, issuers.collect()).await?;
+            print_as_known(as_of);
+        } else {
+            print_matches(&text, &[]);
+            print_suggestions(&search);
+        }
+        if self.check && !due { Err(Negative.into()) } else { Ok(()) }
+    }
+}
+
+/// Returns the matching authorizations, or lists them and fails if they belong to several operators.
+async fn of_one_operator(
+    client: &Client,
+    (text, found): (&str, &SearchAnswer),
+    member: Option<&str>,
+    json: bool,
+) -> anyhow::Result<Vec<OperatorHit>> {
+    let mut hits = found.operators.clone();
+    hits.retain(|it| member.is_none_or(|member| member == it.member));
+    let number = normal_number(text);
+    let is_number = |it: &OperatorHit| it.number == number;
+    let by_number = hits.iter().any(is_number);
+    if by_number {
+        hits.retain(is_number);
+    } else if found.indexing {
+        return Err(still_indexing());
+    }
+    let mut operators = BTreeSet::new();
+    for hit in &hits {
+        let answer = client.aeo_number(&hit.member, &hit.number, Consistency::Local).await?;
+        operators.insert(answer.authorization.authorization.operator);
+        if operators.len() > 1 {
+            break;
+        }
+    }
+    if operators.len() <= 1 && (by_number || !found.more) {
+        return Ok(hits);
+    }
+    if json {
+        output::json(&json!({ "candidates": hits }));
+    } else if !hits.is_empty() {
+        print_matches(text, &hits);
+    }
+    let hint = "specify the authorization number, and its issuer with --member";
+    let message = format!("{text:?} matches several operators");
+    Err(Failure::usage("ambiguous-operator", message, hint).into())
+}
+
+fn print_eligibility(own: &str, found: &DetailedNumber, answer: &EligibilityAnswer) {
+    let (standing, details) = (&found.authorization.public, &found.authorization.details);
+    let (member, number) = (&standing.authorization.member, &standing.authorization.number);
+    let name = details.as_ref().map(|it| format!(" ({})", it.name)).unwrap_or_default();
+    output::line(format_args!("{number} of {member}{name}: {}", standing.standing));
+    if member == own {
+        output::line(format_args!("  MRA benefits do not apply: {own} issued this authorization"));
+    } else if answer.arrangements.is_empty() {
+        output::line(format_args!("  Not eligible: {own} has no arrangement with {member}"));
+    }
+    for it in &answer.arrangements {
+        let since = it.since_ms.map(|ms| format!(" since {} UTC", output::time(ms)));
+        let (mra, since) = (&it.mra, since.unwrap_or_default());
+        if it.due {
+            let (types, roles) = (it.types.join("+"), it.roles.join("+"));
+            output::line(format_args!("  Eligible under {mra}{since}: {types} as {roles}"));
+        } else {
+            output::line(format_args!("  Not eligible under {mra}{since} [{}]", it.reason));
+        }
+    }
+}

@@ -1,0 +1,378 @@
+//! What an import found and did, for people and for machines.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+    path::Path,
+    sync::Arc,
+};
+
+use precinto_import::{
+    Notice, Place, RowError,
+    aeo::{Change, List, Row, StatusChange, UnknownColumn, Verdict},
+};
+use precinto_protocol::aeo::Standing;
+use serde::{Serialize, Serializer};
+
+use super::names::{Names, NotKept, Renaming};
+use crate::output::{self, error_file::ErrorFile};
+
+/// Lines of one kind that people are shown; `--errors` and `--json` give all.
+const MAX_SHOWN: usize = 50;
+
+/// A row as the import understood it. Its text is built only for output, because a list may have a million rows.
+#[derive(Debug)]
+pub struct Understood {
+    /// All valid rows.
+    pub rows: Arc<Vec<Row>>,
+    /// Index of the row.
+    pub at: usize,
+    /// Status of the authorization after the import.
+    pub standing: Standing,
+}
+
+impl Understood {
+    fn row(&self) -> &Row {
+        &self.rows[self.at]
+    }
+
+    fn values(&self) -> BTreeMap<&'static str, String> {
+        let mut values = self.row().understood();
+        values.insert("status", self.standing.to_string());
+        values
+    }
+}
+
+impl Serialize for Understood {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (row, understood) = (self.row(), self.values());
+        let mut value = serde_json::json!(row.place);
+        (value["number"], value["understood"]) =
+            (row.number.as_str().into(), serde_json::json!(understood));
+        value.serialize(serializer)
+    }
+}
+
+impl fmt::Display for Understood {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let values = self.values();
+        let get = |field: &str| values.get(field).map_or("", String::as_str);
+        write!(f, "{}", get("identifier"))?;
+        if let Some(name) = values.get("name") {
+            write!(f, " {name:?}")?;
+        }
+        write!(f, ", {}, {}, from {}", get("types"), get("roles"), get("valid_from"))?;
+        match get("valid_until") {
+            "" => f.write_str(" without an end")?,
+            last => write!(f, " until {last}")?,
+        }
+        let stated = |field: &str| values.get(field).map_or("not stated", String::as_str);
+        write!(
+            f,
+            ", consent {}, publish {}, {}",
+            stated("consent"),
+            stated("publish"),
+            get("status")
+        )
+    }
+}
+
+/// A row that would change an authorization.
+#[derive(Debug, Serialize)]
+pub struct Amendment {
+    #[serde(flatten)]
+    row: Understood,
+    changes: Vec<Change>,
+}
+
+/// A row that cannot be done.
+#[derive(Debug, Serialize)]
+pub struct Conflict {
+    #[serde(flatten)]
+    place: Place,
+    number: String,
+    reason: String,
+    hint: String,
+}
+
+/// A row whose status differs from the ledger.
+#[derive(Debug, Serialize)]
+pub struct StatusRow {
+    /// Place of the row.
+    #[serde(flatten)]
+    pub place: Place,
+    /// Authorization number.
+    pub number: String,
+    /// What the import does about it.
+    #[serde(flatten)]
+    pub change: StatusChange,
+    /// Whether the ledger has the change or the proposal after this import.
+    pub done: bool,
+}
+
+/// What an import found and did: the document of `--json`.
+#[derive(Debug, Default, Serialize)]
+pub struct Report {
+    /// The list.
+    pub file: String,
+    /// Format, encoding and heading line of the file.
+    pub read_as: String,
+    /// Heading of the column that holds each field.
+    pub columns: BTreeMap<String, String>,
+    /// Whether it was only compared.
+    pub dry_run: bool,
+    /// Rows of the list that are as they must be.
+    pub rows: usize,
+    /// What is wrong with the others.
+    pub errors: Vec<RowError>,
+    /// Columns that were not read.
+    pub unread: Vec<String>,
+    /// The columns about which a person is asked.
+    #[serde(skip)]
+    pub unknown: Vec<UnknownColumn>,
+    /// Facts about the reading that the user should check.
+    pub notices: Vec<Notice>,
+    /// Lines whose city and country were not read, because they are not a complete address.
+    pub unaddressed: Vec<u64>,
+    /// With `--statuses`: the rows whose status differed from the ledger.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub statuses: Option<Vec<StatusRow>>,
+    /// Rows that the ledger did not have.
+    pub new: Vec<Understood>,
+    /// Rows that differed from the ledger.
+    pub to_amend: Vec<Amendment>,
+    /// Rows that were on the ledger as they are.
+    pub unchanged: usize,
+    /// Rows that cannot be done.
+    pub conflicts: Vec<Conflict>,
+    /// Numbers on the ledger that the list does not have, where that was asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missing: Option<Vec<String>>,
+    /// Rows that were granted or amended.
+    pub done: usize,
+    /// Rows that the ledger refused.
+    pub refused: Vec<RowError>,
+    /// Rows of which it is not known what became of them.
+    pub unfinished: usize,
+    /// The company names, if the list has any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub names: Option<Names>,
+}
+
+impl Report {
+    /// Notes what a row means.
+    pub fn note(&mut self, row: Understood, verdict: Verdict) {
+        match verdict {
+            Verdict::New => self.new.push(row),
+            Verdict::Unchanged => self.unchanged += 1,
+            Verdict::Amend(changes) => self.to_amend.push(Amendment { row, changes }),
+            Verdict::Conflict { reason, hint, .. } => {
+                self.note_conflict(row.row(), reason, hint.into())
+            }
+        }
+    }
+
+    /// Records a row that cannot be imported.
+    pub fn note_conflict(&mut self, row: &Row, reason: String, hint: String) {
+        self.conflicts.push(Conflict {
+            place: row.place,
+            number: row.number.clone(),
+            reason,
+            hint,
+        });
+    }
+
+    /// Prints every change of status, beginning with those that undo a decision, and then the rows that cause none.
+    fn print_statuses(&self, statuses: &[StatusRow]) {
+        let text = |it: &&StatusRow| {
+            let mark = if it.change.undoes.is_some() { "CHECK: " } else { "" };
+            format!("{}:{}: {}: {mark}{}", self.file, it.place, it.number, it.change.detail)
+        };
+        let (mut due, others): (Vec<&StatusRow>, Vec<&StatusRow>) =
+            statuses.iter().partition(|it| it.change.request.is_some());
+        due.sort_by_key(|it| it.change.undoes.is_none());
+        due.iter().for_each(|it| output::line(format_args!("{}", text(it))));
+        shown(&others, text, output::line);
+        let count =
+            |codes: &[&str]| due.iter().filter(|it| codes.contains(&it.change.code)).count();
+        output::line(format_args!(
+            "{}: statuses: {} to suspend, {} to reinstate, {} revocations to propose, {} without a change",
+            self.file,
+            count(&["suspend", "grant-suspended"]),
+            count(&["reinstate"]),
+            count(&["revoke"]),
+            others.len()
+        ));
+        if let undone @ 1.. = due.iter().filter(|it| it.change.undoes.is_some()).count() {
+            output::notice(format_args!(
+                "warning: {undone} rows end a suspension or a reinstatement that is on the ledger; check that the file is newer"
+            ));
+        }
+    }
+
+    /// Returns the places of the rows that are in conflict, that the ledger refused, or that are left out.
+    pub fn failed_places(&self) -> BTreeSet<Place> {
+        let conflicts = self.conflicts.iter().map(|it| it.place);
+        let skipped = self.statuses.iter().flatten().filter(|it| it.change.skips_row());
+        let refused = self.refused.iter().map(RowError::place);
+        conflicts.chain(refused).chain(skipped.map(|it| it.place)).collect()
+    }
+
+    /// Prints the names that were not kept, and with `talk` also the other names.
+    pub fn print_names(&self, talk: bool) {
+        let (file, Some(names)) = (&self.file, &self.names) else { return };
+        for NotKept { lines, reason, hint, .. } in &names.not_kept {
+            let rows = rows_from(lines);
+            output::notice(format_args!("{file}: names not kept ({rows}): {reason}; {hint}"));
+        }
+        if !talk {
+            return;
+        }
+        let renaming = |Renaming { place, number, from, to }: &Renaming| {
+            format!("{file}:{place}: {number}: to amend: name {from:?} -> {to:?}")
+        };
+        shown(&names.to_amend, renaming, output::line);
+        let filed = if self.dry_run { String::new() } else { format!("; {} filed", names.done) };
+        let (new, to_amend, unchanged) = (names.new, names.to_amend.len(), names.unchanged);
+        output::line(format_args!(
+            "{file}: names: {new} new, {to_amend} to amend, {unchanged} unchanged{filed}"
+        ));
+        if names.proposed > 0 {
+            let proposed = names.proposed;
+            output::line(format_args!(
+                "Names that await a second person's approval: {proposed}; see `precinto record pending aeo`"
+            ));
+        }
+    }
+
+    /// Prints what the rows mean.
+    pub fn print_difference(&self) {
+        if let Some(statuses) = &self.statuses {
+            self.print_statuses(statuses);
+        }
+        let file = &self.file;
+        let place = |at: Place, number: &str| format!("{file}:{at}: {number}");
+        if self.dry_run {
+            let new =
+                |it: &Understood| format!("{}: new: {it}", place(it.row().place, &it.row().number));
+            shown(&self.new, new, output::line);
+        }
+        let amendment = |it: &Amendment| {
+            let changes = it
+                .changes
+                .iter()
+                .map(|change| format!("{} {:?} -> {:?}", change.field, change.from, change.to));
+            let changes = changes.collect::<Vec<_>>().join(", ");
+            let row = it.row.row();
+            let result =
+                if self.dry_run { format!("\n  becomes {}", it.row) } else { String::new() };
+            format!("{}: to amend: {changes}{result}", place(row.place, &row.number))
+        };
+        shown(&self.to_amend, amendment, output::line);
+        let conflict = |it: &Conflict| {
+            format!("{}: conflict: {}; {}", place(it.place, &it.number), it.reason, it.hint)
+        };
+        shown(&self.conflicts, conflict, output::notice);
+        if let Some(missing) = &self.missing {
+            shown(
+                missing,
+                |number| format!("{number}: on the ledger, but not in the file"),
+                output::line,
+            );
+        }
+        let counted = self.new.len() + self.to_amend.len() + self.unchanged + self.conflicts.len();
+        let others = match self.rows.saturating_sub(counted) {
+            0 => String::new(),
+            count => format!(", {count} with only another status"),
+        };
+        output::line(format_args!(
+            "{file}: {} rows: {} new, {} to amend, {} unchanged, {} in conflict{others}",
+            self.rows,
+            self.new.len(),
+            self.to_amend.len(),
+            self.unchanged,
+            self.conflicts.len()
+        ));
+    }
+}
+
+/// Prints the columns and the addresses that are not read.
+pub fn print_unread(file: &str, list: &List) {
+    if !list.unread.is_empty() {
+        output::notice(format_args!("{file}: ignored columns: {}", list.unread.join(", ")));
+    }
+}
+
+/// Describes a group of rows by their number and their first line.
+fn rows_from(lines: &[u64]) -> String {
+    match lines {
+        [] => "no rows".into(),
+        [line] => format!("line {line}"),
+        [first, ..] => format!("{} rows, first on line {first}", lines.len()),
+    }
+}
+
+/// Prints bad rows.
+pub fn print_errors(file: &str, errors: &[RowError]) {
+    let text = |error: &RowError| {
+        let RowError { field, value, reason, hint, .. } = error;
+        let value = if value.is_empty() { String::new() } else { format!(" {value:?}") };
+        let field = if field.is_empty() { String::new() } else { format!("{field}{value} ") };
+        format!("{file}:{}: {field}{reason} ({hint})", error.place())
+    };
+    shown(errors, text, output::notice);
+}
+
+fn shown<T>(all: &[T], text: impl Fn(&T) -> String, print: impl Fn(fmt::Arguments<'_>)) {
+    for one in all.iter().take(MAX_SHOWN) {
+        print(format_args!("{}", text(one)));
+    }
+    if all.len() > MAX_SHOWN {
+        print(format_args!("... and {} more", all.len() - MAX_SHOWN));
+    }
+}
+
+/// Writes all bad rows to a file: JSON Lines if its name says so, else CSV.
+///
+/// # Errors
+/// If the file cannot be written.
+pub fn write_errors(file: &Path, errors: &[RowError]) -> anyhow::Result<()> {
+    let extension = file.extension().and_then(|extension| extension.to_str());
+    let is_json = matches!(extension, Some("json" | "jsonl" | "ndjson"));
+    let mut out = ErrorFile::create(file, is_json, errors.iter().any(|it| it.position.is_some()))?;
+    errors.iter().try_for_each(|it| out.add(it))?;
+    out.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_value_that_looks_like_a_formula_stays_text() {
+        let error = RowError { value: "=6*7".into(), ..RowError::of_row(2, "a;@b", "-1.5") };
+        let file = tempfile::NamedTempFile::new().unwrap();
+        write_errors(file.path(), &[error]).unwrap();
+        assert!(std::fs::read_to_string(file).unwrap().ends_with("\n2,,'=6*7,a;'@b,-1.5\n"));
+    }
+
+    #[test]
+    fn errors_are_written_as_csv_or_json_lines() {
+        let error = RowError {
+            field: "types".into(),
+            value: "AEO\"C".into(),
+            ..RowError::of_row(3, "is unknown", "did you mean, perhaps, AEOC?")
+        };
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("errors.csv");
+        write_errors(&file, std::slice::from_ref(&error)).unwrap();
+        let expected = "line,field,value,reason,hint\n\
+                        3,types,\"AEO\"\"C\",is unknown,\"did you mean, perhaps, AEOC?\"\n";
+        assert_eq!(std::fs::read_to_string(&file).unwrap(), expected);
+        let file = dir.path().join("errors.jsonl");
+        write_errors(&file, &[error]).unwrap();
+        let text = std::fs::read_to_string(&file).unwrap();
+        let value: serde_json::Value = serde_json::from_str(text.trim()).unwrap();
+        assert_eq!((value["line"].as_u64(), value["value"].as_str()), (Some(3), Some("AEO\"C")));
+    }
+}

@@ -1,0 +1,222 @@
+//! `aeo list`, and walking through its pages.
+
+use clap::Args;
+use precinto_client::{
+    Client,
+    types::{AsKnown, ListFilter, RegisterQuery, RegisterRow, StandingAuthorization},
+};
+use precinto_protocol::aeo::{AeoType, Standing, SupplyChainRole};
+
+use super::{
+    args::Times,
+    check::yes_or_no,
+    show::{print_as_known, standings},
+};
+use crate::{
+    members::{known_member, print_former},
+    named::{self, Named},
+    output::{
+        self, Table,
+        loading::OPERATORS,
+        received::{Receive, Received},
+    },
+};
+
+/// Authorizations of one page: the most that the interface gives.
+const PAGE: u32 = 100;
+
+/// Authorizations of one page of the register: the most that the API returns.
+const REGISTER_PAGE: usize = 1000;
+
+/// `aeo list`.
+#[derive(Debug, Args)]
+pub struct List {
+    /// Only authorizations granted by this member
+    #[arg(long)]
+    member: Option<String>,
+    /// Only authorizations with this status
+    #[arg(long, value_parser = named::status(Standing::ALL, Standing::name))]
+    standing: Option<String>,
+    /// Only authorizations of this type
+    #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]
+    aeo_type: Option<AeoType>,
+    /// Only authorizations for this role in the supply chain
+    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    role: Option<SupplyChainRole>,
+    /// Only authorizations of a kind that this mutual recognition arrangement recognizes
+    #[arg(long, value_name = "ID")]
+    mra: Option<String>,
+    /// Only authorizations whose last day (UTC) of validity is on or before this date, YYYY-MM-DD
+    #[arg(long, value_name = "DATE", conflicts_with = "ends_within_days")]
+    ends_by: Option<String>,
+    /// Only authorizations whose last day (UTC) of validity is today or within this number of days
+    #[arg(long, value_name = "DAYS")]
+    ends_within_days: Option<u32>,
+    #[command(flatten)]
+    times: Times,
+    /// Maximum number of authorizations to list
+    #[arg(long, default_value_t = 100, conflicts_with = "all")]
+    limit: usize,
+    /// List all matching authorizations, without a limit
+    #[arg(long)]
+    all: bool,
+    /// Sort by this column, and also show each authorization's eligibility and the total
+    #[arg(long, value_name = "COLUMN", conflicts_with_all = ["ends_by", "linearizable"])]
+    #[arg(value_parser = ["name", "number", "member", "standing", "since", "valid-until"])]
+    sort: Option<String>,
+    /// List the greatest value first
+    #[arg(long, requires = "sort")]
+    descending: bool,
+}
+
+impl List {
+    /// Lists them.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if let Some(member) = &self.member {
+            known_member(client, member).await?;
+        }
+        let limit = if self.all { usize::MAX } else { self.limit };
+        let filter = ListFilter {
+            member: self.member,
+            standing: self.standing,
+            aeo_type: self.aeo_type.map(|it| it.to_string()),
+            role: self.role.map(|it| it.to_string()),
+            mra: self.mra,
+            ends_by: self.ends_by,
+            ends_within_days: self.ends_within_days,
+            asked: self.times.into(),
+        };
+        if self.sort.is_some() {
+            let mut query = RegisterQuery::default();
+            (query.member, query.standing, query.mra) =
+                (filter.member, filter.standing, filter.mra);
+            (query.aeo_type, query.role) = (filter.aeo_type, filter.role);
+            (query.effective, query.known) = (filter.asked.effective, filter.asked.known);
+            (query.ends_within_days, query.sort, query.descending) =
+                (filter.ends_within_days, self.sort, self.descending);
+            return print_register(client, query, limit, json).await;
+        }
+        let (mut found, mut cursor) = (Received::list(), None::<String>);
+        let (mut more, mut as_of) = (true, None);
+        while more && found.len() < limit {
+            let size = PAGE.min(u32::try_from(limit - found.len()).unwrap_or(PAGE));
+            let page = client
+                .aeo_list_with_names(&filter, cursor.as_deref(), Some(size))
+                .received()
+                .await?;
+            let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
+            (more, cursor, as_of) = (page.next.is_some(), page.next, Some(page.as_of));
+        }
+        if json {
+            let list = serde_json::json!({
+                "authorizations": found, "complete": !more, "as_of": as_of,
+            });
+            output::json(&list);
+            return Ok(());
+        }
+        output::table(&standings(found.iter()));
+        print_former(client, found.iter().map(|it| &it.public.authorization.member).collect())
+            .await?;
+        let rest = if more { "; more are available: use --limit or --all" } else { "" };
+        output::line(format_args!("{} authorizations{rest}", found.len()));
+        if let Some(as_of) = &as_of {
+            print_as_known(as_of);
+        }
+        Ok(())
+    }
+}
+
+/// Prints up to `limit` rows of the register, with their total.
+pub(super) async fn print_register(
+    client: &Client,
+    mut query: RegisterQuery,
+    limit: usize,
+    json: bool,
+) -> anyhow::Result<()> {
+    let mut found = Received::list();
+    let last = loop {
+        query.limit =
+            Some(u32::try_from(limit.saturating_sub(found.len()).clamp(1, REGISTER_PAGE))?);
+        let request = || client.aeo_register(&query).received();
+        let page = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
+        let page = found.gather(page, "authorizations", |it| &mut it.authorizations);
+        if page.next.is_none() || found.len() >= limit {
+            break page;
+        }
+        query.cursor = page.next;
+    };
+    found.value.truncate(limit);
+    let (total, complete) = (last.total, found.len() >= last.total);
+    if last.indexing {
+        output::notice(format_args!(
+            "The node is still indexing names: names are missing, and do not affect the order"
+        ));
+    }
+    if json {
+        let list = serde_json::json!({ "authorizations": found, "total": total, "complete": complete, "as_of": last.as_of });
+        output::json(&list);
+        return Ok(());
+    }
+    let mut table = Table::new([
+        "NAME",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
+        "STATUS",
+        "SINCE (UTC)",
+        "VALID UNTIL",
+        "ELIGIBLE",
+        "REASON",
+    ]);
+    for RegisterRow { authorization: it, decision, .. } in found.iter().cloned() {
+        let (name, since) =
+            (output::plain(it.name.as_deref().unwrap_or("-")), output::time(it.since_ms));
+        let until = it.valid_until.unwrap_or_else(|| "-".into());
+        table.row([
+            name,
+            it.member,
+            it.number,
+            it.standing,
+            since,
+            until,
+            yes_or_no(decision.eligible),
+            decision.reason,
+        ]);
+    }
+    output::table(&table);
+    print_former(client, found.iter().map(|it| &it.authorization.member).collect()).await?;
+    let rest = if complete { "" } else { "; use --limit or --all for more" };
+    output::line(format_args!("{} of {total} authorizations{rest}", found.len()));
+    print_as_known(&last.as_of);
+    Ok(())
+}
+
+/// A list, page by page, all as of one moment.
+pub struct Pages<'a> {
+    client: &'a Client,
+    filter: ListFilter,
+    cursor: Option<String>,
+    ended: bool,
+}
+
+impl<'a> Pages<'a> {
+    /// The beginning of a list.
+    pub fn new(client: &'a Client, filter: ListFilter) -> Pages<'a> {
+        Pages { client, filter, cursor: None, ended: false }
+    }
+
+    /// Whether there may be another page.
+    pub fn more(&self) -> bool {
+        !self.ended
+    }
+
+    /// The next page, of at most so many.
+    pub async fn next(
+        &mut self,
+        limit: u32,
+    ) -> anyhow::Result<(Vec<StandingAuthorization>, AsKnown)> {
+        let page = self.client.aeo_list(&self.filter, self.cursor.as_deref(), Some(limit)).await?;
+        self.ended = page.next.is_none();
+        self.cursor = page.next;
+        Ok((page.authorizations, page.as_of))
+    }
+}

@@ -1,0 +1,140 @@
+//! Scheduled changes of authorizations: announcing and cancelling them.
+
+use clap::Args;
+use precinto_client::{
+    Client, ClientError, Consistency,
+    types::{AsKnown, Authorization, AuthorizationVersion, TransactionAnswer},
+};
+use precinto_protocol::aeo::schedule::Phase;
+use serde::Serialize;
+
+use super::report;
+use crate::{
+    WAIT,
+    output::{
+        self,
+        received::{Receive, Received},
+    },
+};
+
+/// `aeo cancel`.
+#[derive(Debug, Args)]
+pub struct Cancel {
+    /// Authorization number
+    number: String,
+    /// Version that scheduled the change, as `aeo show` prints it
+    #[arg(value_name = "VERSION")]
+    scheduled: u32,
+}
+
+impl Cancel {
+    /// Cancels the change.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let write = async {
+            Ok(client.aeo_cancel(&self.number, self.scheduled, Some(WAIT)).received().await?)
+        };
+        announced(client, &self.number, write, json).await.map(drop)
+    }
+}
+
+/// The version and the scheduled changes of one authorization.
+#[derive(Serialize)]
+pub struct Schedule {
+    member: String,
+    number: String,
+    version: u32,
+    scheduled: Vec<AuthorizationVersion>,
+}
+
+impl Schedule {
+    /// Reads the schedule as it was known at the recorded time of a response.
+    pub async fn read(
+        client: &Client,
+        of: &Authorization,
+        as_of: &AsKnown,
+    ) -> Result<Schedule, ClientError> {
+        Schedule::known(client, &of.member, &of.number, Some(&as_of.known_ms.to_string())).await
+    }
+
+    async fn known(
+        client: &Client,
+        member: &str,
+        number: &str,
+        known: Option<&str>,
+    ) -> Result<Schedule, ClientError> {
+        let answer = client.aeo_versions(member, number, known, Consistency::Local).await?;
+        let mut scheduled = answer.versions;
+        scheduled.retain(|it| it.phase == Phase::Scheduled.name());
+        scheduled.sort_by_key(|it| it.effective_ms);
+        Ok(Schedule {
+            member: member.into(),
+            number: number.into(),
+            version: answer.version,
+            scheduled,
+        })
+    }
+
+    /// Prints one line for each scheduled change.
+    pub fn print(&self) {
+        for change in &self.scheduled {
+            output::line(format_args!(
+                "Scheduled for {} of {}: {}",
+                self.number,
+                self.member,
+                dated(change)
+            ));
+        }
+    }
+}
+
+/// Describes a version: its action, and what an amendment changed.
+pub fn describe(version: &AuthorizationVersion) -> String {
+    if version.phase == Phase::Cancellation.name() {
+        return "cancel scheduled change".into();
+    }
+    let shown = |value: &str| if value.is_empty() { "none" } else { value }.to_owned();
+    let changes = version
+        .changes
+        .iter()
+        .map(|it| format!(" {} {} -> {}", it.term, shown(&it.from), shown(&it.to)));
+    format!("{}{}", version.action, changes.collect::<Vec<_>>().join(","))
+}
+
+fn dated(change: &AuthorizationVersion) -> String {
+    format!(
+        "{} from {} UTC (version {})",
+        describe(change),
+        output::time(change.effective_ms),
+        change.version
+    )
+}
+
+/// Runs a change of one of the member's authorizations, and reports its result with its effect on the schedule.
+pub async fn announced(
+    client: &Client,
+    number: &str,
+    write: impl Future<Output = anyhow::Result<Received<TransactionAnswer>>>,
+    json: bool,
+) -> anyhow::Result<Received<TransactionAnswer>> {
+    let member = client.status().await?.member;
+    // The write reports what is wrong with the number, and a failed read must not hide the write's result.
+    let before = Schedule::known(client, &member, number, None).await;
+    let done = write.await?;
+    report(&done, json)?;
+    if let (Ok(before), Ok(after)) = (before, Schedule::known(client, &member, number, None).await)
+    {
+        let stays = |old: &AuthorizationVersion| {
+            after
+                .scheduled
+                .iter()
+                .any(|it| it.effective_ms == old.effective_ms && describe(it) == describe(old))
+        };
+        for change in before.scheduled.iter().filter(|it| !stays(it)) {
+            output::notice(format_args!("No longer scheduled: {}", dated(change)));
+        }
+        if !json {
+            after.print();
+        }
+    }
+    Ok(done)
+}

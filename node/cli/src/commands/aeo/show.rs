@@ -1,0 +1,454 @@
+//! What is known of one operator.
+
+use clap::Args;
+use precinto_client::{
+    Client, ClientError, Consistency, ProofOf,
+    types::{
+        AsKnown, Asked, AuthorizationVersion, BenefitQuestion, Detailed, DetailedFound,
+        HistoryEntry, ListFilter, OperatorDetails,
+    },
+};
+use precinto_protocol::aeo::{AeoType, SupplyChainRole, schedule::Phase};
+
+use super::{
+    args::{
+        Operator, SchemeOrNumber, SchemeOrNumberParser, Times, consistency, normal_number,
+        wrong_arguments,
+    },
+    scheduled::{Schedule, describe},
+};
+use crate::{
+    commands::network::print_as_of,
+    exit::{Failure, Negative},
+    members::{all_members, known_member, print_former},
+    named::Named,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+        short,
+    },
+    proof::ProofArgs,
+};
+
+/// `aeo show`.
+#[derive(Debug, Args)]
+pub struct Show {
+    /// An identifier scheme followed by an identifier, or an authorization number alone
+    #[arg(value_name = "SCHEME|NUMBER", value_parser = SchemeOrNumberParser, required_unless_present = "number")]
+    first: Option<SchemeOrNumber>,
+    /// Identifier of the operator, after a scheme; spaces, hyphens, dots and slashes are ignored
+    identifier: Option<String>,
+    /// Show the authorization with this number
+    #[arg(long, conflicts_with = "first")]
+    number: Option<String>,
+    /// Member that issued the authorization number; default: any member
+    #[arg(long, conflicts_with = "identifier")]
+    member: Option<String>,
+    #[command(flatten)]
+    times: Times,
+    #[command(flatten)]
+    proof: ProofArgs,
+    /// Exit with code 5 unless an authorization is in force
+    #[arg(long)]
+    check: bool,
+}
+
+impl Show {
+    /// Shows the authorizations of an operator, or those with a number.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let number = self.number.map(|it| SchemeOrNumber::Number(normal_number(&it)));
+        let shown = Shown { client, asked: self.times.into(), proof: self.proof, json };
+        let in_force = match (self.first.or(number), self.identifier) {
+            (Some(SchemeOrNumber::Scheme(scheme)), Some(identifier)) => {
+                shown.operator(scheme.name(), &identifier).await?
+            }
+            (Some(SchemeOrNumber::Number(number)), None) => {
+                shown.number(self.member, &number).await?
+            }
+            _ => return Err(wrong_arguments("SCHEME IDENTIFIER, or NUMBER").into()),
+        };
+        if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
+    }
+}
+
+/// The two forms of `aeo show`. Each returns whether an authorization is in force.
+struct Shown<'a> {
+    client: &'a Client,
+    asked: Asked,
+    proof: ProofArgs,
+    json: bool,
+}
+
+impl Shown<'_> {
+    async fn operator(&self, scheme: &str, identifier: &str) -> anyhow::Result<bool> {
+        let answer =
+            self.client.aeo_find_with_names(scheme, identifier, &self.asked).received().await;
+        let is_miss = match &answer {
+            Ok(answer) => answer.operators.is_empty(),
+            Err(ClientError::Problem(problem)) => problem.code == "invalid-parameter",
+            Err(_) => false,
+        };
+        if is_miss && !self.json {
+            self.suggest_number(&normal_number(identifier)).await;
+        }
+        let answer = answer?;
+        let mut schedules = Vec::new();
+        for it in authorizations(&answer) {
+            schedules
+                .push(Schedule::read(self.client, &it.public.authorization, &answer.as_of).await?);
+        }
+        if self.json {
+            let mut answer = serde_json::json!(answer);
+            answer["schedules"] = serde_json::json!(schedules);
+            output::json(&answer);
+        } else {
+            print_found(&answer, &schedules);
+            print_former(
+                self.client,
+                authorizations(&answer).map(|it| &it.public.authorization.member).collect(),
+            )
+            .await?;
+        }
+        self.prove(ProofOf::Operator { scheme, identifier }, &answer.as_of).await?;
+        Ok(authorizations(&answer).any(|it| it.public.in_force))
+    }
+
+    async fn prove(&self, of: ProofOf<'_>, as_of: &AsKnown) -> anyhow::Result<()> {
+        self.proof
+            .write_at(
+                self.client,
+                of,
+                as_of.state.time_ms,
+                [&self.asked.effective, &self.asked.known].map(Option::as_deref),
+            )
+            .await
+    }
+
+    /// Prints a hint if the text that was specified as an identifier is an authorization number.
+    async fn suggest_number(&self, number: &str) {
+        // The hint is optional, so its errors must not replace the command's result.
+        let Ok(members) = all_members(self.client).await else { return };
+        for member in members {
+            if self.client.aeo_number(&member, number, Consistency::Local).await.is_ok() {
+                return output::notice(format_args!(
+                    "hint: {number} is an authorization number of {member}; run: precinto aeo show --number {number}"
+                ));
+            }
+        }
+    }
+
+    async fn number(&self, member: Option<String>, number: &str) -> anyhow::Result<bool> {
+        let members = match member {
+            Some(member) => {
+                known_member(self.client, &member).await?;
+                vec![member]
+            }
+            None => all_members(self.client).await?,
+        };
+        let (mut found, mut schedules, mut as_of) = (Received::list(), Vec::new(), None);
+        for member in &members {
+            match self.client.aeo_number_with_names(member, number, &self.asked).received().await {
+                Err(ClientError::Problem(it)) if it.code == "unknown-authorization" => {}
+                answer => {
+                    let answer = answer?;
+                    let authorization = &answer.authorization.public.authorization;
+                    schedules
+                        .push(Schedule::read(self.client, authorization, &answer.as_of).await?);
+                    found.push(answer.part("authorization", |it| it.authorization.clone()));
+                    as_of = Some(answer.as_of);
+                }
+            }
+        }
+        match &as_of {
+            _ if self.json => {
+                output::json(
+                    &serde_json::json!({ "authorizations": found, "schedules": schedules, "as_of": as_of }),
+                );
+            }
+            None => output::line(format_args!(
+                "No matching authorization has the number {number}. To search by name or \
+                 identifier, run: precinto aeo find TEXT"
+            )),
+            Some(as_of) => {
+                output::table(&standings(found.iter()));
+                schedules.iter().for_each(Schedule::print);
+                print_as_known(as_of);
+                print_former(
+                    self.client,
+                    found.iter().map(|it| &it.public.authorization.member).collect(),
+                )
+                .await?;
+            }
+        }
+        if let ([only], Some(as_of)) = (&found[..], &as_of) {
+            let member = &only.public.authorization.member;
+            self.prove(ProofOf::Authorization { member, number }, as_of).await?;
+        } else if self.proof.proof.is_some() {
+            let message = format!("a proof needs exactly one authorization, not {}", found.len());
+            let hint = "check the number, and specify the issuer with --member";
+            return Err(Failure::usage("invalid-argument", message, hint).into());
+        }
+        Ok(found.iter().any(|it| it.public.in_force))
+    }
+}
+
+fn authorizations(answer: &DetailedFound) -> impl Iterator<Item = &Detailed> {
+    answer.operators.iter().flat_map(|it| &it.authorizations)
+}
+
+/// Returns the cell of the column NAME.
+pub fn name(details: Option<&OperatorDetails>) -> String {
+    details.map_or("-", |it| &it.name).to_owned()
+}
+
+fn print_found(answer: &DetailedFound, schedules: &[Schedule]) {
+    if authorizations(answer).next().is_none() {
+        let (scheme, identifier) = (&answer.scheme, &answer.identifier);
+        output::line(format_args!("{scheme} {identifier} has no authorization from any member"));
+        output::line(format_args!(
+            "Other schemes and authorization numbers were not searched; to search them, run: precinto aeo find TEXT"
+        ));
+    } else {
+        output::table(&standings(authorizations(answer)));
+        schedules.iter().for_each(Schedule::print);
+    }
+    for operator in &answer.operators {
+        for via in &operator.via {
+            let (member, mode, tag) = (&via.member, &via.mode, short(&operator.operator));
+            output::line(format_args!(
+                "Operator {tag} was found through an alias declared by {member} ({mode})"
+            ));
+        }
+    }
+    print_as_known(&answer.as_of);
+}
+
+/// Authorizations as a table.
+pub fn standings<'a>(all: impl Iterator<Item = &'a Detailed>) -> Table {
+    let headings = [
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
+        "NAME",
+        "OPERATOR",
+        "TYPES",
+        "ROLES",
+        "STATUS",
+        "SINCE (UTC)",
+        "FROM (UTC)",
+        "UNTIL (UTC)",
+    ];
+    let mut table = Table::new(headings);
+    for Detailed { public: standing, details } in all {
+        let authorization = &standing.authorization;
+        let terms = &authorization.terms;
+        let operator = terms.identifier.as_ref().map_or_else(
+            || short(&authorization.operator).to_owned(),
+            |identifier| format!("{} {}", identifier.scheme, identifier.value),
+        );
+        table.row([
+            authorization.member.clone(),
+            authorization.number.clone(),
+            name(details.as_ref()),
+            operator,
+            terms.types.join("+"),
+            terms.roles.join("+"),
+            standing.standing.clone(),
+            output::time(standing.since_ms),
+            authorization.valid_from.clone(),
+            terms.valid_until.clone().unwrap_or_else(|| "-".to_owned()),
+        ]);
+    }
+    table
+}
+
+/// For which times an answer is true.
+pub fn print_as_known(as_of: &AsKnown) {
+    let now_ms = as_of.state.time_ms;
+    if as_of.effective_ms != now_ms || as_of.known_ms != now_ms {
+        let (effective, known) = (output::time(as_of.effective_ms), output::time(as_of.known_ms));
+        output::line(format_args!(
+            "Status at {effective} UTC, according to data recorded by {known} UTC"
+        ));
+    }
+    print_as_of(&as_of.state);
+}
+
+/// `aeo history`.
+#[derive(Debug, Args)]
+pub struct History {
+    #[command(flatten)]
+    operator: Operator,
+    /// Only changes that this member recorded
+    #[arg(long)]
+    member: Option<String>,
+    /// Only the authorization with this number
+    #[arg(long)]
+    number: Option<String>,
+    /// Only changes recorded up to this time: a date (end of that day in UTC) or a time
+    #[arg(long, value_name = "TIME")]
+    known: Option<String>,
+}
+
+impl History {
+    /// Shows all that was recorded about the operator.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if self.member.is_some() {
+            // The node refuses an unknown member, and accepts a former one.
+            let filter = ListFilter { member: self.member.clone(), ..ListFilter::default() };
+            client.aeo_list(&filter, None, Some(1)).await?;
+        }
+        let Operator { scheme, identifier } = &self.operator;
+        let found = client.aeo_find(scheme.name(), identifier, Consistency::Local).await?;
+        let (mut entries, mut versions) = (Received::list(), Vec::new());
+        let only = self.number.as_deref().map(normal_number);
+        for standing in found.authorizations() {
+            let (member, number) = (&standing.authorization.member, &standing.authorization.number);
+            let wanted = |wanted: &Option<String>, has| wanted.as_ref().is_none_or(|it| it == has);
+            if wanted(&self.member, member) && wanted(&only, number) {
+                self.add_entries(client, member, number, &mut entries).await?;
+                let read =
+                    client.aeo_versions(member, number, self.known.as_deref(), Consistency::Local);
+                versions.extend(read.await?.versions);
+                versions.truncate(entries.len());
+            }
+        }
+        if json {
+            output::json(
+                &serde_json::json!({ "entries": entries, "versions": versions, "as_of": found.as_of.state }),
+            );
+        } else if entries.is_empty() {
+            let now = Asked::default();
+            print_found(&client.aeo_find_with_names(scheme.name(), identifier, &now).await?, &[]);
+        } else {
+            print_history(&entries, &versions);
+            print_former(client, entries.iter().map(|it| &it.member).collect()).await?;
+            print_as_of(&found.as_of.state);
+        }
+        Ok(())
+    }
+
+    async fn add_entries(
+        &self,
+        client: &Client,
+        member: &str,
+        number: &str,
+        entries: &mut Received<Vec<HistoryEntry>>,
+    ) -> anyhow::Result<()> {
+        let mut from = 0;
+        loop {
+            let page =
+                client.aeo_history(member, number, from, self.known.as_deref()).received().await?;
+            if page.entries.is_empty() {
+                return Ok(());
+            }
+            from = entries.gather(page, "entries", |it| &mut it.entries).next;
+        }
+    }
+}
+
+fn print_history(entries: &[HistoryEntry], versions: &[AuthorizationVersion]) {
+    let mut table = Table::new([
+        "RECORDED (UTC)",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
+        "VERSION",
+        "ACTION",
+        "REASON",
+        "REFERENCE",
+        "EFFECTIVE (UTC)",
+        "APPROVERS",
+        "HEIGHT",
+        "TRANSACTION",
+    ]);
+    for (entry, version) in entries.iter().zip(versions) {
+        let transition = &entry.transition;
+        table.row([
+            output::time(entry.recorded_ms),
+            entry.member.clone(),
+            transition.authorization.number.clone(),
+            version.version.to_string(),
+            match version.phase.parse() {
+                Ok(Phase::Applied | Phase::Cancellation) => describe(version),
+                _ => format!("{} ({})", describe(version), version.phase),
+            },
+            transition.class.clone().unwrap_or_default(),
+            transition.reference.clone(),
+            output::time(transition.effective_ms),
+            if transition.proposed_by.is_some() { "2" } else { "1" }.to_owned(),
+            entry.recorded_height.to_string(),
+            entry.transaction.to_string(),
+        ]);
+    }
+    output::table(&table);
+}
+
+/// `aeo benefit`.
+#[derive(Debug, Args)]
+pub struct Benefit {
+    /// Id of the mutual recognition arrangement
+    mra: String,
+    /// Member that authorized the operator
+    partner: String,
+    #[command(flatten)]
+    operator: Operator,
+    /// Role of the operator in this consignment
+    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    role: SupplyChainRole,
+    /// Authorization type that the benefit requires
+    #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]
+    aeo_type: AeoType,
+    /// Member that would grant the benefit; default: the target node's member
+    #[arg(long)]
+    member: Option<String>,
+    /// Check eligibility at this effective time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z;
+    /// default: now
+    #[arg(long, visible_alias = "effective", value_name = "TIME")]
+    date: Option<String>,
+    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
+    #[arg(long, value_name = "TIME")]
+    known: Option<String>,
+    /// Check with a quorum first, so that the result includes everything committed before the query
+    #[arg(long)]
+    linearizable: bool,
+    #[command(flatten)]
+    proof: ProofArgs,
+    /// Exit with code 5 if the operator is not eligible
+    #[arg(long)]
+    check: bool,
+}
+
+impl Benefit {
+    /// Asks whether it is due.
+    pub async fn run(self, client: &Client, channel: &str, json: bool) -> anyhow::Result<()> {
+        for member in [Some(&self.partner), self.member.as_ref()].into_iter().flatten() {
+            known_member(client, member).await?;
+        }
+        let question = BenefitQuestion {
+            mra: self.mra,
+            partner: self.partner,
+            member: self.member,
+            scheme: self.operator.scheme.to_string(),
+            identifier: self.operator.identifier,
+            role: self.role.to_string(),
+            aeo_type: self.aeo_type.to_string(),
+            date: self.date,
+            known: self.known,
+            consistency: consistency(self.linearizable),
+        };
+        let answer = client.aeo_benefit(&question).received().await?;
+        if json {
+            output::json(&answer);
+        } else {
+            output::line(format_args!("{} [{}]", answer.explanation, answer.reason));
+            if let Some(since_ms) = answer.since_ms {
+                output::line(format_args!("Since {} UTC", output::time(since_ms)));
+            }
+            if let Some(it) = &answer.authorization {
+                Schedule::read(client, &it.authorization, &answer.as_of).await?.print();
+            }
+            print_as_known(&answer.as_of);
+        }
+        self.proof.write_benefit(client, channel, question, &answer).await?;
+        if self.check && !answer.due { Err(Negative.into()) } else { Ok(()) }
+    }
+}

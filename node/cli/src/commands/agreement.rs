@@ -1,0 +1,371 @@
+//! `precinto agreement`: which members give which records to whom.
+
+use clap::{Args, Subcommand};
+use precinto_client::{
+    Client,
+    types::{Agreement, Grant, NewAgreement, Party, Share, SharingTerms, TransactionAnswer},
+};
+use precinto_protocol::{
+    aeo::{AeoType, SupplyChainRole},
+    agreements::{Onward, Purpose},
+    commitment::RecordType,
+    records::Category,
+};
+use precinto_records::{FILED, Schema};
+
+use super::{aeo::args::names, tx};
+use crate::{
+    WAIT,
+    exit::Failure,
+    members::{known_member, present_member},
+    named::Named,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+    target::Target,
+};
+
+/// What to do about agreements. Changes need the role `supervisor`.
+#[derive(Debug, Subcommand)]
+pub enum AgreementCommand {
+    /// Propose an agreement; proposing also signs it for your member
+    Propose(Box<Propose>),
+    /// Sign an agreement; the parties that have signed start to share records
+    Sign {
+        /// Id of the agreement
+        id: String,
+    },
+    /// Suspend an agreement for your member, which immediately stops sending and receiving records under that agreement
+    Suspend {
+        /// Id of the agreement
+        id: String,
+    },
+    /// Resume an agreement that your member suspended
+    Resume {
+        /// Id of the agreement
+        id: String,
+    },
+    /// Leave an agreement permanently
+    Leave {
+        /// Id of the agreement
+        id: String,
+    },
+    /// Show an agreement
+    Show {
+        /// Id of the agreement
+        id: String,
+    },
+    /// List all agreements
+    List,
+    /// Show which of an owner's records a member may receive now, or why the member may not receive them
+    Check {
+        /// Member that owns the records
+        owner: String,
+        /// Member that would receive the records; default: your own member
+        receiver: Option<String>,
+    },
+}
+
+/// Terms of an agreement. They never change; a new agreement can replace an old one.
+#[derive(Debug, Args)]
+pub struct Propose {
+    /// Id for the new agreement: lower-case letters, digits and hyphens
+    id: String,
+    /// Member id of a party; repeat for each of the two or more parties, including your own member
+    #[arg(long = "party", required = true, value_name = "MEMBER")]
+    parties: Vec<String>,
+    /// Record type that each party shares with the others; may be repeated
+    #[arg(long = "share", required = true, value_name = "TYPE", value_parser = Named(&FILED, RecordType::name))]
+    shared: Vec<RecordType>,
+    /// Field to withhold, including all nested fields, as a JSON pointer such as /author or /lines/*/value; may be
+    /// repeated
+    #[arg(long, value_name = "POINTER")]
+    withhold: Vec<String>,
+    /// Share only control results for goods in this HS chapter; may be repeated
+    #[arg(long = "chapter", value_name = "NUMBER")]
+    chapters: Vec<u8>,
+    /// Share only results and images with an irregularity of this category; may be repeated
+    #[arg(long = "category", value_parser = Named(Category::ALL, Category::name))]
+    categories: Vec<Category>,
+    /// Share only the details of operators with an authorization of one of these types, separated by +
+    #[arg(long, value_delimiter = '+', value_parser = Named(AeoType::ALL, AeoType::name))]
+    types: Vec<AeoType>,
+    /// Share only the details of operators with an authorization for one of these roles, separated by +
+    #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    roles: Vec<SupplyChainRole>,
+    /// Purpose for which the records may be used; may be repeated
+    #[arg(long = "purpose", required = true, value_parser = Named(Purpose::ALL, Purpose::name))]
+    purposes: Vec<Purpose>,
+    /// First day (UTC) in force, YYYY-MM-DD
+    #[arg(long, value_name = "DATE")]
+    from: String,
+    /// Last day (UTC) in force, YYYY-MM-DD; default: no end date
+    #[arg(long, value_name = "DATE")]
+    until: Option<String>,
+    /// Retention period in days, counted from when a record was recorded; the receiver then erases the record
+    #[arg(long, value_name = "DAYS")]
+    keep: Option<u32>,
+    /// SHA-256 of the legal text: 64 hexadecimal characters
+    #[arg(long, value_name = "HASH")]
+    text: Option<String>,
+    /// Id of the agreement that the new agreement replaces
+    #[arg(long, value_name = "ID")]
+    replaces: Option<String>,
+    /// Rule for onward transfer of records by a receiver; default: no onward transfer
+    #[arg(long, value_name = "RULE", value_parser = Named(Onward::ALL, Onward::name))]
+    onward: Option<Onward>,
+    /// Require four-eyes approval from each party: one supervisor initials the agreement, and another signs it within
+    /// seven days
+    #[arg(long)]
+    two_persons: bool,
+}
+
+/// Does what was asked.
+pub async fn run(command: AgreementCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let (id, change) = match command {
+        AgreementCommand::Propose(propose) => return propose.run(&client, json).await,
+        AgreementCommand::Sign { id } => (id, "sign"),
+        AgreementCommand::Suspend { id } => (id, "suspend"),
+        AgreementCommand::Resume { id } => (id, "resume"),
+        AgreementCommand::Leave { id } => (id, "leave"),
+        AgreementCommand::Show { id } => return show(&client, &id, json).await,
+        AgreementCommand::List => return list(&client, json).await,
+        AgreementCommand::Check { owner, receiver } => {
+            known_member(&client, &owner).await?;
+            return check(&client, &owner, receiver.as_deref(), json).await;
+        }
+    };
+    let done = client.change_agreement(&id, change, Some(WAIT)).received().await?;
+    conclude(&client, &id, &done, json).await
+}
+
+impl Propose {
+    async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        self.check_limits()?;
+        for party in &self.parties {
+            present_member(client, party).await?;
+        }
+        let id = self.id.clone();
+        let done = client.propose_agreement(&self.agreement(), Some(WAIT)).received().await?;
+        conclude(client, &id, &done, json).await
+    }
+
+    /// Refuses a limit that none of the shared types has: all of their records would be given, against what was meant.
+    fn check_limits(&self) -> Result<(), Failure> {
+        use RecordType::{Aeo, ControlResult, ReferenceData};
+        let limits: [(_, _, &[RecordType]); 4] = [
+            ("--chapter", self.chapters.len(), &[ControlResult]),
+            ("--category", self.categories.len(), &[ControlResult, ReferenceData]),
+            ("--types", self.types.len(), &[Aeo]),
+            ("--roles", self.roles.len(), &[Aeo]),
+        ];
+        for (option, values, limited) in limits {
+            if values > 0 && !limited.iter().any(|it| self.shared.contains(it)) {
+                let hint =
+                    format!("this option applies only to --share {}", names(limited).join(" or "));
+                return Err(Failure::usage(
+                    "idle-limit",
+                    format!("{option} does not apply to any of the shared record types"),
+                    hint,
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    fn agreement(self) -> NewAgreement {
+        // What a type of record does not have cannot limit it.
+        let of = |has: bool, limit: Vec<String>| if has { limit } else { Vec::new() };
+        let is_aeo = |it: &RecordType| *it == RecordType::Aeo;
+        let share = |record_type: &RecordType| Share {
+            record_type: record_type.to_string(),
+            withheld: withheld(&self.withhold, &self.shared, *record_type),
+            chapters: match record_type {
+                RecordType::ControlResult => self.chapters.clone(),
+                _ => Vec::new(),
+            },
+            categories: match record_type {
+                RecordType::ControlResult | RecordType::ReferenceData => names(&self.categories),
+                _ => Vec::new(),
+            },
+            aeo_types: of(is_aeo(record_type), names(&self.types)),
+            aeo_roles: of(is_aeo(record_type), names(&self.roles)),
+        };
+        let shares = self.shared.iter().map(share).collect();
+        NewAgreement {
+            id: self.id,
+            parties: self.parties,
+            terms: SharingTerms {
+                shares,
+                purposes: names(&self.purposes),
+                valid_from: self.from,
+                valid_until: self.until,
+                text: self.text,
+                keep_days: self.keep,
+                replaces: self.replaces,
+                onward: self.onward.map(|it| it.to_string()),
+                two_persons: self.two_persons,
+            },
+        }
+    }
+}
+
+/// Which of `fields` are withheld of a type: those that it has, and those that no shared type has, which the node
+/// refuses.
+fn withheld(fields: &[String], shared: &[RecordType], of: RecordType) -> Vec<String> {
+    let has = |record_type: RecordType, field: &str| Schema::newest(record_type).has(field);
+    let known = |field: &str| shared.iter().any(|it| has(*it, field));
+    fields.iter().filter(|it| has(of, it) || !known(it)).cloned().collect()
+}
+
+/// Shows the agreement as it is now.
+async fn conclude(
+    client: &Client,
+    id: &str,
+    done: &Received<TransactionAnswer>,
+    json: bool,
+) -> anyhow::Result<()> {
+    if json {
+        return tx::report(done, json);
+    }
+    tx::check_final(done)?;
+    show(client, id, false).await
+}
+
+async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
+    let agreement = client.agreement(id).received().await?;
+    if json {
+        output::json(&agreement);
+        return Ok(());
+    }
+    let Agreement { id, terms, parties } = agreement.value;
+    let mut table = Table::new(["AGREEMENT", &id]);
+    let mut row = |name: &str, value: String| table.row([name.to_owned(), value]);
+    for share in &terms.shares {
+        row("shared", in_words(share));
+    }
+    row("purposes", terms.purposes.join(", "));
+    row("onward transfer", terms.onward.unwrap_or_else(|| "not allowed".into()));
+    row("from", terms.valid_from);
+    row("until", terms.valid_until.unwrap_or_else(|| "-".into()));
+    if let Some(days) = terms.keep_days {
+        row("retention", format!("{days} days"));
+    }
+    if let Some(text) = terms.text {
+        row("legal text", text);
+    }
+    if let Some(replaced) = terms.replaces {
+        row("replaces", replaced);
+    }
+    if terms.two_persons {
+        row("approval", "four-eyes approval by each party".into());
+    }
+    for party in &parties {
+        row(&format!("party {}", party.member), stands(party));
+    }
+    output::table(&table);
+    Ok(())
+}
+
+/// How a party stands to an agreement.
+fn stands(party: &Party) -> String {
+    match party {
+        Party { left_ms: Some(at), .. } => format!("left {} UTC", output::time(*at)),
+        Party { suspended_ms: Some(at), .. } => {
+            format!("suspended since {} UTC", output::time(*at))
+        }
+        Party { signed_ms: Some(at), .. } => format!("signed {} UTC", output::time(*at)),
+        Party { initialled_ms: Some(at), .. } => {
+            format!(
+                "initialled {} UTC; another supervisor must sign within seven days",
+                output::time(*at)
+            )
+        }
+        _ => "has not signed".into(),
+    }
+}
+
+/// What is shared of one type of record.
+fn in_words(share: &Share) -> String {
+    let mut words = share.record_type.clone();
+    if !share.chapters.is_empty() {
+        let chapters: Vec<String> = share.chapters.iter().map(|it| format!("{it:02}")).collect();
+        words += &format!(", in HS chapter {}", chapters.join(" or "));
+    }
+    if !share.categories.is_empty() {
+        words += &format!(", with category {}", share.categories.join(" or "));
+    }
+    if !share.aeo_types.is_empty() {
+        words += &format!(", with authorization type {}", share.aeo_types.join(" or "));
+    }
+    if !share.aeo_roles.is_empty() {
+        words += &format!(", with role {}", share.aeo_roles.join(" or "));
+    }
+    if !share.withheld.is_empty() {
+        words += &format!(", without {}", share.withheld.join(" "));
+    }
+    words
+}
+
+async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
+    let answer = client.agreements().received().await?;
+    if json {
+        output::json(&answer);
+        return Ok(());
+    }
+    let mut table = Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES"]);
+    for Agreement { id, terms, parties } in answer.value.agreements {
+        let party = |it: &Party| match it {
+            Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),
+            Party { suspended_ms: Some(_), .. } => format!("{} (suspended)", it.member),
+            Party { signed_ms: None, .. } => format!("{} (not signed)", it.member),
+            _ => it.member.clone(),
+        };
+        let types: Vec<&str> = terms.shares.iter().map(|it| it.record_type.as_str()).collect();
+        table.row([
+            id,
+            types.join("+"),
+            terms.valid_from,
+            terms.valid_until.unwrap_or_else(|| "-".into()),
+            parties.iter().map(party).collect::<Vec<_>>().join(", "),
+        ]);
+    }
+    output::table(&table);
+    Ok(())
+}
+
+async fn check(
+    client: &Client,
+    owner: &str,
+    receiver: Option<&str>,
+    json: bool,
+) -> anyhow::Result<()> {
+    let answer = client.grants(owner, receiver).received().await?;
+    if json {
+        output::json(&answer);
+        return Ok(());
+    }
+    let mut table = Table::new(["RECORDS", "SHARED", "AGREEMENT"]);
+    for Grant { record_type, reason, agreement, share } in answer.value.grants {
+        let records = share.as_ref().map_or(record_type, in_words);
+        let given = if reason == "granted" { "yes".into() } else { format!("no: {reason}") };
+        table.row([records, given, agreement.unwrap_or_else(|| "-".into())]);
+    }
+    output::table(&table);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_field_is_withheld_of_the_types_that_have_it() {
+        let types = [RecordType::ControlResult, RecordType::ReferenceData];
+        let fields = ["/result", "/nonsense"].map(str::to_owned);
+        assert_eq!(withheld(&fields, &types, types[0]), fields);
+        assert_eq!(withheld(&fields, &types, types[1]), fields[1..]);
+    }
+}

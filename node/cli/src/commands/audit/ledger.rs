@@ -1,0 +1,186 @@
+//! Executing a whole ledger again.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use anyhow::Context;
+use clap::Args;
+use precinto_admin::audit::{
+    Auditor, Recovered, RunningNode, Source, StoppedNode, Summary, Unusable, Verdict,
+};
+use precinto_protocol::{hash::Hash, keys::SigningKey};
+use precinto_server::{
+    genesis::read_genesis,
+    keyfile,
+    node_config::{NODE_FILE, NodeConfig},
+};
+use precinto_storage::StorageError;
+use tokio::{runtime::Handle, task::spawn_blocking};
+
+use crate::{
+    exit::{Failure, Found},
+    output::{self, Table, progress::Progress},
+    target::{Target, TargetArgs},
+};
+
+/// File with the signed summary in the audit's directory.
+const SUMMARY_FILE: &str = "summary.note";
+
+/// Which ledger, and where to.
+#[derive(Debug, Args)]
+pub struct LedgerArgs {
+    /// Source of the ledger: the address of a node (https://host:port; first log in there as an auditor, or specify
+    /// --token-file), or the directory of a stopped node
+    #[arg(long, value_name = "URL|DIR", required_unless_present = "check")]
+    from: Option<String>,
+    /// The network's genesis.cbor, from a source that you trust; the audit verifies everything else against this file
+    #[arg(long, value_name = "FILE", required_unless_present = "check")]
+    genesis: Option<PathBuf>,
+    /// Working directory of the audit; use the same directory to resume an interrupted audit or to continue with new
+    /// blocks
+    #[arg(long, value_name = "DIR", required_unless_present = "check")]
+    to: Option<PathBuf>,
+    /// Auditor's key file for signing the summary; the signed summary is written to summary.note in the audit's
+    /// directory
+    #[arg(long, value_name = "FILE")]
+    key: Option<PathBuf>,
+    /// Verify the signature of an audit summary and show the summary, without running an audit
+    #[arg(long, value_name = "SUMMARY", conflicts_with_all = ["from", "genesis", "to", "key"])]
+    check: Option<PathBuf>,
+}
+
+/// Audits a ledger, or checks a summary. Ends with 0 if nothing differs, 1 if something does, 3 if no
+/// majority of the members has signed the newest blocks yet.
+pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    if let Some(file) = &args.check {
+        let summary = Summary::read(file)?;
+        print(&summary, json);
+        return Ok(());
+    }
+    let missing = "clap asks for it unless a summary is to be checked";
+    let (from, to) = (args.from.expect(missing), args.to.expect(missing));
+    let genesis = read_genesis(&args.genesis.expect(missing))?;
+    // Before the work of hours.
+    let key = args.key.as_deref().map(keyfile::read_signing_key).transpose()?;
+    let source = source(&from, target, genesis.hash())?;
+    let directory = to.clone();
+    let audit = move || {
+        let mut progress = Progress::new("Auditing blocks", None, !json);
+        let mut begin = None;
+        Auditor::open(&directory, &genesis, source)?.run(&mut |height, newest| {
+            let begin = *begin.get_or_insert(height - 1);
+            progress.expect((newest - begin) as usize);
+            progress.add(1);
+        })
+    };
+    let summary = spawn_blocking(audit).await?.map_err(explained)?;
+    if let Some(key) = key {
+        sign(&summary, &key, &to.join(SUMMARY_FILE))?;
+    }
+    print(&summary, json);
+    match summary.verdict {
+        Verdict::Clean => Ok(()),
+        Verdict::Differs => Err(Found.into()),
+        Verdict::Unconfirmed => {
+            let message = format!(
+                "the blocks from height {} onward are not signed by a majority of the members, according to {from}",
+                summary.confirmed + 1
+            );
+            let hint = "repeat the audit with the same directory, either later or from another member's node";
+            Err(Failure::retry("unconfirmed", message, hint).into())
+        }
+    }
+}
+
+/// The node at this address, or the stopped one in this directory.
+fn source(from: &str, target: &TargetArgs, genesis: Hash) -> anyhow::Result<Arc<dyn Source>> {
+    if !from.contains("://") {
+        let config = NodeConfig::read(&Path::new(from).join(NODE_FILE))?;
+        return Ok(Arc::new(StoppedNode::open(config, &genesis).map_err(explained)?));
+    }
+    let client = Target::elsewhere(from, target)?.client()?;
+    Ok(Arc::new(RunningNode { url: from.to_owned(), client, runtime: Handle::current() }))
+}
+
+/// Says what can be done about an audit that came to no end.
+pub(crate) fn explained(error: anyhow::Error) -> anyhow::Error {
+    let message = format!("{error:#}");
+    if let Some(unusable) = error.downcast_ref() {
+        return match unusable {
+            Unusable::OtherNetwork { .. } => Failure::usage(
+                "other-network",
+                message,
+                "specify that network's genesis with --genesis",
+            )
+            .into(),
+            Unusable::BlocksElsewhere { .. } => {
+                let hint = "this node started from a snapshot: let it run until it has fetched the history, or audit another node";
+                Failure::failed("history-not-held", message, hint).into()
+            }
+        };
+    }
+    match error.downcast_ref() {
+        Some(StorageError::InUse { .. }) => {
+            let hint = "to audit a running node, specify its address; concurrent audits need separate directories";
+            Failure::usage("in-use", message, hint).into()
+        }
+        Some(StorageError::Foreign { .. }) => {
+            Failure::usage("other-network", message, "use a separate directory for each network")
+                .into()
+        }
+        _ => error,
+    }
+}
+
+fn sign(summary: &Summary, key: &SigningKey, file: &Path) -> anyhow::Result<()> {
+    fs::write(file, summary.sign(key)).with_context(|| format!("cannot write {}", file.display()))
+}
+
+fn print(summary: &Summary, json: bool) {
+    if json {
+        return output::json(summary);
+    }
+    let mut table = Table::new(["NODE", "MEMBER", "SIGNATURES MATCH UP TO"]);
+    for signer in &summary.signers {
+        let height = signer.height.map(|height| format!("block {height}"));
+        let height = height.unwrap_or_else(|| "-".into());
+        table.row([signer.node.to_string(), signer.member.clone(), height]);
+    }
+    output::table(&table);
+    if !summary.findings.is_empty() {
+        let mut table = Table::new(["BLOCK", "FINDING", "SOURCE", "DETAIL"]);
+        for finding in summary.findings.iter().cloned() {
+            table.row([finding.height.to_string(), finding.code, finding.source, finding.detail]);
+        }
+        output::line(format_args!(""));
+        output::table(&table);
+    }
+    let Summary { network, channel, source, height, transactions, confirmed, majority, .. } =
+        summary;
+    let time = output::time(summary.time_ms);
+    output::line(format_args!(
+        "\nNetwork {network}, genesis {channel}, from {source}\nRe-executed {transactions} transactions in {height} \
+         blocks, up to {time}\nAt least {majority} members signed the same history up to \
+         block {confirmed}"
+    ));
+    for Recovered { epoch, height } in &summary.recoveries {
+        output::line(format_args!("A recovery started epoch {epoch} at block {height}"));
+    }
+    let verdict = match summary.verdict {
+        Verdict::Clean => "No differences found",
+        Verdict::Unconfirmed => "No differences found, but the newest blocks are not confirmed",
+        Verdict::Differs => {
+            "Differences found: the evidence is in findings/ in the audit's directory"
+        }
+    };
+    output::line(format_args!("{verdict}"));
+    if let Some(key) = summary.auditor_key() {
+        let key = key.key_id();
+        output::line(format_args!(
+            "Signed by key {key} (run `precinto identity list` to find its owner)"
+        ));
+    }
+}

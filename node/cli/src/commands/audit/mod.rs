@@ -1,0 +1,31 @@
+//! `precinto audit`: whether a whole ledger is what its members signed; and who read what at a node.
+
+pub mod ledger;
+pub mod trail;
+
+use clap::Args;
+
+use crate::target::{Target, TargetArgs};
+
+/// What to audit.
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
+#[command(override_usage = "\
+    precinto audit [OPTIONS] --from <URL|DIR> --genesis <FILE> --to <DIR>
+       precinto audit --check <SUMMARY>
+       precinto audit <COMMAND>")]
+pub struct AuditArgs {
+    #[command(flatten)]
+    ledger: ledger::LedgerArgs,
+    #[command(subcommand)]
+    trail: Option<trail::TrailCommand>,
+}
+
+/// Does what was asked.
+pub async fn run(args: AuditArgs, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    match args.trail {
+        None => ledger::run(args.ledger, target, json).await,
+        Some(trail::TrailCommand::Verify { files }) => trail::verify(&files, json),
+        Some(command) => trail::run(command, &Target::from_args(target)?, json).await,
+    }
+}

@@ -1,0 +1,109 @@
+//! The audit trail: who read what at a node.
+
+use std::{fs::File, io::BufReader, path::PathBuf};
+
+use anyhow::{Context, bail};
+use clap::{Args, Subcommand};
+use precinto_api::audit::{self, Head};
+use precinto_client::{AuditKind, types::AuditFilter};
+
+use crate::{
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+    target::Target,
+};
+
+/// Lines asked for at once: the most that the interface gives.
+const PAGE: u32 = 100;
+
+/// What to do with the audit trail.
+#[derive(Debug, Subcommand)]
+pub enum TrailCommand {
+    /// List the reads of records in the node's audit trail
+    Reads(Filter),
+    /// List the logins and account changes in the node's audit trail
+    Accounts(Filter),
+    /// Verify that audit trail files are unchanged; needs no node
+    Verify {
+        /// Files of one audit trail (audit/trail-*.jsonl), oldest first
+        #[arg(required = true)]
+        files: Vec<PathBuf>,
+    },
+}
+
+/// Which lines.
+#[derive(Debug, Args)]
+pub struct Filter {
+    /// Only entries of this account
+    #[arg(long)]
+    of: Option<String>,
+    /// Only entries at or after this time (Unix time in milliseconds)
+    #[arg(long)]
+    from_ms: Option<u64>,
+    /// Only entries before this time (Unix time in milliseconds)
+    #[arg(long)]
+    to_ms: Option<u64>,
+}
+
+/// Shows a part of the trail.
+pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let (kind, filter) = match command {
+        TrailCommand::Reads(filter) => (AuditKind::Reads, filter),
+        TrailCommand::Accounts(filter) => (AuditKind::Accounts, filter),
+        TrailCommand::Verify { files } => return verify(&files, json),
+    };
+    let client = target.client()?;
+    let Filter { of, from_ms, to_ms } = filter;
+    let mut filter = AuditFilter { account: of, from_ms, to_ms, after: None, limit: Some(PAGE) };
+    let mut entries = Received::list();
+    let head = loop {
+        let page = client.audit(kind, &filter).received().await?;
+        let page = entries.gather(page, "entries", |it| &mut it.entries);
+        match page.next {
+            Some(next) => filter.after = Some(next),
+            None => break (page.head_seq, page.head_hash),
+        }
+    };
+    if json {
+        output::json(&entries);
+        return Ok(());
+    }
+    let mut table = Table::new(["TIME (UTC)", "ACCOUNT", "ROUTE", "REQUEST", "HEIGHT", "RESULTS"]);
+    for entry in entries.value {
+        table.row([
+            output::time(entry.time_ms),
+            entry.account,
+            entry.route,
+            entry.asked.to_string(),
+            entry.height.map(|height| height.to_string()).unwrap_or_default(),
+            entry.results.map(|results| results.to_string()).unwrap_or_default(),
+        ]);
+    }
+    output::table(&table);
+    output::line(format_args!("The trail ends with line {}, hash {}", head.0, head.1));
+    Ok(())
+}
+
+/// Checks files of a trail.
+pub fn verify(files: &[PathBuf], json: bool) -> anyhow::Result<()> {
+    let mut head: Option<Head> = None;
+    let mut lines = 0;
+    for path in files {
+        let name = path.display();
+        let file = File::open(path).with_context(|| format!("cannot read {name}"))?;
+        let checked = audit::verify(BufReader::new(file), &mut head);
+        lines += checked.with_context(|| format!("{name} failed verification"))?;
+    }
+    let Some(Head { seq, hash }) = head else {
+        bail!("these files contain no audit trail entries")
+    };
+    let (first, hash) = (seq + 1 - lines, hash.to_string());
+    output::result(
+        json,
+        &serde_json::json!({ "lines": lines, "first_seq": first, "head_seq": seq, "head_hash": hash }),
+        format_args!("{lines} lines are intact, from {first} to {seq}; the last hash is {hash}"),
+    );
+    Ok(())
+}

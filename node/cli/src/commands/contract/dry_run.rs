@@ -1,0 +1,105 @@
+//! `precinto contract dry-run`: what a proposal's modules would have done in the last blocks.
+
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
+
+use precinto_admin::audit::{Auditor, DryRun, RunningNode};
+use precinto_client::types::ProposalModule;
+use precinto_protocol::hash::Hash;
+use serde::Serialize;
+use tokio::{runtime::Handle, task::spawn_blocking};
+
+use crate::{
+    commands::audit::ledger::explained,
+    output::{self, Table, progress::Progress},
+    target::Target,
+};
+
+/// Characters of a value in the table; `--json` has more.
+const CELL_CHARS: usize = 48;
+
+#[derive(Serialize)]
+struct Report {
+    proposal: u64,
+    /// Contracts that are not installed yet, and so have no transactions to compare.
+    new_contracts: Vec<String>,
+    #[serde(flatten)]
+    run: DryRun,
+}
+
+pub(super) async fn run(
+    proposal: u64,
+    proposed: &[ProposalModule],
+    directory: PathBuf,
+    blocks: u64,
+    target: &Target,
+    json: bool,
+) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let (genesis, installed) = (client.genesis().await?, client.contracts().await?.contracts);
+    let modules: BTreeMap<String, Hash> =
+        proposed.iter().map(|it| (it.contract.clone(), it.code_hash)).collect();
+    let is_new = |name: &&String| installed.iter().all(|it| it.name != **name);
+    let new_contracts: Vec<String> = modules.keys().filter(is_new).cloned().collect();
+    let mut report = Report { proposal, new_contracts, run: DryRun::default() };
+    let upgrades = report.new_contracts.len() < modules.len();
+    if upgrades {
+        let source = Arc::new(RunningNode {
+            url: target.url().to_owned(),
+            client,
+            runtime: Handle::current(),
+        });
+        let replay = move || {
+            let mut progress = Progress::new("Replaying blocks", None, !json);
+            Auditor::open(&directory, &genesis, source)?
+                .dry_run(&modules, blocks, &mut |_, _| progress.add(1))
+        };
+        report.run = spawn_blocking(replay).await?.map_err(explained)?;
+    }
+    if json {
+        output::json(&report);
+        return Ok(());
+    }
+    for contract in &report.new_contracts {
+        output::line(format_args!("{contract} is a new contract, so there is nothing to compare"));
+    }
+    if upgrades {
+        print(&report.run);
+    }
+    Ok(())
+}
+
+fn print(run: &DryRun) {
+    let DryRun { from, to, compared, fuel_before, fuel_after, difference_count, differences } = run;
+    if *compared == 0 {
+        return output::line(format_args!(
+            "No transaction in blocks {from} to {to} calls the upgraded contracts, so nothing was compared"
+        ));
+    }
+    if !differences.is_empty() {
+        let cell = |text: &str| match text.char_indices().nth(CELL_CHARS) {
+            Some((end, _)) => format!("{}...", &text[..end]),
+            None => text.to_owned(),
+        };
+        let mut table =
+            Table::new(["BLOCK", "TRANSACTION", "METHOD", "DIFFERS", "BEFORE", "AFTER"]);
+        for it in differences {
+            table.row([
+                it.height.to_string(),
+                it.transaction.as_deref().map_or("-", output::short).to_owned(),
+                it.method.as_deref().unwrap_or("-").to_owned(),
+                it.kind.to_owned(),
+                cell(&it.before),
+                cell(&it.after),
+            ]);
+        }
+        output::table(&table);
+        output::line(format_args!(
+            "\nDifferences listed: {}; --json has their keys and values",
+            differences.len()
+        ));
+    }
+    output::line(format_args!(
+        "Blocks {from} to {to}. Transactions compared: {compared}. Differences: {difference_count}\n\
+         Fuel: {fuel_before} before, {fuel_after} with the proposed modules"
+    ));
+}

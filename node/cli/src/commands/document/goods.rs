@@ -1,0 +1,89 @@
+//! `document move`, and the text of a recorded movement.
+
+use clap::Args;
+use precinto_client::{
+    Client,
+    types::{CarnetMovement, Goods, MovementRequest, TransactionAnswer},
+};
+use precinto_protocol::{aeo::Date, documents::Movement};
+
+use super::file::FileArg;
+use crate::{
+    WAIT,
+    input::day,
+    named::Named,
+    output::{
+        self,
+        received::{Receive, Received},
+    },
+};
+
+/// `document move`.
+#[derive(Debug, Args)]
+pub struct Move {
+    #[command(flatten)]
+    carnet: FileArg,
+    /// Type of border crossing
+    #[arg(value_parser = Named(Movement::ALL, Movement::name))]
+    movement: Movement,
+    /// Date on the voucher, YYYY-MM-DD
+    #[arg(long, value_name = "DATE", value_parser = day)]
+    day: Date,
+    /// Goods that crossed, as ITEM:PIECES; 1:3,2:1 means three pieces of item 1 and one piece of item 2
+    #[arg(long, required = true, value_name = "ITEM:PIECES", value_delimiter = ',', value_parser = goods)]
+    goods: Vec<Goods>,
+    /// Number on the voucher; required for a crossing with the same type, date and goods as an earlier one
+    #[arg(long, value_name = "NUMBER")]
+    voucher: Option<u32>,
+}
+
+fn goods(text: &str) -> Result<Goods, String> {
+    let read = || {
+        let (item, pieces) = text.split_once(':')?;
+        Some(Goods { item: item.trim().parse().ok()?, pieces: pieces.trim().parse().ok()? })
+    };
+    read()
+        .ok_or_else(|| "write the item number, a colon and the number of pieces, as in 1:3".into())
+}
+
+impl Move {
+    /// Records it.
+    pub async fn run(self, client: &Client) -> anyhow::Result<Received<TransactionAnswer>> {
+        let carnet = self.carnet.digest()?;
+        let movement = self.movement.to_string();
+        let request = MovementRequest { movement, day: self.day.to_string(), goods: self.goods };
+        Ok(match self.voucher {
+            None => client.move_goods(carnet, &request, Some(WAIT)).received().await?,
+            Some(it) => {
+                client.move_goods_with_voucher(carnet, &request, it, Some(WAIT)).received().await?
+            }
+        })
+    }
+}
+
+/// Describes a movement in one line.
+pub(crate) fn describe(recorded: &CarnetMovement) -> String {
+    let CarnetMovement { number, member, movement, day, goods, .. } = recorded;
+    let goods: Vec<_> =
+        goods.iter().map(|it| format!("{} of item {}", it.pieces, it.item)).collect();
+    let parts = [
+        Some(format!("{number}. {day} {movement} at {member}: {}", goods.join(", "))),
+        recorded.voucher.map(|it| format!("voucher {it}")),
+        recorded.late.then(|| "LATE: after the carnet's last day".into()),
+        recorded.cancelled_ms.map(|it| format!("CANCELLED at {} UTC", output::time(it))),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn goods_are_an_item_and_its_pieces() {
+        assert_eq!(goods("2:15"), Ok(Goods { item: 2, pieces: 15 }));
+        for bad in ["", "2", "2:", "2:-1", "a:1", "1:2:3"] {
+            assert!(goods(bad).is_err(), "{bad}");
+        }
+    }
+}

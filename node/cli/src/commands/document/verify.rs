@@ -1,0 +1,140 @@
+//! `document verify`: does it exist, is it unchanged, whose word is it, and whose is it.
+
+use clap::Args;
+use precinto_client::{
+    Client, ProofOf,
+    types::{DetailedDocument, DocumentAnswer, PlacedGoods},
+};
+use precinto_protocol::{documents::DocumentStanding, hash::Hash};
+
+use super::{file::FileArg, goods::describe};
+use crate::{
+    commands::{aeo::args::consistency, network::print_as_of},
+    exit::Negative,
+    members,
+    output::{self, received::Receive},
+    proof::ProofArgs,
+};
+
+/// `document verify`.
+#[derive(Debug, Args)]
+pub struct Verify {
+    #[command(flatten)]
+    document: FileArg,
+    /// Show the status at this time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
+    #[arg(long, value_name = "TIME")]
+    date: Option<String>,
+    /// Check with a quorum first, so that the result includes everything committed before the query
+    #[arg(long)]
+    linearizable: bool,
+    #[command(flatten)]
+    proof: ProofArgs,
+    /// Exit with code 5 unless the document is in force
+    #[arg(long)]
+    check: bool,
+}
+
+impl Verify {
+    /// Answers the four questions.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let digest = self.document.digest()?;
+        let (at, consistency) = (self.date.as_deref(), consistency(self.linearizable));
+        let found = match client.detailed_document(digest, at, consistency).received().await {
+            // That nobody issued it is an answer, too, and can be proven.
+            Err(error) if error.code() == Some("unknown-document") => None,
+            answer => Some(answer?),
+        };
+        match &found {
+            _ if json => output::json(&found),
+            Some(document) => print(document, at.is_some()),
+            None => print_unknown(digest),
+        }
+        // Any entry in the proof contradicts the result that the document is unknown.
+        let answered_ms =
+            found.as_ref().and_then(|it| it.document.as_of).map_or(0, |it| it.time_ms);
+        self.proof.write_at(client, ProofOf::Document(digest), answered_ms, [at, None]).await?;
+        let in_force =
+            found.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
+        if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
+    }
+}
+
+fn print_unknown(digest: Hash) {
+    output::line(format_args!("existence  NOT ON RECORD: no member has issued this file"));
+    output::line(format_args!("integrity  unknown: the file may have been changed or saved again"));
+    output::line(format_args!("           SHA-256 {digest}"));
+    output::notice(format_args!(
+        "This command checks trade documents. For a control result or another record, use `precinto verify` on the file \
+         that its owner writes with `precinto record export`."
+    ));
+}
+
+/// Prints a document. `dated`: whether its status is that of another time, unlike the location of its goods.
+fn print(found: &DetailedDocument, dated: bool) {
+    let DetailedDocument { document, later_status, movements, .. } = found;
+    let (issued, transaction) = (output::time(document.issued_ms), document.transaction);
+    output::line(format_args!(
+        "existence  on record since {issued} UTC: transaction {transaction}"
+    ));
+    output::line(format_args!("integrity  unchanged since then: SHA-256 {}", document.document));
+    output::line(format_args!("origin     {}", origin(document)));
+    if let Some(removed_ms) = found.issuer_left_ms {
+        output::line(format_args!("           {}", members::left(&document.issuer, removed_ms)));
+    }
+    if let Some(status) = later_status {
+        output::line(format_args!("           {} after that time", status.to_uppercase()));
+    }
+    output::line(format_args!("ownership  {}", ownership(document)));
+    for goods in &document.goods {
+        let when = if dated { "now " } else { "" };
+        output::line(format_args!("goods      {when}{}", placed(goods)));
+    }
+    for movement in movements {
+        output::line(format_args!("movement   {}", describe(movement)));
+    }
+    document.as_of.iter().for_each(print_as_of);
+}
+
+fn origin(document: &DocumentAnswer) -> String {
+    let DocumentAnswer { issuer, kind, valid_from, standing, .. } = document;
+    let until = document.valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
+    let why = match (&document.reason, &document.replaced_by) {
+        (Some(reason), Some(by)) => format!(" ({reason}), replaced by {by}"),
+        (Some(it), None) | (None, Some(it)) => format!(" ({it})"),
+        (None, None) => String::new(),
+    };
+    format!("{kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}{why}")
+}
+
+fn ownership(document: &DocumentAnswer) -> String {
+    let Some(title) = &document.title else {
+        return "no holder: the document is not transferable".into();
+    };
+    let since = output::time(title.since_ms);
+    match &title.holder {
+        Some(key) => format!("held by the owner of key {key}, since {since} UTC"),
+        None => format!("surrendered to {} at {since} UTC", document.issuer),
+    }
+}
+
+fn placed(goods: &PlacedGoods) -> String {
+    let place = goods.place.as_ref().map_or("in transit".into(), |place| format!("in {place}"));
+    let items = goods.pieces.iter().enumerate().filter(|(_, pieces)| **pieces > 0);
+    let items: Vec<String> =
+        items.map(|(at, pieces)| format!("{pieces} of item {}", at + 1)).collect();
+    format!("{place}: {}", if items.is_empty() { "none".into() } else { items.join(", ") })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn goods_are_told_by_place_and_item() {
+        let goods = |place: Option<&str>, pieces: &[u32]| {
+            placed(&PlacedGoods { place: place.map(Into::into), pieces: pieces.into() })
+        };
+        assert_eq!(goods(Some("br-rfb"), &[3, 0, 1]), "in br-rfb: 3 of item 1, 1 of item 3");
+        assert_eq!(goods(None, &[0, 0]), "in transit: none");
+    }
+}

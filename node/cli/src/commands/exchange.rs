@@ -1,0 +1,117 @@
+//! `precinto exchange`: how records travel between members.
+
+use clap::Subcommand;
+use precinto_client::types::{ExchangeReport, Partner};
+
+use crate::{
+    output::{self, Table, loading::DELIVERIES, received::Receive},
+    target::Target,
+};
+
+/// The caveat during a recovery of own records.
+pub(crate) const RECOVERING: &str = "This node is still looking for copies of its own records, so holders and erasures may be incomplete";
+
+/// What to ask about the exchange.
+#[derive(Debug, Subcommand)]
+pub enum ExchangeCommand {
+    /// Show the delivered, pending, received, missing and lost records, by partner and agreement
+    Status,
+    /// Show how far each partner has reported who reads your member's records at that partner (access reports)
+    Reading,
+}
+
+/// Does what was asked.
+pub async fn run(command: ExchangeCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let answer = DELIVERIES.when_loaded(&client, || client.exchange_report().received()).await?;
+    match command {
+        _ if json => output::json(&answer),
+        ExchangeCommand::Status => {
+            print_status(&answer.status.partners);
+            for it in &answer.status.erasures {
+                let (member, count) = (&it.member, it.count);
+                output::line(format_args!("Records that {member} has yet to erase: {count}"));
+            }
+            print_losses(&answer);
+        }
+        ExchangeCommand::Reading => print_reading(&answer.status.partners),
+    }
+    Ok(())
+}
+
+fn print_losses(report: &ExchangeReport) {
+    let records = report
+        .lost
+        .iter()
+        .map(|it| (it, format!("Records that {} has lost", it.member), "`precinto fsck`"));
+    let files = report
+        .lost_files
+        .iter()
+        .map(|it| (it, "Own records with a lost or never attached file".to_owned(), "the log"));
+    for (it, heading, source) in records.chain(files) {
+        output::line(format_args!("{heading}: {}", it.count));
+        for record in &it.records {
+            output::line(format_args!("  {} {}", record.record_type, record.id));
+        }
+        if it.count > it.records.len() as u64 {
+            output::line(format_args!("  ... {source} at the owner's node lists more"));
+        }
+    }
+    let Some(recovery) = &report.recovery else { return };
+    output::line(format_args!("{RECOVERING}"));
+    if recovery.missing > 0 {
+        output::line(format_args!("  Own records that are missing: {}", recovery.missing));
+    }
+    for node in &recovery.awaited {
+        output::line(format_args!(
+            "  Node {node} has not replied: it is offline, or runs an earlier release"
+        ));
+    }
+}
+
+fn print_status(partners: &[Partner]) {
+    if partners.iter().all(|it| it.agreements.is_empty()) {
+        return output::line(format_args!(
+            "No agreement in force covers any records: see `precinto agreement list`"
+        ));
+    }
+    let mut table = Table::new([
+        "MEMBER",
+        "AGREEMENT",
+        "DELIVERED",
+        "PENDING",
+        "SENT",
+        "REFUSED",
+        "RECEIVED",
+        "MISSING",
+        "OLDEST (UTC)",
+    ]);
+    for Partner { member, agreements, .. } in partners {
+        for (agreement, it) in agreements {
+            table.row([
+                member.clone(),
+                agreement.clone(),
+                it.given.to_string(),
+                it.owed.to_string(),
+                it.sent.to_string(),
+                it.refused.to_string(),
+                it.held.to_string(),
+                it.lacking.to_string(),
+                time(it.owed_since_ms.into_iter().chain(it.lacking_since_ms).min()),
+            ]);
+        }
+    }
+    output::table(&table);
+}
+
+fn print_reading(partners: &[Partner]) {
+    let mut table = Table::new(["MEMBER", "REPORTED UNTIL (UTC)", "MISSING REPORTS"]);
+    for it in partners {
+        table.row([it.member.clone(), time(it.told_ms), it.untold.to_string()]);
+    }
+    output::table(&table);
+}
+
+fn time(ms: Option<u64>) -> String {
+    ms.map_or_else(|| "-".into(), output::time)
+}

@@ -1,0 +1,287 @@
+//! `precinto fsck`: whether what a stopped node has on disk is what it should be.
+
+use std::{
+    collections::BTreeSet,
+    io::{self, IsTerminal},
+    path::PathBuf,
+};
+
+use clap::Args;
+use precinto_admin::fsck::{Report, Stopped, Timed};
+use precinto_storage::{
+    StorageError,
+    verify::{Finding, Severity},
+};
+use serde::Serialize;
+
+use crate::{
+    exit::{Failure, Found},
+    output::{self, Table},
+};
+
+/// How to check.
+#[derive(Debug, Args)]
+pub struct FsckArgs {
+    /// Node directory (contains node.toml); the node must be stopped
+    node_dir: PathBuf,
+    /// Also re-execute every block, and compare all results with the stored data
+    #[arg(long)]
+    replay: bool,
+    /// Rebuild a damaged ledger from its blocks, or accept the data loss in a vault whose write-ahead log is damaged;
+    /// asks for confirmation first
+    #[arg(long)]
+    repair: bool,
+    /// Repair without asking for confirmation
+    #[arg(long, requires = "repair")]
+    yes: bool,
+}
+
+/// Checks, and repairs if asked to. Ends with 0 if there is nothing (left) to find, 1 if there is,
+/// 2 if it could not be checked.
+pub fn run(args: &FsckArgs, json: bool) -> anyhow::Result<()> {
+    let node = Stopped::new(&args.node_dir).map_err(not_checked)?;
+    let report = node.examine(args.replay).map_err(not_checked)?;
+    let worst = report.worst();
+    // Machines get one report: that of the end.
+    if !(json && args.repair && worst.is_some()) {
+        print(&report, None, json);
+    }
+    let Some(worst) = worst else { return all_checked(&report) };
+    if !args.repair {
+        return Err(Found.into());
+    }
+    let repaired = repair(args, &node, worst).inspect_err(|_| {
+        if json {
+            print(&report, None, true);
+        }
+    });
+    let aside = repaired?;
+    let after = node.examine(false).map_err(not_checked)?;
+    print(&after, aside, json);
+    match after.worst() {
+        None => all_checked(&after),
+        Some(_) => Err(Found.into()),
+    }
+}
+
+fn all_checked(report: &Report) -> anyhow::Result<()> {
+    let Some(reason) = &report.vault_unchecked else { return Ok(()) };
+    let hint = "run fsck with the vault key that the node uses (`vault.key` in node.toml)";
+    Err(Failure::usage("not-checked", format!("failed to check the vault: {reason}"), hint).into())
+}
+
+/// Repairs what is safe to repair, if it is agreed to; gives where the damaged ledger is now.
+fn repair(args: &FsckArgs, node: &Stopped, worst: Severity) -> anyhow::Result<Option<PathBuf>> {
+    if worst == Severity::Promise {
+        return Err(refused(
+            args,
+            "the Raft log or the record of what this node signed is damaged".into(),
+        ));
+    }
+    agree(args, worst)?;
+    if worst == Severity::Vault {
+        let hint = "nothing was changed. Restore the vault from a backup, or file the missing records and attach \
+                    the missing files again";
+        let failed = |error| Failure::failed("not-repairable", format!("{error:#}"), hint);
+        return Ok(node.repair_vault().map(|()| None).map_err(failed)?);
+    }
+    let repaired = match worst {
+        Severity::Derived => node.reindex().map(|()| None),
+        _ => node.repair().map(Some),
+    };
+    repaired.map_err(|error| refused(args, format!("{error:#}")))
+}
+
+fn not_checked(error: anyhow::Error) -> anyhow::Error {
+    let (code, hint) = match error.downcast_ref::<StorageError>() {
+        Some(StorageError::InUse { .. }) => ("node-running", "stop the node, then run fsck again"),
+        Some(StorageError::Missing { .. }) => (
+            "no-storage",
+            "replace a node that lost its data: run `precinto node prepare`, then `precinto node replace`",
+        ),
+        _ => ("not-checked", "the node's data was not checked"),
+    };
+    Failure::usage(code, format!("{error:#}"), hint).into()
+}
+
+/// A node that cannot be repaired is replaced.
+fn refused(args: &FsckArgs, reason: String) -> anyhow::Error {
+    let dir = args.node_dir.display();
+    let hint = format!(
+        "nothing was changed. Do not run this node again under its number. Replace it with a new node, \
+         which fetches the ledger from its peers:\n  \
+         precinto node prepare NEW_DIR --from {dir} --node NUMBER\n  \
+         precinto node replace --request NEW_DIR/replace-node.cbor --admin-key ADMIN_KEY"
+    );
+    Failure::failed("not-repairable", reason, hint).into()
+}
+
+fn agree(args: &FsckArgs, worst: Severity) -> anyhow::Result<()> {
+    if args.yes {
+        return Ok(());
+    }
+    let what = match worst {
+        Severity::Vault => {
+            "If the vault's write-ahead log is damaged, all writes from the damaged point onward will be permanently \
+             discarded. Copy the vault first. If you have a backup, restore the backup instead."
+        }
+        Severity::Derived => "The index and the log's tree nodes will be recomputed in place.",
+        _ => {
+            "The ledger will be rebuilt by re-executing its blocks, and the damaged ledger will be moved aside. \
+             The Raft log and the record of what this node signed will not change."
+        }
+    };
+    output::notice(format_args!("{what} Type yes to repair {}:", args.node_dir.display()));
+    let mut answer = String::new();
+    if io::stdin().is_terminal() {
+        io::stdin().read_line(&mut answer)?;
+    }
+    if answer.trim() == "yes" {
+        return Ok(());
+    }
+    Err(Failure::failed("not-agreed", "nothing was repaired", "type yes to confirm, or pass --yes")
+        .into())
+}
+
+/// A check, for machines.
+#[derive(Serialize)]
+struct CheckView<'a> {
+    name: &'a str,
+    rows: u64,
+    seconds: f64,
+    findings: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unchecked: Option<&'a str>,
+}
+
+/// A finding, for machines.
+#[derive(Serialize)]
+struct FindingView<'a> {
+    check: &'a str,
+    code: &'a str,
+    severity: &'a str,
+    table: &'a str,
+    key: &'a str,
+    detail: &'a str,
+    hint: &'a str,
+}
+
+/// Everything, for machines.
+#[derive(Serialize)]
+struct ReportView<'a> {
+    node: u64,
+    clean: bool,
+    begins_at: Option<u64>,
+    height: Option<u64>,
+    halted: Option<&'a str>,
+    checks: Vec<CheckView<'a>>,
+    findings: Vec<FindingView<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    set_aside: Option<PathBuf>,
+}
+
+impl CheckView<'_> {
+    fn of(check: &Timed) -> CheckView<'_> {
+        CheckView {
+            name: check.name,
+            rows: check.rows,
+            seconds: check.took.as_secs_f64(),
+            findings: check.count,
+            unchecked: check.unchecked.as_deref(),
+        }
+    }
+}
+
+impl FindingView<'_> {
+    fn of<'a>(check: &Timed, finding: &'a Finding) -> FindingView<'a> {
+        FindingView {
+            check: check.name,
+            code: finding.problem.code(),
+            severity: finding.severity.name(),
+            table: finding.table,
+            key: &finding.key,
+            detail: &finding.detail,
+            hint: finding.hint(),
+        }
+    }
+}
+
+fn findings(report: &Report) -> Vec<FindingView<'_>> {
+    let checks = report.checks.iter();
+    checks.flat_map(|check| check.findings.iter().map(|it| FindingView::of(check, it))).collect()
+}
+
+fn print(report: &Report, set_aside: Option<PathBuf>, json: bool) {
+    if !json {
+        return print_tables(report, set_aside);
+    }
+    output::json(&ReportView {
+        node: report.node,
+        clean: report.worst().is_none() && report.vault_unchecked.is_none(),
+        begins_at: report.heights.0,
+        height: report.heights.1,
+        halted: report.halted.as_deref(),
+        checks: report.checks.iter().map(CheckView::of).collect(),
+        findings: findings(report),
+        set_aside,
+    });
+}
+
+fn print_tables(report: &Report, set_aside: Option<PathBuf>) {
+    if let Some(aside) = set_aside {
+        let aside = aside.display();
+        output::line(format_args!(
+            "The ledger was rebuilt. The damaged ledger is in {aside}; delete it when it is no longer needed.\n"
+        ));
+    }
+    let mut table = Table::new(["CHECK", "ROWS", "ROWS/S", "FINDINGS", ""]);
+    for check in &report.checks {
+        let note = check.unchecked.as_ref().map(|why| format!("not checked: {why}"));
+        table.row([
+            check.name.to_owned(),
+            check.rows.to_string(),
+            format!("{:.0}", check.rows as f64 / check.took.as_secs_f64().max(1e-6)),
+            check.count.to_string(),
+            note.unwrap_or_default(),
+        ]);
+    }
+    output::table(&table);
+    let findings = findings(report);
+    if !findings.is_empty() {
+        let mut table = Table::new(["CODE", "SEVERITY", "TABLE", "KEY", "DETAIL"]);
+        for finding in &findings {
+            let cells = [finding.code, finding.severity, finding.table, finding.key];
+            let [code, severity, name, key] = cells.map(str::to_owned);
+            table.row([code, severity, name, key, finding.detail.to_owned()]);
+        }
+        output::line(format_args!(""));
+        output::table(&table);
+        let hidden = report.checks.iter().map(|it| it.count).sum::<u64>() - findings.len() as u64;
+        if hidden > 0 {
+            output::line(format_args!("... and {hidden} more"));
+        }
+        output::line(format_args!(""));
+        let hints: BTreeSet<(&str, &str)> = findings.iter().map(|f| (f.severity, f.hint)).collect();
+        for (severity, hint) in hints {
+            output::line(format_args!("{severity}: {hint}"));
+        }
+    }
+    let height = report.heights.1.map(|height| format!(", up to block {height}"));
+    let (node, height) = (report.node, height.unwrap_or_default());
+    let verdict = match (report.worst(), &report.vault_unchecked) {
+        (Some(_), _) => "damaged",
+        (None, Some(_)) => "the ledger is intact; the vault was not checked",
+        (None, None) => "intact",
+    };
+    output::line(format_args!("\nNode {node}{height}: {verdict}"));
+    if let Some(begin) = report.heights.0.filter(|begin| *begin > 0) {
+        output::line(format_args!(
+            "The ledger starts from a snapshot at block {begin}; this node has not fetched the earlier history yet"
+        ));
+    }
+    if let Some(reason) = &report.halted {
+        output::line(format_args!(
+            "The node halted: {reason}\nCompare its roots with those of the other members before you remove HALTED"
+        ));
+    }
+}

@@ -1,0 +1,446 @@
+//! `precinto identity`: the keys of a member.
+
+mod revoke;
+mod rotate;
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+use precinto_client::{
+    Client, Consistency,
+    types::{NodeStatus, TransactionAnswer},
+};
+use precinto_protocol::{
+    aeo::DAY_MS,
+    cbor,
+    governance::{self, Enrol, IdentitiesQuery, IdentityPage},
+    identity::{KeyId, Role},
+    keys::SigningKey,
+    registry::{Identity, IdentityStatus, NO_END_MS},
+};
+use precinto_server::keyfile;
+use serde::Serialize;
+
+use super::{channel::reach, network::print_as_of, tx};
+use crate::{
+    exit::Failure,
+    named::Named,
+    output::{self, Table, received::Received},
+    statement,
+    target::Target,
+};
+
+/// Identities of one page of a query: the most that the contract gives.
+const PAGE: u32 = 100;
+
+/// Hexadecimal characters of a key's id that name it, at least.
+const MIN_PREFIX: usize = 8;
+
+/// What to do with the keys of a member.
+#[derive(Debug, Subcommand)]
+pub enum IdentityCommand {
+    /// List a member's keys, with their roles and validity
+    List {
+        /// Member whose keys to list; default: the target node's member
+        #[arg(long)]
+        member: Option<String>,
+    },
+    /// Show a key
+    Show {
+        /// Id of the key, or at least its first 8 characters
+        key: String,
+        /// Member that owns the key; default: the target node's member
+        #[arg(long)]
+        member: Option<String>,
+    },
+    /// Enrol a new key that may sign for your member in one channel
+    Enrol {
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        key: NewKey,
+        /// Role of the key; may be repeated
+        #[arg(long = "role", required = true, value_parser = Named(&ENROLLED, Role::name))]
+        roles: Vec<Role>,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        admin: Admin,
+    },
+    /// Prove possession of a key that was created elsewhere; prints the public key and the proof for `enrol` and
+    /// `rotate`
+    Prove {
+        /// Key file
+        key: PathBuf,
+    },
+    /// Replace a key with a new key that has the same roles, in all channels of the node that accept the old key; both
+    /// keys are valid during an overlap period
+    Rotate {
+        /// Id of the old key, or at least its first 8 characters
+        old: String,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        key: NewKey,
+        /// Number of days for which the old key stays valid
+        #[arg(long, default_value_t = 7)]
+        overlap_days: u32,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        admin: Admin,
+    },
+    /// Revoke a key immediately and permanently, in all channels of the node. If --channel names a channel other than
+    /// `main`, revoke the key only in that channel
+    Revoke {
+        /// Id of the key, or at least its first 8 characters
+        key: String,
+        /// Reason for the revocation: a short code of lower-case letters, digits and hyphens
+        #[arg(long)]
+        reason: String,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        admin: Admin,
+    },
+}
+
+/// Roles that a member gives to its keys; those of nodes change by governance.
+const ENROLLED: [Role; 7] = [
+    Role::Admin,
+    Role::Officer,
+    Role::Supervisor,
+    Role::Inspector,
+    Role::Annotator,
+    Role::Analyst,
+    Role::Auditor,
+];
+
+/// A key that is to sign.
+#[derive(Debug, Args)]
+pub struct NewKey {
+    /// Generate the new key and write it to this file
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["public_key", "proof"])]
+    new_key: Option<PathBuf>,
+    /// Use this existing key file, such as a key that another channel already has
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["new_key", "public_key", "proof"])]
+    key: Option<PathBuf>,
+    /// Public key of a new key that was created elsewhere: 64 hexadecimal characters
+    #[arg(long, value_name = "HEX", required_unless_present_any = ["new_key", "key"], requires = "proof")]
+    public_key: Option<String>,
+    /// Proof of possession that `precinto identity prove` printed on the machine with the key: 128 hexadecimal
+    /// characters
+    #[arg(long, value_name = "HEX", requires = "public_key")]
+    proof: Option<String>,
+}
+
+/// Who signs the change, and how long it lasts.
+#[derive(Debug, Args)]
+pub struct Admin {
+    /// Key file of an admin of the member; default: the admin key that `network init` created
+    #[arg(long, value_name = "FILE")]
+    admin_key: Option<PathBuf>,
+    /// Number of days for which a new key is valid
+    #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u32).range(1..))]
+    valid_days: u32,
+}
+
+/// A key as it is shown.
+#[derive(Serialize)]
+struct Shown {
+    key_id: String,
+    member: String,
+    roles: Vec<&'static str>,
+    public_key: String,
+    valid_from_ms: u64,
+    valid_until_ms: u64,
+    status: &'static str,
+}
+
+/// Does what was asked.
+pub async fn run(command: IdentityCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    match command {
+        IdentityCommand::List { member } => {
+            let member = member_or_own(&client, member).await?;
+            list(&client, &member, json).await
+        }
+        IdentityCommand::Show { key, member } => {
+            let member = member_or_own(&client, member).await?;
+            let identity = find(&client, &member, &key).await?;
+            show(&identity, client.status().await?.as_of.time_ms, json);
+            Ok(())
+        }
+        IdentityCommand::Prove { key } => {
+            let status = client.status().await?;
+            let proven = Proven::of(&keyfile::read_signing_key(&key)?, &status);
+            prove(&proven, json);
+            Ok(())
+        }
+        change => self::change(&client, change, target, json).await,
+    }
+}
+
+async fn change(
+    client: &Client,
+    command: IdentityCommand,
+    target: &Target,
+    json: bool,
+) -> anyhow::Result<()> {
+    let status = client.status().await?;
+    let (now_ms, own) = (status.as_of.time_ms, status.member.clone());
+    let until_ms = |days: u32| now_ms + u64::from(days) * DAY_MS;
+    match command {
+        IdentityCommand::Enrol { key, mut roles, admin } => {
+            roles.sort_unstable();
+            roles.dedup();
+            let (valid_from_ms, valid_until_ms) = (now_ms, until_ms(admin.valid_days));
+            let Proven { public_key, possession } = key.source()?.proven(&status);
+            let options: String = roles.iter().map(|it| format!(" --role {it}")).collect();
+            let enrol = Enrol { public_key, roles, valid_from_ms, valid_until_ms, possession };
+            let (key, method) = (admin.key(target, &own)?, (governance::CONTRACT, "enrol"));
+            report(&statement::submit(client, key, method, cbor::encode(&enrol)).await?, json)?;
+            reach::name_others(target, &format!("identity enrol --key FILE{options}")).await
+        }
+        IdentityCommand::Rotate { old, key, overlap_days, admin } => {
+            let old = KeyId::of(&find(client, &own, &old).await?.public_key);
+            let (valid_days, admin) = (admin.valid_days, admin.key(target, &own)?);
+            let rotation =
+                rotate::Rotation { old, new: key.source()?, overlap_days, valid_days, admin };
+            rotation.run(target, &own, json).await
+        }
+        IdentityCommand::Revoke { key, reason, admin } => {
+            let admin = admin.key(target, &own)?;
+            revoke::revoke(target, &own, (&key, reason), &admin, json).await
+        }
+        IdentityCommand::List { .. }
+        | IdentityCommand::Show { .. }
+        | IdentityCommand::Prove { .. } => Ok(()),
+    }
+}
+
+fn report(answer: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
+    tx::committed(answer)?;
+    if json {
+        output::json(answer);
+    } else {
+        let (id, height) = (answer.id, answer.height.unwrap_or_default());
+        output::line(format_args!("committed at height {height}: transaction {id}"));
+    }
+    Ok(())
+}
+
+/// A public key, and the signature by which its holder shows that she holds it.
+#[derive(Clone, Copy)]
+struct Proven {
+    public_key: [u8; 32],
+    possession: [u8; 64],
+}
+
+impl Proven {
+    /// `key`, for the member whose node has this status.
+    fn of(key: &SigningKey, status: &NodeStatus) -> Proven {
+        let public_key = key.public().to_bytes();
+        let said = governance::key_possession(&status.channel, &status.member, &public_key);
+        Proven { public_key, possession: key.sign(said.as_bytes()) }
+    }
+}
+
+/// A new key: one that can prove its possession in any channel, or one with a proof for the target channel.
+enum Source {
+    File(Box<SigningKey>),
+    Elsewhere(Proven),
+}
+
+impl Source {
+    fn proven(&self, status: &NodeStatus) -> Proven {
+        match self {
+            Source::File(key) => Proven::of(key, status),
+            Source::Elsewhere(proven) => *proven,
+        }
+    }
+}
+
+impl NewKey {
+    /// The key; made now, into its file, if that was asked for.
+    fn source(&self) -> anyhow::Result<Source> {
+        if let Some(file) = &self.new_key {
+            keyfile::create(file, &keyfile::random())?;
+        }
+        if let Some(file) = self.new_key.as_ref().or(self.key.as_ref()) {
+            return Ok(Source::File(Box::new(keyfile::read_signing_key(file)?)));
+        }
+        Ok(Source::Elsewhere(Proven {
+            public_key: bytes(self.public_key.as_deref(), "public key")?,
+            possession: bytes(self.proof.as_deref(), "proof")?,
+        }))
+    }
+}
+
+fn bytes<const N: usize>(text: Option<&str>, what: &str) -> anyhow::Result<[u8; N]> {
+    let (text, mut bytes) = (text.unwrap_or_default(), [0; N]);
+    hex::decode_to_slice(text, &mut bytes).map_err(|_| {
+        let hint =
+            format!("expected {N} bytes in hexadecimal, as printed by `precinto identity prove`");
+        Failure::usage("invalid-key", format!("{text:?} is not a valid {what}"), hint)
+    })?;
+    Ok(bytes)
+}
+
+fn prove(proven: &Proven, json: bool) {
+    let (key, proof) = (hex::encode(proven.public_key), hex::encode(proven.possession));
+    if json {
+        output::json(&serde_json::json!({ "public_key": key, "proof": proof }));
+    } else {
+        output::line(format_args!("--public-key {key} --proof {proof}"));
+    }
+}
+
+impl Admin {
+    fn key(&self, target: &Target, member: &str) -> anyhow::Result<SigningKey> {
+        match self.admin_key.clone().or_else(|| target.admin_key(member)) {
+            Some(file) => keyfile::read_signing_key(&file),
+            None => {
+                let message = "this change must be signed with an admin key";
+                let hint = "specify the key file with --admin-key";
+                Err(Failure::usage("no-admin-key", message, hint).into())
+            }
+        }
+    }
+}
+
+async fn member_or_own(client: &Client, member: Option<String>) -> anyhow::Result<String> {
+    match member {
+        Some(member) => crate::members::known_member(client, &member).await.map(|()| member),
+        None => Ok(client.status().await?.member),
+    }
+}
+
+/// All keys of a member, by id.
+pub(crate) async fn identities(client: &Client, member: &str) -> anyhow::Result<Vec<Identity>> {
+    let (mut all, mut after) = (Vec::new(), None);
+    loop {
+        let query = IdentitiesQuery { member: member.to_owned(), after, limit: PAGE };
+        let args = cbor::encode(&query);
+        let local = Consistency::Local;
+        let answer = client.query(governance::CONTRACT, "identities", &args, local).await?;
+        let page: IdentityPage = cbor::decode(&answer.result)?;
+        all.extend(page.items);
+        after = page.next;
+        if after.is_none() {
+            return Ok(all);
+        }
+    }
+}
+
+/// The key of this id, or whose id alone begins so.
+async fn find(client: &Client, member: &str, key: &str) -> anyhow::Result<Identity> {
+    let failure = |what: &str| {
+        let hint = format!("run `precinto identity list --member {member}` to see all keys");
+        Failure::failed("unknown-identity", format!("key id {key:?} of {member} {what}"), hint)
+    };
+    if key.len() < MIN_PREFIX {
+        return Err(failure("is too short").into());
+    }
+    let mut found = identities(client, member).await?;
+    found.retain(|it| KeyId::of(&it.public_key).to_string().starts_with(&key.to_lowercase()));
+    match found.len() {
+        1 => Ok(found.remove(0)),
+        0 => Err(failure("was not found").into()),
+        _ => Err(failure("matches more than one key").into()),
+    }
+}
+
+async fn list(client: &Client, member: &str, json: bool) -> anyhow::Result<()> {
+    let identities = identities(client, member).await?;
+    let as_of = client.status().await?.as_of;
+    if json {
+        let shown: Vec<Shown> = identities.iter().map(shown).collect();
+        output::json(&serde_json::json!({ "member": member, "identities": shown }));
+        return Ok(());
+    }
+    let mut table = Table::new(["KEY", "ROLES", "FROM (UTC)", "UNTIL (UTC)", "STATUS"]);
+    for identity in &identities {
+        let shown = shown(identity);
+        table.row([
+            shown.key_id,
+            shown.roles.join("+"),
+            output::time(identity.valid_from_ms),
+            output::time(identity.valid_until_ms),
+            stands(identity, as_of.time_ms),
+        ]);
+    }
+    output::table(&table);
+    print_as_of(&as_of);
+    Ok(())
+}
+
+fn show(identity: &Identity, now_ms: u64, json: bool) {
+    let shown = shown(identity);
+    if json {
+        return output::json(&shown);
+    }
+    let mut table = Table::new(["KEY", &shown.key_id]);
+    let rows = [
+        ("member", shown.member),
+        ("roles", shown.roles.join("+")),
+        ("public key", shown.public_key),
+        ("from (UTC)", output::time(identity.valid_from_ms)),
+        ("until (UTC)", output::time(identity.valid_until_ms)),
+        ("status", stands(identity, now_ms)),
+    ];
+    for (name, value) in rows {
+        table.row([name.to_owned(), value]);
+    }
+    output::table(&table);
+}
+
+fn shown(identity: &Identity) -> Shown {
+    Shown {
+        key_id: KeyId::of(&identity.public_key).to_string(),
+        member: identity.member.clone(),
+        roles: identity.roles.iter().map(|role| role.name()).collect(),
+        public_key: hex::encode(identity.public_key),
+        valid_from_ms: identity.valid_from_ms,
+        valid_until_ms: identity.valid_until_ms,
+        status: match identity.status {
+            IdentityStatus::Active => "active",
+            IdentityStatus::Revoked { .. } => "revoked",
+        },
+    }
+}
+
+/// How a key stands at a time, in words.
+fn stands(identity: &Identity, now_ms: u64) -> String {
+    let days = |from: u64, to: u64| to.saturating_sub(from) / DAY_MS;
+    match &identity.status {
+        IdentityStatus::Revoked { at_ms, .. } => {
+            format!("revoked {} days ago", days(*at_ms, now_ms))
+        }
+        _ if now_ms >= identity.valid_until_ms => {
+            format!("expired {} days ago", days(identity.valid_until_ms, now_ms))
+        }
+        _ if now_ms < identity.valid_from_ms => {
+            format!("begins in {} days", days(now_ms, identity.valid_from_ms))
+        }
+        _ if identity.valid_until_ms == NO_END_MS => "valid, no expiry".into(),
+        _ => format!("valid, {} days left", days(now_ms, identity.valid_until_ms)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn validity_is_told_in_days() {
+        let mut identity = Identity {
+            public_key: [1; 32],
+            member: "uy-dna".into(),
+            roles: vec![Role::Officer],
+            valid_from_ms: 10 * DAY_MS,
+            valid_until_ms: 20 * DAY_MS,
+            status: IdentityStatus::Active,
+        };
+        assert_eq!(stands(&identity, 8 * DAY_MS), "begins in 2 days");
+        assert_eq!(stands(&identity, 10 * DAY_MS), "valid, 10 days left");
+        assert_eq!(stands(&identity, 20 * DAY_MS), "expired 0 days ago");
+        identity.status = IdentityStatus::Revoked { at_ms: 7 * DAY_MS };
+        assert_eq!(stands(&identity, 10 * DAY_MS), "revoked 3 days ago");
+    }
+}

@@ -1,0 +1,80 @@
+//! `precinto identity revoke`: a key that is lost is lost in every channel.
+
+use std::collections::BTreeMap;
+
+use anyhow::Context;
+use precinto_client::types::{Status, TransactionAnswer};
+use precinto_protocol::{
+    cbor,
+    governance::{CONTRACT, Revoke},
+    identity::KeyId,
+    keys::SigningKey,
+};
+
+use super::find;
+use crate::{
+    commands::{channel::reach, tx},
+    exit::Failure,
+    output::{self, received::Received},
+    statement,
+    target::Target,
+};
+
+/// Codes of channels where there is nothing to revoke.
+const NOTHING_TO_DO: [&str; 2] = ["unknown-identity", "already-revoked"];
+
+/// Revokes a key of the member `own` in the channel that was asked for; if that is `main`, in all others of the node
+/// as well. One that fails does not keep the rest from being done.
+pub(super) async fn revoke(
+    target: &Target,
+    own: &str,
+    (key, reason): (&str, String),
+    admin: &SigningKey,
+    json: bool,
+) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let key_id = KeyId::of(&find(&client, own, key).await?.public_key);
+    let args = cbor::encode(&Revoke { key_id, reason });
+    let (mut revoked, mut failed) = (BTreeMap::new(), Vec::new());
+    for channel in reach::channels(target).await? {
+        match revoke_in(&target.in_channel(&channel), &args, admin).await {
+            Ok(Some(answer)) => drop(revoked.insert(channel, answer)),
+            Ok(None) => {}
+            Err(error) => failed.push((channel, error)),
+        }
+    }
+    if revoked.is_empty() && failed.is_empty() {
+        let message = format!("key {key_id} is already revoked");
+        return Err(Failure::failed("already-revoked", message, "nothing to do").into());
+    }
+    if json {
+        output::json(&serde_json::json!({ "revoked": revoked }));
+    }
+    for (channel, answer) in revoked.iter().filter(|_| !json) {
+        let (id, height) = (answer.id, answer.height.unwrap_or_default());
+        output::line(format_args!("revoked in {channel} at height {height}: transaction {id}"));
+    }
+    reach::name_other_nodes(&client, own).await?;
+    reach::all_succeeded(
+        failed,
+        "The key was NOT revoked in all channels; repeat the command until it succeeds",
+    )
+}
+
+/// `None` if there is nothing to revoke.
+async fn revoke_in(
+    target: &Target,
+    args: &[u8],
+    admin: &SigningKey,
+) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
+    let client = target.client()?;
+    let method = (CONTRACT, "revoke");
+    let admin = SigningKey::from_seed(&admin.seed());
+    let answer = statement::submit(&client, admin, method, args.to_vec()).await?;
+    let nothing = answer.code.as_deref().is_some_and(|code| NOTHING_TO_DO.contains(&code));
+    if answer.status == Status::Rejected && nothing {
+        return Ok(None);
+    }
+    tx::committed(&answer).context("revoke")?;
+    Ok(Some(answer))
+}

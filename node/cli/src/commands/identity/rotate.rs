@@ -1,0 +1,94 @@
+//! `precinto identity rotate`: a key is replaced in every channel that accepts it.
+
+use precinto_client::types::TransactionAnswer;
+use precinto_protocol::{
+    aeo::DAY_MS,
+    cbor,
+    governance::{CONTRACT, Rotate},
+    identity::KeyId,
+    keys::SigningKey,
+    registry::IdentityStatus,
+};
+
+use super::{Proven, Source, identities, report};
+use crate::{
+    commands::{channel::reach, tx},
+    exit::Failure,
+    output::{self, received::Received},
+    statement,
+    target::Target,
+};
+
+pub(super) struct Rotation {
+    pub(super) old: KeyId,
+    pub(super) new: Source,
+    pub(super) overlap_days: u32,
+    pub(super) valid_days: u32,
+    pub(super) admin: SigningKey,
+}
+
+impl Rotation {
+    /// Rotates the key in the target channel and, if that is `main`, in the node's others.
+    pub(super) async fn run(&self, target: &Target, own: &str, json: bool) -> anyhow::Result<()> {
+        let channels = reach::channels(target).await?;
+        if let Some(answer) = self.rotate_in(target, true).await? {
+            report(&answer, json)?;
+        }
+        let mut failed = Vec::new();
+        for name in &channels[1..] {
+            match self.rotate_in(&target.in_channel(name), false).await {
+                Ok(Some(_)) if !json => output::line(format_args!("rotated in channel {name} too")),
+                Ok(_) => {}
+                Err(error) => failed.push((name.clone(), error)),
+            }
+        }
+        reach::name_other_nodes(&target.client()?, own).await?;
+        let command = |(name, _): &(String, _)| {
+            let precinto = format!("precinto --channel {name} identity");
+            let key = match self.new {
+                Source::File(_) => "--key NEW_KEY".to_owned(),
+                Source::Elsewhere(_) => format!("$({precinto} prove NEW_KEY)"),
+            };
+            let Rotation { old, overlap_days, valid_days, .. } = self;
+            format!(
+                "\n  {precinto} rotate {old} {key} --overlap-days {overlap_days} --valid-days {valid_days}"
+            )
+        };
+        let commands: String = failed.iter().map(command).collect();
+        reach::all_succeeded(failed, &format!("To finish, run with the same admin key:{commands}"))
+    }
+
+    /// Returns `None` if a channel other than the `first` does not accept the old key.
+    async fn rotate_in(
+        &self,
+        target: &Target,
+        first: bool,
+    ) -> anyhow::Result<Option<Received<TransactionAnswer>>> {
+        let client = target.client()?;
+        let status = client.status().await?;
+        let until_ms = |days: u32| status.as_of.time_ms + u64::from(days) * DAY_MS;
+        let keys = identities(&client, &status.member).await?;
+        let old = keys.iter().find(|it| KeyId::of(&it.public_key) == self.old);
+        let Some(old) = old.filter(|it| {
+            first || (it.status == IdentityStatus::Active && it.valid_until_ms > until_ms(0))
+        }) else {
+            return Ok(None);
+        };
+        if !first && matches!(self.new, Source::Elsewhere(_)) {
+            let message = "a proof of possession is valid in one channel only";
+            return Err(Failure::failed("channels-unfinished", message, "").into());
+        }
+        let Proven { public_key, possession } = self.new.proven(&status);
+        let args = cbor::encode(&Rotate {
+            old: self.old,
+            public_key,
+            possession,
+            old_until_ms: until_ms(self.overlap_days).min(old.valid_until_ms),
+            valid_until_ms: until_ms(self.valid_days),
+        });
+        let admin = SigningKey::from_seed(&self.admin.seed());
+        let answer = statement::submit(&client, admin, (CONTRACT, "rotate"), args).await?;
+        tx::committed(&answer)?;
+        Ok(Some(answer))
+    }
+}

@@ -1,0 +1,159 @@
+//! `precinto library`: the X-ray scans that a member may use.
+
+mod report;
+
+use std::time::{Duration, Instant};
+
+use clap::{Args, Subcommand, value_parser};
+use precinto_client::{
+    Client, ClientError,
+    types::{LibraryReport, ScanPage, ScanQuery},
+};
+
+use crate::{
+    exit::Failure,
+    output::{
+        self, Table,
+        loading::SCANS,
+        plain,
+        received::{Receive, Received},
+    },
+};
+
+/// How long a command waits for the node to add new records to its index.
+const INDEXED_WITHIN: Duration = Duration::from_secs(60);
+
+/// The X-ray library of your administration and its partners (docs/using/XRAY.md).
+#[derive(Debug, Subcommand)]
+pub enum LibraryCommand {
+    /// Count the images by threat, member, scanner, nature and review state, and show annotator agreement and the
+    /// labels of which partners have more images
+    Report {
+        /// Report a label as a gap if you have fewer images than this and your partners have more than you
+        #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u32).range(1..=1_000_000))]
+        few: u32,
+    },
+    /// List scans, the newest capture first
+    List(List),
+}
+
+/// Options of `library list`.
+#[derive(Debug, Args)]
+pub struct List {
+    /// Only scans of this member
+    #[arg(long)]
+    member: Option<String>,
+    /// Only scans of this nature
+    #[arg(long, value_parser = ["real", "staged", "synthetic"])]
+    nature: Option<String>,
+    /// Only scans with a threat of this category, such as narcotics; none for scans without threats
+    #[arg(long, value_name = "CATEGORY")]
+    threat: Option<String>,
+    /// Only scans with an annotation of this label
+    #[arg(long)]
+    label: Option<String>,
+    /// Only scans of this scanner, named as in `library report`
+    #[arg(long)]
+    scanner: Option<String>,
+    /// Only scans in this review state
+    #[arg(long, value_name = "STATE", value_parser = ["none", "proposed", "contested", "reviewed", "adjudicated"])]
+    review: Option<String>,
+    /// Only scans whose reference contains this text, in upper or lower case
+    #[arg(long, value_name = "TEXT")]
+    reference: Option<String>,
+    /// Continue an earlier list from the cursor that it printed
+    #[arg(long, allow_hyphen_values = true)]
+    cursor: Option<String>,
+    /// Number of scans to list, at most 100
+    #[arg(long, default_value_t = 50, value_parser = value_parser!(u32).range(1..=100))]
+    limit: u32,
+}
+
+/// Runs a command.
+pub async fn run(command: LibraryCommand, client: &Client, json: bool) -> anyhow::Result<()> {
+    match command {
+        LibraryCommand::Report { few } => {
+            let report = indexed(
+                client,
+                || client.library_report(Some(few)),
+                |it: &LibraryReport| it.indexing,
+            )
+            .await?;
+            if json { output::json(&report) } else { report::print(&report) }
+        }
+        LibraryCommand::List(list) => {
+            let List { member, nature, threat, label, scanner, review, reference, cursor, limit } =
+                list;
+            let limit = Some(limit);
+            let query = ScanQuery {
+                member,
+                nature,
+                threat,
+                label,
+                scanner,
+                review,
+                reference,
+                cursor,
+                limit,
+            };
+            let page =
+                indexed(client, || client.scans(&query), |it: &ScanPage| it.indexing).await?;
+            if json { output::json(&page) } else { print_page(&page) }
+        }
+    }
+    Ok(())
+}
+
+/// Repeats a request until the node's index is complete.
+async fn indexed<T, F: Future<Output = Result<T, ClientError>>>(
+    client: &Client,
+    request: impl Fn() -> F,
+    is_indexing: impl Fn(&T) -> bool,
+) -> anyhow::Result<Received<T>> {
+    let complete = || SCANS.when_complete(client, || request().received(), |it| is_indexing(it));
+    let (mut response, start) = (complete().await?, Instant::now());
+    // The node reports no progress while it adds records that have just arrived.
+    while is_indexing(&response) {
+        if start.elapsed() > INDEXED_WITHIN {
+            let message = "the node is still indexing the library";
+            return Err(Failure::retry("incomplete", message, "try again in a minute").into());
+        }
+        response = complete().await?;
+    }
+    Ok(response)
+}
+
+fn print_page(page: &ScanPage) {
+    if page.scans.is_empty() {
+        return output::line(format_args!("No scans found."));
+    }
+    let mut table = Table::new([
+        "ID",
+        "MEMBER",
+        "REFERENCE",
+        "CAPTURED",
+        "NATURE",
+        "IMAGES",
+        "THREATS",
+        "LABELS",
+        "SCANNER",
+        "REVIEW",
+    ]);
+    for it in &page.scans {
+        let [reference, captured, scanner] =
+            [&it.reference, &it.captured, &it.scanner].map(|it| it.as_deref().unwrap_or("-"));
+        let day = captured.get(..10).unwrap_or(captured);
+        let (images, threats, labels) =
+            (it.images.to_string(), it.threats.join(", "), it.labels.join(", "));
+        let cells: [&str; 10] = [
+            &it.id, &it.member, reference, day, &it.nature, &images, &threats, &labels, scanner,
+            &it.review,
+        ];
+        table.row(cells.map(plain));
+    }
+    output::table(&table);
+    output::line(format_args!("Scans: {} of {}.", page.scans.len(), page.total));
+    if let Some(next) = &page.next {
+        output::line(format_args!("For the next page, add: --cursor {}", plain(next)));
+    }
+}

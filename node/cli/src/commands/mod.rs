@@ -1,0 +1,30 @@
+//! The top-level commands, each with its arguments and its output.
+
+pub mod aeo;
+pub mod agreement;
+pub mod audit;
+pub mod block;
+pub mod channel;
+pub mod completions;
+pub mod contract;
+pub mod document;
+pub mod events;
+pub mod evidence;
+pub mod exchange;
+pub mod fsck;
+pub mod identity;
+pub mod library;
+pub mod login;
+pub mod model;
+pub mod network;
+pub mod node;
+pub mod proposal;
+pub mod record;
+pub mod root;
+pub mod sample;
+pub mod score;
+pub mod table;
+pub mod tx;
+pub mod user;
+pub mod verify;
+pub mod webhook;

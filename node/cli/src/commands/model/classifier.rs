@@ -1,0 +1,92 @@
+//! Image classifiers in the registry: their cards in words, and the present state of their training records.
+
+use std::collections::BTreeMap;
+
+use precinto_analytics::classifier::{Classifier, ClassifierCard};
+use precinto_client::Client;
+use precinto_protocol::{hash::Hash, proof::trace::TrainingRecord, records::RecordId};
+
+use super::{card, data::Changes};
+use crate::output::{self, Table, plain, progress::Progress};
+
+/// Number and commitment of the newest version of each scan that training may use now.
+pub(super) struct UsableScans(BTreeMap<(String, RecordId), (u32, Hash)>);
+
+impl UsableScans {
+    /// Lists the scans. No document is read.
+    pub(super) async fn read(client: &Client, json: bool) -> anyhow::Result<UsableScans> {
+        let (mut usable, mut cursor) = (BTreeMap::new(), None::<String>);
+        let mut progress = Progress::new("Checking", None, !json);
+        loop {
+            let page = client.training_scan_outlines(cursor.as_deref()).await?;
+            progress.add(page.records.len());
+            for record in page.records {
+                let id: RecordId = record.id.parse()?;
+                let commitment: Hash = record.public.commitment.parse()?;
+                usable.insert((record.member, id), (record.version, commitment));
+            }
+            cursor = page.next;
+            if cursor.is_none() {
+                return Ok(UsableScans(usable));
+            }
+        }
+    }
+
+    /// Returns the number and commitment of a record's newest version, if training may use it.
+    pub(super) fn newest(&self, record: &TrainingRecord) -> Option<(u32, Hash)> {
+        self.0.get(&(record.owner.clone(), record.id)).copied()
+    }
+
+    pub(super) fn changes(&self, records: &[TrainingRecord]) -> Changes {
+        Changes::against(records, |it| self.newest(it).map(|(_, commitment)| commitment))
+    }
+}
+
+/// Prints the main parts of a card.
+pub(super) fn print(card: &ClassifierCard, status: &str) {
+    let Classifier { backbone, taxonomy, sources, labels, results } = &card.classifier;
+    let summary = format!(
+        "Image classifier on {} ({}), with labels of {} {}.",
+        backbone.name, card.engine, taxonomy.table, taxonomy.version
+    );
+    output::line(format_args!("Model {} ({status})\n{}\n", card.reference, plain(&summary)));
+    let mut table = Table::new(["MEMBER", "AGREEMENT", "REAL", "STAGED", "SYNTHETIC"]);
+    for it in sources {
+        let agreement = it.agreement.clone().unwrap_or_else(|| "(own)".into());
+        let [real, staged, synthetic] = [it.real, it.staged, it.synthetic].map(|it| it.to_string());
+        table.row([it.member.clone(), agreement, real, staged, synthetic]);
+    }
+    output::table(&table);
+
+    output::line(format_args!("\nImages by label:"));
+    let mut table = Table::new(["LABEL", "TRAINING", "VALIDATION"]);
+    for it in labels {
+        table.row([it.label.clone(), it.train.to_string(), it.validation.to_string()]);
+    }
+    output::table(&table);
+
+    let mut table = Table::new(["OWNER", "NATURE", "IMAGES", "POSITIVE", "METHOD", "AUC"]);
+    for it in results.iter().filter(|it| it.label.is_none()) {
+        let method = match it.method.as_str() {
+            "pooled" => "This model",
+            "local" => "Own images only",
+            "histogram" => "Grey-value histogram",
+            other => other,
+        };
+        table.row([
+            it.owner.clone(),
+            it.nature.clone(),
+            it.cases.to_string(),
+            it.positives.to_string(),
+            method.to_owned(),
+            it.auc.to_string(),
+        ]);
+    }
+    if !table.is_empty() {
+        output::line(format_args!(
+            "\nMean over the labels on validation images (95 % intervals; --json has each label):"
+        ));
+        output::table(&table);
+    }
+    card::print_warnings(&card.warnings);
+}

@@ -1,0 +1,212 @@
+//! Reading the control results that may be used for training.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use precinto_analytics::{
+    ControlResult, DataError, History, Input, PublishedTables, References, TrainingSet,
+    card::Source,
+};
+use precinto_client::{
+    Client,
+    types::{Coverage, ResultsQuery, TrainingResult},
+};
+use precinto_protocol::{agreements::Purpose, hash::Hash, proof::trace::TrainingRecord};
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::{
+    coverage::Needed,
+    exit::Failure,
+    output::{self, loading::CONTROL_RESULTS, progress::Progress},
+};
+
+/// The results that training needs.
+pub(super) const NEEDED: Needed<'static> =
+    Needed { record_type: "control-result", purpose: Some(Purpose::RiskModels), member: None };
+
+/// Passes every result of a query to `see`. The next page is fetched meanwhile.
+async fn each(
+    client: &Client,
+    query: ResultsQuery,
+    mut progress: Progress,
+    mut see: impl FnMut(TrainingResult) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
+    let fetch = |cursor| {
+        let (client, query) = (client.clone(), ResultsQuery { cursor, ..query.clone() });
+        tokio::spawn(async move { client.training_results(&query).await })
+    };
+    let mut next = Some(fetch(None));
+    while let Some(page) = next {
+        let page = page.await??;
+        next = page.next.map(|cursor| fetch(Some(cursor)));
+        progress.add(page.results.len());
+        page.results.into_iter().try_for_each(&mut see)?;
+    }
+    Ok(())
+}
+
+fn record(result: &TrainingResult) -> anyhow::Result<TrainingRecord> {
+    Ok(TrainingRecord {
+        owner: result.member.clone(),
+        id: result.id.parse()?,
+        version: result.version,
+        commitment: result.commitment.parse()?,
+    })
+}
+
+/// Reads the results of a query. `expected` only scales the progress bar.
+pub(super) async fn read(
+    client: &Client,
+    query: ResultsQuery,
+    expected: Option<&Coverage>,
+    json: bool,
+) -> anyhow::Result<Vec<Input>> {
+    let total = expected.map(|it| it.sources.iter().map(|source| source.held as usize).sum());
+    let mut inputs = Vec::new();
+    each(client, query, Progress::new("Reading", total, !json), |result| {
+        let text = result.record.as_ref().map_or("null", |it| it.get());
+        let document: Value = serde_json::from_str(text)?;
+        inputs.push(Input {
+            record: record(&result)?,
+            result: Arc::new(ControlResult::read(&document, &result.member, result.recorded_ms)),
+            agreement: result.agreement,
+            findings_only: result.findings_only,
+        });
+        Ok(())
+    })
+    .await?;
+    Ok(inputs)
+}
+
+/// Returns the node's exchange rates and HS correlations. An older node has none.
+async fn references(client: &Client) -> anyhow::Result<Arc<References>> {
+    let tables: PublishedTables =
+        match CONTROL_RESULTS.when_loaded(client, || client.analytics_tables()).await {
+            Ok(tables) => serde_json::from_value(tables)?,
+            Err(error) if error.code() == Some("unknown-path") => PublishedTables::default(),
+            Err(error) => return Err(error.into()),
+        };
+    for cause in &tables.unusable {
+        output::notice(format_args!(
+            "warning: The node cannot use a published table: {cause}. [unusable-table]"
+        ));
+    }
+    Ok(Arc::new(References::new(&tables)))
+}
+
+/// Returns the results and the tables that a node would score with now.
+pub(crate) async fn usable(
+    client: &Client,
+    json: bool,
+) -> anyhow::Result<(Vec<Input>, Arc<References>)> {
+    let mut inputs = read(client, ResultsQuery::default(), None, json).await?;
+    inputs.retain(|it| !it.findings_only);
+    Ok((inputs, references(client).await?))
+}
+
+/// Counts results.
+pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History {
+    let mut history = History::new(references);
+    inputs.iter().map(Input::entry).for_each(|(record, it)| history.insert(record, it.clone()));
+    history
+}
+
+/// Computes the rows of the training set of the node's member.
+pub(super) async fn training_set(
+    client: &Client,
+    inputs: Vec<Input>,
+) -> anyhow::Result<TrainingSet> {
+    let member = client.status().await?.member;
+    TrainingSet::new(&member, inputs, references(client).await?).map_err(|error| {
+        let hint = "file more control results (`precinto record file control-result`), or agree with \
+                    partners on the purpose risk-model-training (`precinto agreement propose`)";
+        let code = match error {
+            DataError::NoResults(_) => "no-results",
+            DataError::OneClass(_) => "one-class",
+        };
+        Failure::failed(code, error.to_string(), hint).into()
+    })
+}
+
+/// Refuses to go on if one of these agreements no longer allows training on its member's results.
+pub(super) async fn check_agreements<'a>(
+    client: &Client,
+    used: impl Iterator<Item = (&'a str, &'a Option<String>)>,
+) -> anyhow::Result<()> {
+    let now = NEEDED.coverage(client).await?.sources;
+    let is_covered = |member: &str, agreement: &Option<String>| {
+        now.iter().any(|it| it.member == member && it.agreement == *agreement)
+    };
+    let ended = used.filter(|(member, agreement)| !is_covered(member, agreement));
+    let ended = ended.filter_map(|(member, id)| Some(format!("{} with {member}", id.as_ref()?)));
+    let ended: Vec<String> = BTreeSet::from_iter(ended).into_iter().collect();
+    if ended.is_empty() {
+        return Ok(());
+    }
+    let message = format!(
+        "nothing was saved, because these agreements no longer cover the training data: {}",
+        ended.join(", ")
+    );
+    let hint =
+        "check `precinto agreement list`, then start again with the results that are still covered";
+    Err(Failure::failed("agreement-ended", message, hint).into())
+}
+
+/// Returns the owner and agreement of each source of a card.
+pub(super) fn agreements(sources: &[Source]) -> impl Iterator<Item = (&str, &Option<String>)> {
+    sources.iter().map(|it| (it.member.as_str(), &it.agreement))
+}
+
+/// Changes to a model's training records since it was trained.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
+pub(super) struct Changes {
+    /// Records that were withdrawn or erased, or that no agreement covers for training any more.
+    pub(super) unusable: u64,
+    /// Records that have a newer version.
+    pub(super) corrected: u64,
+}
+
+impl Changes {
+    /// Compares a manifest's records with those that are usable now. No document is read.
+    pub(super) async fn of(
+        client: &Client,
+        records: &[TrainingRecord],
+        json: bool,
+    ) -> anyhow::Result<Changes> {
+        let mut usable = BTreeMap::new();
+        let query = ResultsQuery { outline: true, ..ResultsQuery::default() };
+        each(client, query, Progress::new("Checking", None, !json), |result| {
+            let TrainingRecord { owner, id, commitment, .. } = record(&result)?;
+            usable.insert((owner, id), commitment);
+            Ok(())
+        })
+        .await?;
+        Ok(Changes::against(records, |it| usable.get(&(it.owner.clone(), it.id)).copied()))
+    }
+
+    /// Counts the changes. `usable` returns the commitment of a record's newest version, if training may use it.
+    pub(super) fn against(
+        records: &[TrainingRecord],
+        usable: impl Fn(&TrainingRecord) -> Option<Hash>,
+    ) -> Changes {
+        let mut changes = Changes::default();
+        for record in records {
+            match usable(record) {
+                None => changes.unusable += 1,
+                Some(commitment) => changes.corrected += u64::from(commitment != record.commitment),
+            }
+        }
+        changes
+    }
+
+    /// Returns the changes as a sentence.
+    pub(super) fn describe(self) -> String {
+        format!(
+            "Training records since then: {} withdrawn or no longer covered, {} corrected.",
+            self.unusable, self.corrected
+        )
+    }
+}

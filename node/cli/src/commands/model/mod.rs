@@ -1,0 +1,108 @@
+//! `precinto model`: training and the registry. Training runs in this process, as a client of a node.
+
+mod card;
+mod classifier;
+pub(crate) mod data;
+pub(crate) mod health;
+mod import;
+mod monitor;
+mod plots;
+mod register;
+pub(crate) mod registry;
+mod report;
+mod show;
+pub(crate) mod table;
+pub(crate) mod trace;
+mod train;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use clap::Subcommand;
+use precinto_analytics::{MAX_MODEL_BYTES, Model};
+use precinto_client::Client;
+
+use crate::{exit::Failure, input};
+
+/// Risk models (docs/using/ANALYTICS.md) and image classifiers (docs/using/XRAY.md) of your administration.
+#[derive(Debug, Subcommand)]
+pub enum ModelCommand {
+    /// Train a model on your own and your partners' control results, and register it as a candidate.
+    /// Needs the role `analyst`
+    Train(train::Train),
+    /// List the registered models
+    List,
+    /// Show a model's card and status history
+    Show(show::Show),
+    /// Write the feature table, to train a model with other software
+    Table {
+        /// New directory for features.csv, weights.csv, table.json and manifest.cbor
+        directory: PathBuf,
+        /// Continue even if some partners' results have not arrived yet
+        #[arg(long)]
+        incomplete: bool,
+        /// Also write the rows as features.xlsx, for a spreadsheet
+        #[arg(long)]
+        xlsx: bool,
+    },
+    /// Register an XGBoost model that was trained on a feature table. Needs the role `analyst`
+    Import(import::Import),
+    /// Register an image classifier that `python -m precinto.training train` wrote. Needs the role `analyst`
+    Register(register::Register),
+    /// Approve a risk model for scoring, and retire the previous model. Needs the role `supervisor`; the approver must not
+    /// be the model's author
+    Activate {
+        /// Name of the model, such as risk/1
+        model: String,
+        /// Record this reason in the model's history: one line of at most 500 characters. Only your administration can
+        /// read it. It cannot be changed or erased, so do not enter personal data
+        #[arg(long, value_name = "TEXT")]
+        reason: Option<String>,
+    },
+    /// Take a model out of use. Needs the role `supervisor`
+    Retire {
+        /// Name of the model, such as risk/1
+        model: String,
+    },
+    /// Write a proof that a control result or a scan is, or is not, in a model's training set
+    Trace(trace::Trace),
+    /// Compare the monthly hit rates of model-selected controls and random controls
+    Monitor {
+        /// Show only this model and the random controls
+        model: Option<String>,
+    },
+}
+
+/// Runs a command.
+pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::Result<()> {
+    match command {
+        ModelCommand::Train(train) => train.run(client, json).await,
+        ModelCommand::List => registry::list(client, json).await,
+        ModelCommand::Show(show) => show.run(client, json).await,
+        ModelCommand::Table { directory, incomplete, xlsx } => {
+            table::write(client, &directory, incomplete, xlsx, json).await
+        }
+        ModelCommand::Import(import) => import.run(client, json).await,
+        ModelCommand::Register(register) => register.run(client, json).await,
+        ModelCommand::Activate { model, reason } => {
+            registry::activate(client, &model, reason.as_deref(), json).await
+        }
+        ModelCommand::Retire { model } => registry::retire(client, &model, json).await,
+        ModelCommand::Trace(trace) => trace.run(client, json).await,
+        ModelCommand::Monitor { model } => monitor::run(client, model.as_deref(), json).await,
+    }
+}
+
+/// Reads and validates a model file.
+pub(crate) fn read_model(path: &Path) -> anyhow::Result<(Vec<u8>, Model)> {
+    let file = input::whole(path, MAX_MODEL_BYTES)?;
+    let model = Model::read(&file).map_err(|error| {
+        let hint = "docs/using/ANALYTICS.md describes the model file";
+        Failure::failed("invalid-model", format!("{}: {error}", path.display()), hint)
+    })?;
+    Ok((file, model))
+}
+
+fn write_file(path: &Path, content: &[u8]) -> anyhow::Result<()> {
+    std::fs::write(path, content).with_context(|| format!("cannot write {}", path.display()))
+}

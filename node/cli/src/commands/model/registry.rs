@@ -1,0 +1,386 @@
+//! The model registry, as a client sees it.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context, ensure};
+use precinto_analytics::{
+    Currency, Model,
+    card::{
+        Calibration, Card, Data, Evaluation, Figure, File, Importance, Method, Shape, ThreatCard,
+        Warning,
+    },
+    classifier::AnyCard,
+};
+use precinto_client::{
+    Client, ClientError,
+    types::{BatchMode, Fault, KeptRecord, ModelHealth, RecordFilter, TransactionAnswer},
+};
+use precinto_protocol::{
+    cbor,
+    hash::sha256,
+    proof::trace::Manifest,
+    records::{ModelStatus, model},
+};
+use serde::Serialize;
+
+use super::health;
+use crate::{
+    WAIT,
+    commands::{
+        record::{download, upload},
+        tx,
+    },
+    exit::Failure,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+    suggest,
+};
+
+/// Name of the record type.
+pub(super) const MODEL: &str = "model";
+
+/// Numbers that are tried when the next one is taken by an erased or a concurrent model.
+const NAME_ATTEMPTS: u64 = 100;
+
+/// A registered model.
+#[derive(Debug, Serialize)]
+pub(crate) struct Registered<C = AnyCard> {
+    /// Id of the model's record.
+    pub(super) id: String,
+    /// `candidate`, `active`, `retired` or `withdrawn`.
+    pub(super) status: String,
+    pub(crate) card: C,
+    #[serde(skip)]
+    pub(super) member: String,
+}
+
+/// A risk model that is not registered yet.
+pub(super) struct Unregistered {
+    pub(super) file: Vec<u8>,
+    pub(super) manifest: Manifest,
+    pub(super) engine: String,
+    pub(super) learning_rate: Option<f32>,
+    /// SHA-256 of the feature table of an imported model.
+    pub(super) table: Option<String>,
+    pub(super) data: Data,
+    pub(super) currency: Option<Currency>,
+    pub(super) calibration: Option<Calibration>,
+    pub(super) evaluation: Option<Evaluation>,
+    pub(super) threats: Vec<ThreatCard>,
+    pub(super) warnings: Vec<Warning>,
+}
+
+/// Checks the first part of a model's name.
+pub(super) fn family(name: &str) -> Result<String, &'static str> {
+    let is_allowed = |it: u8| it.is_ascii_lowercase() || it.is_ascii_digit() || it == b'-';
+    let is_valid = (1..=40).contains(&name.len()) && name.bytes().all(is_allowed);
+    is_valid.then(|| name.into()).ok_or("use 1 to 40 lower-case letters, digits and hyphens")
+}
+
+/// Refuses before any work is done if the network or the account cannot register a model.
+pub(super) async fn check_can_register(client: &Client) -> anyhow::Result<()> {
+    check_contract(client).await?;
+    // Only an analyst may check a card, so this request fails exactly when filing would.
+    let empty = serde_json::value::to_raw_value(&serde_json::json!({}))?;
+    client.file_records(MODEL, &[empty], BatchMode::Check, None).await?;
+    Ok(())
+}
+
+async fn check_contract(client: &Client) -> anyhow::Result<()> {
+    let contracts = client.contracts().await?.contracts;
+    let message =
+        "this network has no model registry: it was created without the contract `models`";
+    let hint = "use `precinto model train --out FILE` and `precinto score --model-file FILE`";
+    ensure!(
+        contracts.iter().any(|it| it.name == model::CONTRACT),
+        Failure::failed("unknown-contract", message, hint)
+    );
+    Ok(())
+}
+
+impl Unregistered {
+    /// Returns the model's card under a name.
+    pub(super) fn card(&self, reference: String) -> anyhow::Result<Card> {
+        let model = Model::read(&self.file)?;
+        let now = std::time::UNIX_EPOCH.elapsed()?;
+        let of_evaluation = self.evaluation.iter().flat_map(Evaluation::warnings);
+        let card = Card {
+            reference,
+            trained: format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")),
+            engine: self.engine.clone(),
+            feature_version: model.feature_version(),
+            parameters: Shape {
+                trees: model.overall().trees(),
+                depth: model.overall().depth(),
+                learning_rate: self.learning_rate.map(|it| Figure(it.into())),
+            },
+            file: listed(&self.file, "application/json"),
+            manifest: listed(&cbor::encode(&self.manifest), "application/cbor"),
+            manifest_root: self.manifest.root().context("the manifest is not sorted")?.to_hex(),
+            table: self.table.clone(),
+            data: self.data.clone(),
+            importance: Importance::of(model.overall()),
+            evaluation: self.evaluation.clone(),
+            currency: self.currency,
+            calibration: self.calibration,
+            threats: self.threats.clone(),
+            warnings: of_evaluation
+                .chain(self.data.warnings())
+                .chain(self.warnings.clone())
+                .collect(),
+        };
+        // The figures are rounded as they are stored, so that every command prints the same ones.
+        Ok(serde_json::from_value(serde_json::to_value(card)?)?)
+    }
+
+    /// Stores the files at the node and registers the card as `<family>/<next number>`.
+    pub(super) async fn register(
+        &self,
+        client: &Client,
+        family: &str,
+        json: bool,
+    ) -> anyhow::Result<Registered<Card>> {
+        let card = self.card(String::new())?;
+        let named = |reference| Card { reference, ..card.clone() };
+        register(client, family, (&self.file, &self.manifest), named, json).await
+    }
+}
+
+/// Describes a file as a card lists it.
+pub(super) fn listed(content: &[u8], media_type: &str) -> File {
+    File {
+        sha256: sha256(&[content]).to_hex(),
+        bytes: content.len() as u64,
+        media_type: media_type.into(),
+    }
+}
+
+/// Stores a model's files at the node, and files the card that `named` returns for `<family>/<next number>`.
+pub(super) async fn register<C: Serialize>(
+    client: &Client,
+    family: &str,
+    (file, manifest): (&[u8], &Manifest),
+    named: impl Fn(String) -> C,
+    json: bool,
+) -> anyhow::Result<Registered<C>> {
+    let manifest = cbor::encode(manifest);
+    for content in [file, manifest.as_slice()] {
+        upload(&mut std::io::Cursor::new(content), client, json).await?;
+    }
+    let number = |it: &Registered| {
+        it.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
+    };
+    let last = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
+    for number in last + 1..=last + NAME_ATTEMPTS {
+        let card = named(format!("{family}/{number}"));
+        let document = [serde_json::value::to_raw_value(&card)?];
+        let filed = client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
+        let filing = filed.results.into_iter().next().context("the node returned no result")?;
+        match filing.error {
+            Some(taken) if ["record-exists", "record-withdrawn"].contains(&&*taken.code) => {
+                continue;
+            }
+            Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
+            None => {}
+        }
+        let faults = describe_faults(&filing.faults);
+        let id = filing.id.with_context(|| {
+            format!("the node refused the model card: {faults}. The node must know the schema model/3, and a table schema-model must publish it")
+        })?;
+        filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
+        let (status, member) = (ModelStatus::Candidate.to_string(), client.status().await?.member);
+        return Ok(Registered { id, status, card, member });
+    }
+    anyhow::bail!("the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name")
+}
+
+/// Returns the validation errors of a card as one line.
+pub(super) fn describe_faults(faults: &[Fault]) -> String {
+    let faults = faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
+    faults.collect::<Vec<_>>().join("; ")
+}
+
+/// Returns the status in a version of a model's record.
+pub(super) fn status(record: &KeptRecord) -> String {
+    let status = record.public.facts["status"].as_str().unwrap_or_default();
+    if record.withdrawn.is_some() { "withdrawn" } else { status }.into()
+}
+
+/// Returns the member's models, the newest first.
+pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
+    check_contract(client).await?;
+    let (mut models, mut cursor) = (Vec::new(), None::<String>);
+    loop {
+        let page =
+            client.find_records(MODEL, &RecordFilter::default(), cursor.as_deref(), None).await?;
+        for record in page.records {
+            let Some(document) = &record.record else { continue };
+            let card = AnyCard::read(document.get());
+            let card =
+                card.with_context(|| format!("cannot read the card of model {}", record.id))?;
+            models.push(Registered {
+                status: status(&record),
+                id: record.id,
+                card,
+                member: record.member,
+            });
+        }
+        cursor = page.next;
+        if cursor.is_none() {
+            return Ok(models);
+        }
+    }
+}
+
+/// Returns the model of this name, or else the active one.
+pub(crate) async fn find(client: &Client, name: Option<&str>) -> anyhow::Result<Registered> {
+    let mut models = all(client).await?;
+    let is_it = |it: &Registered| match name {
+        Some(name) => it.card.reference() == name,
+        None => it.status == ModelStatus::Active.name(),
+    };
+    if let Some(at) = models.iter().position(is_it) {
+        return Ok(models.swap_remove(at));
+    }
+    let known: Vec<&str> = models.iter().map(|it| it.card.reference()).collect();
+    Err(match name {
+        _ if known.is_empty() => {
+            let hint = "train a model with `precinto model train`";
+            Failure::failed("unknown-model", "your administration has no models", hint)
+        }
+        Some(name) => Failure::failed(
+            "unknown-model",
+            format!("model {name:?} not found"),
+            suggest::hint(name, &known),
+        ),
+        None => {
+            let hint = format!("specify a model, such as {}", known[0]);
+            Failure::failed("no-active-model", "no model is active", hint)
+        }
+    }
+    .into())
+}
+
+impl Registered {
+    /// Downloads one of the model's files and checks its digest.
+    pub(crate) async fn fetch(
+        &self,
+        client: &Client,
+        file: &File,
+        json: bool,
+    ) -> anyhow::Result<Vec<u8>> {
+        let mut content = Vec::new();
+        download(
+            client,
+            (MODEL, &self.id, &self.member),
+            (&file.sha256, file.bytes),
+            &mut content,
+            json,
+        )
+        .await?;
+        Ok(content)
+    }
+
+    /// Downloads the training manifest.
+    pub(super) async fn manifest(&self, client: &Client, json: bool) -> anyhow::Result<Manifest> {
+        let file = self.fetch(client, self.card.manifest(), json).await?;
+        cbor::decode(&file).context("cannot read the model's training manifest")
+    }
+}
+
+pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
+    let models = all(client).await?;
+    for count in client.coverage_report(MODEL, None).await?.lost.values() {
+        output::notice(format_args!(
+            "Lost models, which are not listed: {count}. `precinto exchange status` has their ids. If one is active, \
+             activate another model before you withdraw it"
+        ));
+    }
+    #[derive(Serialize)]
+    struct Listed {
+        #[serde(flatten)]
+        model: Registered,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        health: Option<ModelHealth>,
+    }
+    let mut listed = Vec::new();
+    for model in models {
+        listed.push(Listed { health: health::of(client, &model).await?, model });
+    }
+    if json {
+        output::json(&serde_json::json!({ "models": listed }));
+        return Ok(());
+    }
+    let mut table =
+        Table::new(["MODEL", "KIND", "STATUS", "TRAINED", "DATA", "MEMBERS", "AUC", "WARNINGS"]);
+    for Listed { model: Registered { status, card, .. }, health } in listed {
+        let (kind, data, members, auc) = match &card {
+            AnyCard::Risk(card) => {
+                let sources = &card.data.sources;
+                let results: u64 = sources.iter().map(|it| it.results).sum();
+                let members: BTreeSet<_> = sources.iter().map(|it| &it.member).collect();
+                let pooled = card.evaluation.as_ref().and_then(|it| it.of(Method::Pooled));
+                ("risk", format!("{results} results"), members, pooled.map(|it| it.metrics.auc))
+            }
+            AnyCard::Classifier(card) => {
+                let classifier = &card.classifier;
+                let members: BTreeSet<_> = classifier.sources.iter().map(|it| &it.member).collect();
+                ("classifier", format!("{} images", classifier.images()), members, classifier.auc())
+            }
+        };
+        let current = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
+        let warnings: Vec<&str> =
+            current.chain(card.warnings().iter().map(|it| it.code.as_str())).collect();
+        table.row([
+            card.reference().to_owned(),
+            kind.to_owned(),
+            status,
+            card.trained().replace('T', " ").replace('Z', " UTC"),
+            data,
+            members.len().to_string(),
+            auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.value.0)),
+            warnings.join(", "),
+        ]);
+    }
+    output::table(&table);
+    Ok(())
+}
+
+pub(super) async fn activate(
+    client: &Client,
+    name: &str,
+    reason: Option<&str>,
+    json: bool,
+) -> anyhow::Result<()> {
+    let model = find(client, Some(name)).await?;
+    let health = health::of(client, &model).await?;
+    let done = match reason {
+        Some(reason) => {
+            client.activate_model_with_reason(&model.id, reason, Some(WAIT)).received().await?
+        }
+        None => client.activate_model(&model.id, Some(WAIT)).received().await?,
+    };
+    conclude(&done, &format!("Model {name} is active."), json)?;
+    health.iter().for_each(|it| health::warn(&it.warnings));
+    for warning in model.card.warnings().iter().filter(|_| !json) {
+        output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
+    }
+    Ok(())
+}
+
+pub(super) async fn retire(client: &Client, name: &str, json: bool) -> anyhow::Result<()> {
+    let done =
+        client.retire_model(&find(client, Some(name)).await?.id, Some(WAIT)).received().await?;
+    conclude(&done, &format!("Model {name} is retired."), json)
+}
+
+fn conclude(done: &Received<TransactionAnswer>, message: &str, json: bool) -> anyhow::Result<()> {
+    if json {
+        return tx::report(done, json);
+    }
+    tx::check_final(done)?;
+    output::line(format_args!("{message}"));
+    Ok(())
+}

@@ -1,0 +1,181 @@
+//! `precinto model table`: the feature table and its lineage, for training with other software.
+
+use std::{
+    fs::{self, DirBuilder, File},
+    os::unix::fs::DirBuilderExt,
+    path::Path,
+};
+
+use anyhow::{Context, ensure};
+use precinto_analytics::{
+    Currency, FEATURE_VERSION, FEATURES, Feature, Features, Row,
+    card::{Data, Warning},
+};
+use precinto_client::{Client, types::ResultsQuery};
+use precinto_protocol::{cbor, hash::sha256, proof::trace::Manifest};
+use precinto_server::keyfile;
+use serde::{Deserialize, Serialize};
+
+use super::{
+    data::{self, NEEDED},
+    write_file,
+};
+use crate::{
+    commands::record::digest,
+    coverage::describe_missing,
+    exit::Failure,
+    input,
+    output::{
+        self,
+        table_writer::{Destination, TableWriter, is_xlsx},
+    },
+};
+
+const TABLE: &str = "features.csv";
+const WEIGHTS: &str = "weights.csv";
+const LINEAGE: &str = "table.json";
+const MANIFEST: &str = "manifest.cbor";
+
+/// Largest lineage or manifest file, in bytes: some 30 million records.
+const MAX_BYTES: usize = 2 * 1024 * 1024 * 1024;
+
+/// The content of `table.json`.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Lineage {
+    pub(super) feature_version: u64,
+    features: Vec<String>,
+    rows: u64,
+    /// SHA-256 of `features.csv`.
+    pub(super) sha256: String,
+    /// SHA-256 of `weights.csv`; a table of feature version 1 has no weights.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    weights_sha256: Option<String>,
+    /// The currency of the amounts among the features.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) currency: Option<Currency>,
+    /// Warnings about missing exchange rates and correlations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) warnings: Vec<Warning>,
+    manifest_root: String,
+    /// Start of the test period; rows known from then on have `holdout` 1.
+    pub(super) test_from_ms: Option<u64>,
+    pub(super) data: Data,
+    /// The records that were missing when the table was written.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) incomplete: Option<String>,
+}
+
+/// Formats feature values as CSV cells. A missing value is empty.
+pub(crate) fn cells(features: &Features) -> impl Iterator<Item = String> {
+    features.iter().map(|it| if it.is_nan() { String::new() } else { it.to_string() })
+}
+
+pub(super) async fn write(
+    client: &Client,
+    directory: &Path,
+    incomplete: bool,
+    xlsx: bool,
+    json: bool,
+) -> anyhow::Result<()> {
+    let name = directory.display();
+    let is_free = fs::read_dir(directory).map_or(!directory.exists(), |mut it| it.next().is_none());
+    ensure!(
+        is_free,
+        Failure::failed("not-empty", format!("{name} is not empty"), "specify a new directory")
+    );
+    let coverage = NEEDED.wait(client, incomplete).await?;
+    let query = ResultsQuery { export: true, ..ResultsQuery::default() };
+    let set =
+        data::training_set(client, data::read(client, query, Some(&coverage), json).await?).await?;
+    let used = coverage.sources.iter().map(|it| (it.member.as_str(), &it.agreement));
+    data::check_agreements(client, used).await?;
+
+    let created = DirBuilder::new().recursive(true).mode(0o700).create(directory);
+    created.with_context(|| format!("cannot create {name}"))?;
+    let (table, rows) = (directory.join(TABLE), set.rows());
+    if xlsx {
+        // First, so that a table that exceeds a sheet leaves the directory empty.
+        write_rows(&rows, &table.with_extension("xlsx"))?;
+    }
+    write_rows(&rows, &table).with_context(|| format!("cannot write {}", table.display()))?;
+    let weights = rows.iter().map(|it| format!("{}\n", it.weight as f32));
+    let weights = ["weight\n".to_owned()].into_iter().chain(weights).collect::<String>();
+    write_file(&directory.join(WEIGHTS), weights.as_bytes())?;
+    let rows = rows.len() as u64;
+    let manifest = Manifest { seed: keyfile::random(), records: set.records() };
+    write_file(&directory.join(MANIFEST), &cbor::encode(&manifest))?;
+    let lineage = Lineage {
+        feature_version: FEATURE_VERSION,
+        features: FEATURES.map(|it| it.name.to_owned()).into(),
+        rows,
+        sha256: digest(&mut File::open(&table)?)?.0.to_hex(),
+        weights_sha256: Some(sha256(&[weights.as_bytes()]).to_hex()),
+        currency: set.currency(),
+        warnings: set.warnings(),
+        manifest_root: manifest.root().context("the node returned a record twice")?.to_hex(),
+        test_from_ms: set.test_from_ms(),
+        data: set.data(),
+        incomplete: describe_missing(&coverage),
+    };
+    // Written last: a directory without this file is not a table.
+    write_file(&directory.join(LINEAGE), &serde_json::to_vec_pretty(&lineage)?)?;
+    if json {
+        output::json(&lineage);
+    } else {
+        output::line(format_args!(
+            "{name}: {rows} rows of {} control results\n\
+             The table is not encrypted, and erasing a record does not remove its rows. \
+             Delete the table after the import.",
+            manifest.records.len()
+        ));
+    }
+    Ok(())
+}
+
+fn write_rows(rows: &[Row<'_>], path: &Path) -> anyhow::Result<()> {
+    let (destination, out) = Destination::open(Some(path), is_xlsx(path))?;
+    let keys = ["member", "record", "line", "day", "holdout", "label"];
+    let headings = keys.into_iter().chain(FEATURES.map(|it| it.name));
+    let columns = headings.map(|it| (it, !matches!(it, "member" | "record" | "day")));
+    let mut table = TableWriter::new(out, is_xlsx(path), columns)?;
+    for row in rows {
+        let keys = [
+            row.record.owner.clone(),
+            row.record.id.to_string(),
+            row.line.map(|it| it.to_string()).unwrap_or_default(),
+            row.day.to_string(),
+            u8::from(row.holdout).to_string(),
+            u8::from(row.label).to_string(),
+        ];
+        table.row(keys.into_iter().chain(cells(row.features)))?;
+    }
+    table.finish()?;
+    destination.publish()
+}
+
+/// Reads a table's lineage and manifest, and checks that its three files belong together.
+pub(super) fn read(directory: &Path) -> anyhow::Result<(Lineage, Manifest)> {
+    let invalid = |file: &str, problem: &dyn std::fmt::Display| {
+        let message = format!("{}: {problem}", directory.join(file).display());
+        Failure::failed(
+            "invalid-table",
+            message,
+            "write the table again with `precinto model table`",
+        )
+    };
+    let lineage = serde_json::from_slice(&input::whole(&directory.join(LINEAGE), MAX_BYTES)?);
+    let lineage: Lineage = lineage.map_err(|error| invalid(LINEAGE, &error))?;
+    let other_features = "the table uses an unknown feature version";
+    ensure!(
+        Feature::of_version(lineage.feature_version).is_some(),
+        invalid(LINEAGE, &other_features)
+    );
+    let altered = format!("the file does not match its digest in {LINEAGE}");
+    let manifest = cbor::decode(&input::whole(&directory.join(MANIFEST), MAX_BYTES)?);
+    let manifest: Manifest = manifest.map_err(|error| invalid(MANIFEST, &error))?;
+    let root = manifest.root().map(|it| it.to_hex());
+    ensure!(root.as_ref() == Some(&lineage.manifest_root), invalid(MANIFEST, &altered));
+    let mut table = File::open(directory.join(TABLE)).map_err(|error| invalid(TABLE, &error))?;
+    ensure!(digest(&mut table)?.0.to_hex() == lineage.sha256, invalid(TABLE, &altered));
+    Ok((lineage, manifest))
+}

@@ -1,0 +1,178 @@
+//! `precinto model train`.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context;
+use clap::{Args, builder::RangedU64ValueParser};
+use precinto_analytics::{
+    Consignment, MAX_DEPTH, MAX_TREES, Parameters, Trained, TrainingError, card::Warning,
+};
+use precinto_client::{Client, types::ResultsQuery};
+use precinto_protocol::{aeo::Date, proof::trace::Manifest};
+use precinto_records::read_declaration;
+use precinto_server::keyfile;
+use serde::Deserialize;
+
+use super::{
+    card,
+    data::{self, NEEDED},
+    registry::{self, Unregistered},
+    report, write_file,
+};
+use crate::{
+    commands::record::documents,
+    coverage::describe_missing,
+    exit::Failure,
+    input,
+    output::{self, progress::Progress},
+};
+
+const ENGINE: &str = "forust-ml 0.8";
+
+/// Options of training.
+#[derive(Debug, Args)]
+pub struct Train {
+    /// Name of the model; the registry appends a number, as in risk/1
+    #[arg(long, default_value = "risk", value_parser = registry::family)]
+    name: String,
+    /// Number of trees, at most 2000
+    #[arg(long, default_value_t = Parameters::default().trees, value_parser = up_to(MAX_TREES))]
+    trees: usize,
+    /// Depth of each tree, at most 10
+    #[arg(long, default_value_t = Parameters::default().depth, value_parser = up_to(MAX_DEPTH))]
+    depth: usize,
+    /// Learning rate, from 0.0001 to 1
+    #[arg(long, default_value_t = Parameters::default().learning_rate, value_parser = learning_rate)]
+    learning_rate: f32,
+    /// Use only the results that were known on this day (UTC), YYYY-MM-DD, to backtest the model on later declarations
+    #[arg(long, value_name = "DATE", value_parser = input::day)]
+    until: Option<Date>,
+    /// Evaluate on all declarations in this `precinto sample` directory, whose true outcomes are known, instead of on
+    /// control results
+    #[arg(long, value_name = "DIR")]
+    truth: Option<PathBuf>,
+    /// Write the model to this file instead of registering it
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// Also write the model card as a self-contained HTML page
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+    /// Continue even if some partners' results have not arrived yet
+    #[arg(long)]
+    incomplete: bool,
+}
+
+fn up_to(most: usize) -> RangedU64ValueParser<usize> {
+    RangedU64ValueParser::new().range(1..=most as u64)
+}
+
+fn learning_rate(text: &str) -> Result<f32, &'static str> {
+    let rate = text.parse().ok().filter(|it| (0.0001..=1.0).contains(it));
+    rate.ok_or("use a number from 0.0001 to 1")
+}
+
+impl Train {
+    pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if self.out.is_none() {
+            registry::check_can_register(client).await?;
+        }
+        let model = self.train(client, json).await?;
+        let card = if let Some(path) = &self.out {
+            write_file(path, &model.file)?;
+            let card = model.card(self.name)?;
+            if json {
+                output::json(&serde_json::json!({ "file": path, "card": card }));
+            } else {
+                card::print(&card, "not registered");
+                let path = path.display();
+                output::line(format_args!("\nScore with: precinto score --model-file {path} FILE"));
+            }
+            card
+        } else {
+            let registered = model.register(client, &self.name, json).await?;
+            card::print_registered(&registered, json);
+            registered.card
+        };
+        let status = if self.out.is_some() { "not registered" } else { "candidate" };
+        self.report.map_or(Ok(()), |path| report::write(&path, &card, status, None))
+    }
+
+    async fn train(&self, client: &Client, json: bool) -> anyhow::Result<Unregistered> {
+        let member = client.status().await?.member;
+        let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
+        let coverage = NEEDED.wait(client, self.incomplete).await?;
+        let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
+        inputs.retain(|it| self.until.is_none_or(|day| Date::of_ms(it.result.known_ms()) <= day));
+        // The agreements at the start too: one that ended during the read left its results incomplete.
+        let before = coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
+        let read = inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));
+        let used: BTreeSet<_> = before.chain(read).collect();
+
+        let mut progress = Progress::new("Training", None, !json);
+        progress.add(0);
+        let set = data::training_set(client, inputs).await?;
+        progress.expect(1 + set.steps());
+        progress.add(1);
+        let parameters =
+            Parameters { trees: self.trees, depth: self.depth, learning_rate: self.learning_rate };
+        let trained = set.train(parameters, truth.as_deref(), &mut || progress.add(1));
+        let Trained { file, calibration, evaluation, threats, warnings } =
+            trained.map_err(refusal)?;
+        drop(progress);
+        data::check_agreements(client, used.iter().map(|(member, id)| (member.as_str(), id)))
+            .await?;
+
+        let incomplete = describe_missing(&coverage).map(|it| Warning::new("incomplete", it + "."));
+        Ok(Unregistered {
+            file,
+            manifest: Manifest { seed: keyfile::random(), records: set.records() },
+            engine: ENGINE.into(),
+            learning_rate: Some(self.learning_rate),
+            table: None,
+            data: set.data(),
+            currency: set.currency(),
+            calibration,
+            evaluation,
+            threats,
+            warnings: set.warnings().into_iter().chain(incomplete).chain(warnings).collect(),
+        })
+    }
+}
+
+fn refusal(error: TrainingError) -> anyhow::Error {
+    let hint = "file results of several days that differ in goods, origins or operators; a result \
+                can be predicted only from those of earlier days";
+    match error {
+        TrainingError::NoSplits => Failure::failed("no-splits", error.to_string(), hint).into(),
+        TrainingError::Model(error) => error.into(),
+    }
+}
+
+/// Reads a sample's declarations, each with the irregularity that `truth.jsonl` lists for it.
+fn read_truth(sample: &Path, member: &str) -> anyhow::Result<Vec<(Consignment, Option<String>)>> {
+    #[derive(Deserialize)]
+    struct Irregular {
+        reference: String,
+        #[serde(default)]
+        irregularity: String,
+    }
+    let [truth, declarations] = ["truth.jsonl", "declarations.jsonl"].map(|it| sample.join(it));
+    let at =
+        |file: &Path, place: precinto_import::Place| format!("{}, line {place}", file.display());
+    let mut irregular = BTreeMap::new();
+    for it in documents::read(&truth)? {
+        let read: Irregular =
+            serde_json::from_str(&it.text).with_context(|| at(&truth, it.place))?;
+        irregular.insert(read.reference, read.irregularity);
+    }
+    let case = |it: documents::Document| {
+        let declaration = read_declaration(it.text.as_bytes())
+            .map_err(|faults| anyhow::anyhow!("{}: {}", at(&declarations, it.place), faults[0]))?;
+        let label = declaration["reference"].as_str().and_then(|it| irregular.get(it)).cloned();
+        Ok((Consignment::of_declaration(&declaration, member), label))
+    };
+    documents::read(&declarations)?.into_iter().map(case).collect()
+}

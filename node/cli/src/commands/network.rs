@@ -1,0 +1,334 @@
+//! `precinto network`, and the views of a node: `precinto node show` and `precinto status`.
+
+pub mod devnet;
+pub mod founding;
+
+use std::{collections::BTreeMap, path::PathBuf};
+
+use clap::{Subcommand, builder::PossibleValuesParser};
+use precinto_admin::setup::{founding::Joining, init, request::Asking};
+use precinto_client::{
+    Client,
+    types::{
+        AsOf, ChannelDifference, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer, PendingSeal,
+    },
+};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::channel::reach;
+use crate::{
+    embedded::{self, Sources},
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+    target::{Target, TargetArgs},
+};
+
+/// The subcommands of `precinto network`.
+#[derive(Debug, Subcommand)]
+pub enum NetworkCommand {
+    /// Create a whole network on this machine: genesis, keys, accounts and a directory for each node
+    Init(Sources),
+    /// Print a template of a network configuration file, or list the templates
+    Template {
+        /// Template to print
+        #[arg(value_parser = PossibleValuesParser::new(embedded::TEMPLATES.map(|it| it.0)))]
+        name: Option<String>,
+    },
+    /// Create the draft of a network that its members found together, each with its own keys
+    Draft {
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        sources: Sources,
+        /// Draft file to create; it contains no secret
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Add a member's public keys to a draft, or create its nodes in --dir from a complete draft or a welcome
+    Join {
+        /// Draft or welcome file; a draft is updated in place
+        file: PathBuf,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        joining: Joining,
+    },
+    /// Create keys in --dir, and a request to join a running network as a new member or with another node
+    Request {
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        asking: Asking,
+        /// Request file to create; it contains no secret
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Answer an enacted request with the encrypted lookup key, the list of nodes and the contract modules
+    Welcome {
+        /// Request file created by `network request`
+        request: PathBuf,
+        /// Welcome file to create; only the requesting node can decrypt its lookup key
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Run every node of the network until Ctrl-C; create the network first if it does not exist
+    Run(devnet::RunArgs),
+    /// Show the network's members and contracts
+    Show,
+    /// Print the nodes' keys in the C2SP tlog-policy format, for third-party verifiers, monitors and witnesses
+    Policy,
+}
+
+/// Runs a subcommand.
+pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    match command {
+        NetworkCommand::Init(sources) => {
+            let genesis =
+                sources.with(|config, contracts| init::init(config, contracts, &target.dir))?;
+            let (name, dir) = (&genesis.name, target.dir.display());
+            let channel = genesis.hash().to_hex();
+            let made = json!({ "network": name, "directory": dir.to_string(), "channel": channel });
+            output::result(json, &made, format_args!("Created network {name} in {dir}: {channel}"));
+            output::notice(format_args!(
+                "note: this machine now holds every member's keys. For production, use `precinto network draft`, so \
+                 that each member creates its own"
+            ));
+            Ok(())
+        }
+        NetworkCommand::Template { name } => embedded::print_template(name.as_deref(), json),
+        NetworkCommand::Draft { sources, to } => {
+            sources.with(|config, contracts| founding::draft(config, contracts, &to, json))
+        }
+        NetworkCommand::Join { file, joining } => {
+            founding::join(&file, &joining, &target.dir, json)
+        }
+        NetworkCommand::Request { asking, to } => {
+            founding::request(&asking, &target.dir, &to, json)
+        }
+        NetworkCommand::Welcome { request, to } => {
+            founding::welcome(&request, &to, target, json).await
+        }
+        NetworkCommand::Run(args) => devnet::run(&args, &target.dir).await,
+        NetworkCommand::Show => show(&Target::from_args(target)?, json).await,
+        NetworkCommand::Policy => {
+            let policy = Target::from_args(target)?.client()?.tlog_policy().await?;
+            let text = policy.trim_end();
+            output::result(json, &json!({ "policy": policy }), format_args!("{text}"));
+            Ok(())
+        }
+    }
+}
+
+/// When an answer was true.
+pub fn print_as_of(as_of: &AsOf) {
+    let (height, time, age) = (as_of.height, output::time(as_of.time_ms), as_of.age_ms as f64);
+    output::line(format_args!("As of height {height}, {time} UTC ({:.1} s ago)", age / 1000.0));
+}
+
+/// Shows the network's members and contracts.
+pub async fn show(target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let (status, members) = (client.status().await?, client.members().received().await?);
+    let contracts = client.contracts().received().await?;
+    if json {
+        output::json(&json!({
+            "network": status.network,
+            "channel": status.channel.to_string(),
+            "members": members.part("members", |it| it.members.clone()),
+            "contracts": contracts.part("contracts", |it| it.contracts.clone()),
+        }));
+        return Ok(());
+    }
+    output::line(format_args!("Network {}, channel {}", status.network, status.channel));
+    output::line(format_args!(
+        "Protocol version {}, epoch {}",
+        status.protocol_version, status.epoch
+    ));
+    let mut table = Table::new(["MEMBER", "COUNTRY", "NAME"]);
+    for member in members.members.iter().cloned() {
+        table.row([member.id, member.country, member.name]);
+    }
+    output::table(&table);
+    let mut table = Table::new(["CONTRACT", "VERSION", "METHOD", "POLICY"]);
+    for contract in contracts.value.contracts {
+        for method in contract.methods {
+            let version = contract.version.to_string();
+            table.row([contract.name.clone(), version, method.name, method.policy]);
+        }
+    }
+    output::table(&table);
+    print_as_of(&members.as_of);
+    Ok(())
+}
+
+/// Shows the asked node itself.
+pub async fn node(target: &Target, json: bool) -> anyhow::Result<()> {
+    let state = NodeState::read(&target.client()?).await?;
+    if json {
+        output::json(&state);
+        return Ok(());
+    }
+    let status = &state.status;
+    let mut table = Table::new(["NODE", &status.node.to_string()]);
+    let leader = status.leader.map_or_else(|| "unknown".to_owned(), |leader| leader.to_string());
+    let rows = [
+        ("member", status.member.clone()),
+        ("network", status.network.clone()),
+        ("role", format!("{}, {}", status.role, status.raft_role)),
+        ("leader", leader),
+        ("term", status.term.to_string()),
+        ("blocks to execute", status.commit.saturating_sub(status.applied).to_string()),
+        ("log", format!("{} leaves, root {}", status.log_size, status.log_root)),
+        ("state root", status.state_root.to_string()),
+        ("protocol version", status.protocol_version.to_string()),
+    ];
+    for (name, value) in rows {
+        table.row([name.to_owned(), value]);
+    }
+    output::table(&table);
+    state.print_warnings();
+    print_as_of(&status.as_of);
+    Ok(())
+}
+
+/// The status of a node, with what it knows of forks and convictions.
+#[derive(Serialize)]
+struct NodeState {
+    #[serde(flatten)]
+    status: NodeStatus,
+    #[serde(flatten)]
+    integrity: Integrity,
+}
+
+impl NodeState {
+    async fn read(client: &Client) -> anyhow::Result<Received<NodeState>> {
+        let Received { value: status, json } = client.status().received().await?;
+        let integrity = Integrity::deserialize(&json)?;
+        Ok(Received { value: NodeState { status, integrity }, json })
+    }
+
+    fn print_warnings(&self) {
+        if let Some(reason) = &self.status.halted {
+            output::line(format_args!("HALTED: {reason}"));
+        }
+        if self.integrity.disputed {
+            output::line(format_args!(
+                "SPLIT: half of the members, or the leader, have a different history from this node; compare the log \
+                 roots with every member"
+            ));
+        }
+        if let Some(seal) = &self.integrity.seal {
+            print_seal(seal);
+        }
+        for node in &self.integrity.convicted {
+            output::line(format_args!(
+                "MISCONDUCT: proven for node {node} (see `precinto evidence`); its member must replace the node"
+            ));
+        }
+    }
+}
+
+fn print_seal(seal: &PendingSeal) {
+    let PendingSeal { version, needed, signing, offline, root_key_only, .. } = seal;
+    if !seal.stuck {
+        return output::line(format_args!("Signer set {version} awaits its seal"));
+    }
+    output::line(format_args!(
+        "SEAL STUCK: signer set {version} needs the signatures of {needed} members"
+    ));
+    for (state, members) in
+        [("Signing", signing), ("Offline", offline), ("Only with a root key", root_key_only)]
+    {
+        if !members.is_empty() {
+            output::line(format_args!("  {state}: {}", members.join(", ")));
+        }
+    }
+    let remedy = if signing.len() >= *needed {
+        "Enough signers are connected: check that they have caught up, and that the governance module works"
+    } else if signing.len() + offline.len() >= *needed {
+        "No new proofs are possible until the offline nodes return, or members run `precinto root seal`"
+    } else {
+        "No new proofs are possible until members run `precinto root seal`"
+    };
+    output::line(format_args!("  {remedy}"));
+}
+
+/// The document of `precinto status --json`.
+#[derive(Serialize)]
+struct Overview {
+    node: Received<NodeState>,
+    nodes: Received<NodesAnswer>,
+    checkpoints: Received<CheckpointsAnswer>,
+    /// The height from which each node holds blocks; 0 means the whole history.
+    history_from: BTreeMap<u64, u64>,
+    channel_differences: Vec<ChannelDifference>,
+}
+
+/// Shows all nodes.
+pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let nodes = client.nodes().received().await?;
+    let checkpoints = client.checkpoints().received().await?;
+    let state = NodeState::read(&client).await?;
+    let mut history_from = client.history_holders().await?;
+    history_from
+        .retain(|id, _| nodes.nodes.iter().any(|it| it.id == *id && it.retired_ms.is_none()));
+    let channel_differences = reach::differences(&client, &state.status.member).await?;
+    if json {
+        output::json(&Overview {
+            node: state,
+            nodes,
+            checkpoints,
+            history_from,
+            channel_differences,
+        });
+        return Ok(());
+    }
+    let mut table = Table::new([
+        "MEMBER",
+        "NODE",
+        "ROLE",
+        "CONNECTED",
+        "LEADER",
+        "ENTRIES BEHIND",
+        "SIGNED",
+        "HISTORY",
+    ]);
+    for node in nodes.nodes.iter().cloned() {
+        let signed = checkpoints.checkpoints.iter().find(|checkpoint| checkpoint.node == node.id);
+        table.row([
+            node.member,
+            node.id.to_string(),
+            if node.retired_ms.is_some() { "retired".to_owned() } else { node.role },
+            match (node.refused, node.connected) {
+                (_, true) => "yes".to_owned(),
+                (Some(reason), false) => format!("refused: {reason}"),
+                (None, false) => "no".to_owned(),
+            },
+            if node.leader { "leader" } else { "" }.to_owned(),
+            node.lag.map(|lag| lag.to_string()).unwrap_or_default(),
+            signed.map(|s| format!("{} leaves", s.size)).unwrap_or_default(),
+            match history_from.get(&node.id) {
+                Some(0) => "whole".to_owned(),
+                Some(height) => format!("from block {height}"),
+                None if node.retired_ms.is_some() => String::new(),
+                None => "unknown".to_owned(),
+            },
+        ]);
+    }
+    output::table(&table);
+    let node = &state.status;
+    output::line(format_args!(
+        "Node {} of {}: {} leaves, log root {}",
+        node.node, node.member, node.log_size, node.log_root
+    ));
+    state.print_warnings();
+    if history_from.values().min().is_some_and(|from| *from > 0) {
+        output::line(format_args!(
+            "HISTORY INCOMPLETE: no node is known to hold all blocks; start such a node, or supply an archive"
+        ));
+    }
+    reach::print(&channel_differences);
+    print_as_of(&node.as_of);
+    Ok(())
+}

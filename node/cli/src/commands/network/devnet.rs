@@ -1,0 +1,301 @@
+//! `precinto network run`: a whole network on this machine, one process per node.
+
+use std::{
+    collections::BTreeSet, fs, os::unix::fs::symlink, path::Path, process::Stdio, sync::Arc,
+    time::Duration,
+};
+
+use anyhow::{Context, bail};
+use precinto_admin::setup::init::{self, local_nodes, node_dir};
+use precinto_client::Client;
+use precinto_protocol::{genesis::Genesis, records::model, registry::Node};
+use precinto_server::{
+    genesis::{GENESIS_FILE, read_genesis},
+    node::boot::module_directory,
+};
+use precinto_vm::{Engine, ModuleCache};
+use tokio::{
+    process::{Child, Command},
+    signal::unix::{SignalKind, signal},
+    time::{Instant, sleep, timeout},
+};
+
+use crate::{
+    commands::sample::{self, logins},
+    embedded::Sources,
+    output::{self, Table},
+    target::Target,
+};
+
+/// How long the nodes may take to elect a leader and answer, on a busy machine. A node that exits is reported immediately.
+const READY_WITHIN: Duration = Duration::from_secs(180);
+
+/// How often a starting node is asked whether it is ready.
+const READY_POLL: Duration = Duration::from_millis(50);
+
+/// How long a node may take to hand over and stop.
+const STOP_WITHIN: Duration = Duration::from_secs(10);
+
+/// What to run.
+#[derive(Debug, clap::Args)]
+pub struct RunArgs {
+    #[command(flatten)]
+    sources: Sources,
+    /// When creating the network, load synthetic operators, records, documents, tables and agreements, and create accounts
+    /// whose passwords are written to samples/logins.json
+    #[arg(long)]
+    samples: bool,
+}
+
+/// Runs the network in `dir` until Ctrl-C or SIGTERM.
+pub async fn run(args: &RunArgs, dir: &Path) -> anyhow::Result<()> {
+    let is_new = !dir.exists();
+    if is_new {
+        args.sources.with(|config, contracts| init::init(config, contracts, dir))?;
+        let file = args.sources.config().map(|it| it.display().to_string());
+        let source = file.unwrap_or_else(|| "the template dev".to_owned());
+        output::line(format_args!("Created the network from {source} in {}", dir.display()));
+    }
+    let genesis = read_genesis(&dir.join(GENESIS_FILE))?;
+    let nodes = local_nodes(dir)?;
+    if is_new {
+        share_compiled_contracts(dir, &nodes)?;
+    }
+    let mut running = Vec::new();
+    for node in &nodes {
+        running.push((node.id, start(dir, node)?));
+    }
+    let network = Network { genesis: &genesis, nodes: &nodes, dir };
+    let served = serve(network, args.samples && is_new, &mut running).await;
+    stop(&mut running).await;
+    served
+}
+
+/// Compiles the contracts once for all nodes. Each would do it when it first starts, which takes many seconds of
+/// every processor.
+fn share_compiled_contracts(dir: &Path, nodes: &[Node]) -> anyhow::Result<()> {
+    let modules = ModuleCache::open(Arc::new(Engine::new()?), &module_directory(dir))?;
+    for contract in fs::read_dir(dir.join("code"))? {
+        modules.load(&fs::read(contract?.path())?)?;
+    }
+    for node in nodes {
+        symlink("../../../modules", node_dir(dir, node.id).join("data/modules"))?;
+    }
+    Ok(())
+}
+
+fn start(dir: &Path, node: &Node) -> anyhow::Result<Child> {
+    let place = node_dir(dir, node.id);
+    let log = fs::File::options().create(true).append(true).open(place.join("node.log"))?;
+    Command::new(std::env::current_exe()?)
+        .args(["node", "run"])
+        .arg(&place)
+        .stdin(Stdio::null())
+        .stdout(log.try_clone()?)
+        .stderr(log)
+        // Ctrl-C in the terminal reaches this process alone, which then stops the nodes in turn.
+        .process_group(0)
+        .spawn()
+        .with_context(|| format!("cannot start node {}", node.id))
+}
+
+/// What runs, and where.
+#[derive(Clone, Copy)]
+struct Network<'a> {
+    genesis: &'a Genesis,
+    nodes: &'a [Node],
+    dir: &'a Path,
+}
+
+async fn serve(
+    network: Network<'_>,
+    samples: bool,
+    nodes: &mut [(u64, Child)],
+) -> anyhow::Result<()> {
+    let dir = network.dir;
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let prepared = async {
+        for node in network.nodes {
+            ready(dir, node.id).await?;
+        }
+        if samples {
+            sample::load(network.genesis, network.nodes, dir).await?;
+        }
+        present(network).await
+    };
+    tokio::select! {
+        result = prepared => result?,
+        result = first_exit(nodes) => return result,
+        _ = interrupt.recv() => return Ok(()),
+        _ = terminate.recv() => return Ok(()),
+    }
+    loop {
+        tokio::select! {
+            _ = interrupt.recv() => return Ok(()),
+            _ = terminate.recv() => return Ok(()),
+            (node, status) = next_exit(nodes) => output::line(format_args!(
+                "Node {node} stopped ({status}). Start it again with: precinto node run {}",
+                node_dir(dir, node).display()
+            )),
+        }
+    }
+}
+
+/// Waits until the node answers that it is ready.
+async fn ready(dir: &Path, node: u64) -> anyhow::Result<()> {
+    let client = Target::of_node(dir, node)?.client()?;
+    let until = Instant::now() + READY_WITHIN;
+    while !client.readiness().await.is_ok_and(|readiness| readiness.ready) {
+        if Instant::now() >= until {
+            let log = node_dir(dir, node).join("node.log");
+            bail!("node {node} is not ready after {READY_WITHIN:?}: see {}", log.display());
+        }
+        sleep(READY_POLL).await;
+    }
+    Ok(())
+}
+
+/// An exit before the network is ready is an error.
+async fn first_exit(nodes: &mut [(u64, Child)]) -> anyhow::Result<()> {
+    let (node, status) = next_exit(nodes).await;
+    bail!("node {node} stopped while starting ({status}): see its node.log")
+}
+
+/// The next node that exits, and how. A node that has exited before is passed over.
+async fn next_exit(nodes: &mut [(u64, Child)]) -> (u64, std::process::ExitStatus) {
+    let exits = nodes
+        .iter_mut()
+        .filter(|(_, child)| child.id().is_some())
+        .map(|(node, child)| Box::pin(async move { (*node, child.wait().await) }));
+    let exits: Vec<_> = exits.collect();
+    if exits.is_empty() {
+        return std::future::pending().await;
+    }
+    let ((node, status), _, _) = futures::future::select_all(exits).await;
+    (node, status.expect("waiting for a child of ours cannot fail"))
+}
+
+async fn stop(nodes: &mut [(u64, Child)]) {
+    for (_, child) in nodes.iter() {
+        if let Some(pid) = child.id().and_then(|id| rustix::process::Pid::from_raw(id as i32)) {
+            // It may have exited in between.
+            let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
+        }
+    }
+    for (node, child) in nodes {
+        if timeout(STOP_WITHIN, child.wait()).await.is_err() {
+            output::line(format_args!("Node {node} did not stop in time; killing it"));
+            let _ = child.kill().await;
+        }
+    }
+}
+
+async fn present(network: Network<'_>) -> anyhow::Result<()> {
+    let Network { genesis, nodes, dir } = network;
+    let mut table = Table::new(["MEMBER", "NODE", "ROLE", "API", "LEADER", "HEIGHT"]);
+    let mut clients: Vec<(&Node, Client)> = Vec::new();
+    for node in nodes {
+        clients.push((node, Target::of_node(dir, node.id)?.client()?));
+    }
+    for (node, client) in &clients {
+        let status = client.status().await?;
+        let target = Target::of_node(dir, node.id)?;
+        let leads = if status.leader == Some(node.id) { "leader" } else { "" };
+        table.row([
+            node.member.clone(),
+            node.id.to_string(),
+            status.role,
+            target.url().to_owned(),
+            leads.to_owned(),
+            status.as_of.height.to_string(),
+        ]);
+    }
+    output::table(&table);
+    print_explorer(nodes, dir)?;
+    output::line(format_args!("{}", next_steps(genesis, dir)));
+    Ok(())
+}
+
+/// Prints the address of each member's explorer, with the sample logins of its officer and supervisor.
+fn print_explorer(nodes: &[Node], dir: &Path) -> anyhow::Result<()> {
+    // A damaged file must not stop the network.
+    let logins = logins::read(dir).unwrap_or_else(|error| {
+        output::notice(format_args!("warning: {error:#}"));
+        Vec::new()
+    });
+    let mut table = match logins.is_empty() {
+        true => Table::new(["MEMBER", "URL"]),
+        false => Table::new(["MEMBER", "URL", "OFFICER", "PASSWORD", "SUPERVISOR", "PASSWORD"]),
+    };
+    let mut members = BTreeSet::new();
+    for node in nodes.iter().filter(|node| members.insert(&node.member)) {
+        let (member, url) = (node.member.clone(), Target::of_node(dir, node.id)?.url().to_owned());
+        let login = |role: &str| {
+            let found = logins.iter().find(|it| it.member == member && it.roles == [role]);
+            found.map(|it| (it.name.clone(), it.password.clone())).unwrap_or_default()
+        };
+        let (officer, supervisor) = (login("officer"), login("supervisor"));
+        match logins.is_empty() {
+            true => table.row([member, url]),
+            false => table.row([member, url, officer.0, officer.1, supervisor.0, supervisor.1]),
+        }
+    }
+    output::line(format_args!("\nExplorer"));
+    output::table(&table);
+    if !logins.is_empty() {
+        output::line(format_args!("Logins for the other roles: {}", logins::file(dir).display()));
+    }
+    Ok(())
+}
+
+fn has_contract(genesis: &Genesis, name: &str) -> bool {
+    genesis.contracts.iter().any(|contract| contract.name == name)
+}
+
+/// What to try next, with an operator of the first node's sample.
+fn next_steps(genesis: &Genesis, dir: &Path) -> String {
+    let owner = genesis.nodes[0].member.as_str();
+    let unknown = || ("SCHEME IDENTIFIER".to_owned(), "NUMBER".to_owned());
+    let (operator, number) = sample::first_operator(dir, owner).unwrap_or_else(unknown);
+    let other = genesis.nodes.iter().map(|node| node.member.as_str()).find(|id| *id != owner);
+    let other = other.unwrap_or(owner);
+    let at = if dir == Path::new("network") {
+        String::new()
+    } else {
+        format!("--dir {} ", dir.display())
+    };
+    let me = std::env::current_exe().map(|path| path.display().to_string());
+    let me = me.unwrap_or_else(|_| "precinto".into());
+    let sample = sample::folder(dir, owner);
+    let analytics = match sample.exists() && has_contract(genesis, model::CONTRACT) {
+        false => String::new(),
+        true => format!(
+            "\n  precinto {at}--at {owner} --account analyst model train --truth {sample}\
+             \n      train a risk model on the pooled results, and compare it with a model without pooling\
+             \n  precinto {at}--at {owner} --account supervisor model activate risk/1\
+             \n      approve the model (four-eyes approval)\
+             \n  precinto {at}--at {owner} score {sample}/declarations.jsonl --top 3\
+             \n      show the three riskiest declarations, with reasons",
+            sample = sample.display()
+        ),
+    };
+    format!(
+        "\nThe network is running. In another terminal, try:\n\
+         \n  alias precinto={me}\n\
+         \n  precinto {at}--at {other} aeo show {operator}\
+         \n      as another administration, check whether this operator is an AEO\
+         \n  precinto {at}--at {other} aeo history {operator}\
+         \n      show which member recorded each change, and when\
+         \n  precinto {at}--at {owner} aeo suspend {operator} {number} --reason examination\
+         \n      suspend the authorization (only the issuer can do this)\
+         \n  precinto {at}--at {other} events follow --from 0\
+         \n      print events as they are committed\
+         \n  precinto {at}--at {owner} record find control-result --finding discrepancy\
+         \n      find discrepancies in this member's control results and in those that partners share\
+         {analytics}\
+         \n  precinto {at}status\
+         \n      show all nodes, and how much of the log each node has signed\n\
+         \nPress Ctrl-C to stop the network. After a restart, the network continues with the same ledger."
+    )
+}

@@ -1,0 +1,180 @@
+//! `precinto network draft`, `join`, `request` and `welcome`: founding a network together, and joining it later.
+
+use std::path::Path;
+
+use anyhow::ensure;
+use precinto_admin::setup::{
+    founding::{Draft, Joined, Joining, Ready},
+    init::{channel_dir, node_dir},
+    request::{Asking, Request},
+    welcome::{self, Registry},
+};
+use precinto_protocol::{genesis::Genesis, governance::Action, identity::KeyId};
+use serde_json::json;
+
+use crate::{
+    commands::node,
+    output,
+    target::{Target, TargetArgs},
+};
+
+/// Creates a draft.
+pub fn draft(config: &Path, contracts: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
+    let draft = Draft::create(config, contracts, to)?;
+    let (name, to) = (&draft.outline().name, to.display());
+    output::result(
+        json,
+        &json!({ "network": name, "draft": to.to_string(), "awaiting": draft.awaiting() }),
+        format_args!(
+            "Drafted network {name} in {to}. Pass the file from member to member. Each member runs:\n\n  \
+             precinto --dir DIR network join {to} --member ID\n"
+        ),
+    );
+    Ok(())
+}
+
+/// Joins a draft or a welcome.
+pub fn join(file: &Path, joining: &Joining, dir: &Path, json: bool) -> anyhow::Result<()> {
+    if welcome::is_welcome(file)? {
+        ensure!(
+            joining.listen.is_none() && joining.api.is_none(),
+            "--listen and --api do not apply to a welcome: the node uses the addresses of its request"
+        );
+        let ready = welcome::join(file, joining.member.as_deref(), dir)?;
+        print_ready(&ready, "the member that sent the welcome", dir, json);
+        return Ok(());
+    }
+    let mut draft = Draft::read(file)?;
+    let joined = draft.join(file, joining, dir)?;
+    let (name, terms, file) = (&draft.outline().name, terms(draft.outline()), file.display());
+    match json {
+        true => output::notice(format_args!("{terms}")),
+        false => output::line(format_args!("{terms}")),
+    }
+    match joined {
+        Joined::Awaiting(members) => output::result(
+            json,
+            &json!({ "network": name, "awaiting": members }),
+            format_args!(
+                "Your public keys are in {file}. Waiting for these members: {}.\n\
+                 If you agree to the terms, pass the file on. When all members have joined, run this command again\n\
+                 with the complete file.",
+                members.join(", ")
+            ),
+        ),
+        Joined::Ready(ready) => {
+            print_ready(&ready, "every other member", dir, json);
+            if !json {
+                output::line(format_args!(
+                    "Members that joined earlier must run `precinto network join` again with this version of {file}.\n\
+                     Move your root.key from {} to offline storage.",
+                    dir.join("members").display()
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Describes everything that a member's signature on a draft covers.
+fn terms(outline: &Genesis) -> String {
+    let mut text = format!(
+        "Your root key signs these terms of network {} (protocol version {}):\n",
+        outline.name, outline.version
+    );
+    for member in &outline.members {
+        text += &format!("  member {} ({}): {}\n", member.id, member.country, member.name);
+    }
+    for node in &outline.nodes {
+        let addresses = node.addresses.join(", ");
+        text += &format!("  node {} of {}: {} at {addresses}\n", node.id, node.member, node.role);
+    }
+    for contract in &outline.contracts {
+        text += &format!("  contract {}: module {}\n", contract.name, contract.code_hash);
+        for it in &contract.policies {
+            text += &format!("    {}: {}\n", it.method.escape_debug(), it.policy.escape_debug());
+        }
+    }
+    for parameter in &outline.parameters {
+        text += &format!("  parameter {} = {}\n", parameter.name, parameter.value);
+    }
+    text
+}
+
+fn print_ready(ready: &Ready, partner: &str, dir: &Path, json: bool) {
+    let Ready { network, channel, fingerprint, nodes } = ready;
+    let run = |node: &u64| format!("  precinto node run {}\n", node_dir(dir, *node).display());
+    let commands: String = nodes.iter().map(run).collect();
+    output::result(
+        json,
+        &json!({
+            "network": network,
+            "awaiting": [],
+            "channel": channel.to_hex(),
+            "lookup_key_fingerprint": fingerprint.to_hex(),
+            "nodes": nodes,
+        }),
+        format_args!(
+            "Joined network {network}.\n\n  Genesis hash:           {channel}\n  Lookup key fingerprint: {fingerprint}\n\n\
+             Compare both values with {partner}, for example by telephone, before you start a node.\n\n{commands}"
+        ),
+    );
+}
+
+/// Creates a request to join.
+pub fn request(asking: &Asking, dir: &Path, to: &Path, json: bool) -> anyhow::Result<()> {
+    let request = Request::create(asking, dir, to)?;
+    let (channel, action) = (request.channel(), request.action());
+    // This key signed the whole request, so its id is the only one that voters must compare.
+    let (purpose, key) = match &action {
+        Action::AddMember(applicant) => ("root", &applicant.member.root_key),
+        other => ("identity", &other.new_nodes()[0].request.successor.identity_key),
+    };
+    let key_id = KeyId::of(key).to_string();
+    let (member, node, to) = (&asking.member, asking.node, to.display());
+    output::result(
+        json,
+        &json!({ "member": member, "node": node, "request": to.to_string(), "key_id": key_id }),
+        format_args!(
+            "Created the request for node {node} of {member} in {to}, for the network with genesis hash\n{channel}.\n\
+             Before they vote, the members should confirm the id of your {purpose} key with you:\n{key_id}.\n\
+             Send the file to a member, which runs:\n\n  \
+             precinto proposal new --add {to} --reason TEXT\n  \
+             precinto network welcome {to} --to WELCOME   (once the proposal is enacted)\n\n\
+             Then run `precinto --dir {} network join WELCOME`.",
+            dir.display()
+        ),
+    );
+    Ok(())
+}
+
+/// Creates the welcome for a request, through a node on this machine.
+pub async fn welcome(file: &Path, to: &Path, args: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    ensure!(
+        args.url.is_none(),
+        "a welcome needs the lookup key in a node's directory: use --dir and --at instead of --url"
+    );
+    let request = Request::read(file)?;
+    let client = Target::from_args(args)?.client()?;
+    let nodes = node::nodes(&client).await?;
+    let contracts = client.configuration().await?.0.contracts;
+    let registry = Registry { nodes, contracts, epoch: client.status().await?.epoch };
+    let sponsor = channel_dir(&args.dir, args.node()?, &args.channel);
+    let Ready { channel, fingerprint, nodes, .. } =
+        welcome::create(&request, &sponsor, registry, to)?;
+    let (node, to) = (nodes[0], to.display());
+    output::result(
+        json,
+        &json!({
+            "node": node,
+            "welcome": to.to_string(),
+            "channel": channel.to_hex(),
+            "lookup_key_fingerprint": fingerprint.to_hex(),
+        }),
+        format_args!(
+            "Created the welcome for node {node} in {to}. Its member runs `precinto network join {to}`, and compares\n\
+             these values with you:\n\n  Genesis hash:           {channel}\n  Lookup key fingerprint: {fingerprint}\n"
+        ),
+    );
+    Ok(())
+}

@@ -1,0 +1,287 @@
+//! `precinto node`: one node, and one node after another.
+
+pub mod backup;
+pub mod export;
+
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use anyhow::{Context, bail};
+use clap::Subcommand;
+use precinto_admin::setup::{directory::write_contacts, keys::check_addresses};
+use precinto_client::{Client, ClientError, Consistency, types::Status};
+use precinto_protocol::{
+    cbor,
+    governance::{CONTRACT, MoveNode, PromoteNode, ReplaceNode},
+    identity::NodeId,
+    registry::Node,
+};
+use precinto_server::{
+    fields::Problems,
+    keyfile,
+    logging::LogFormat,
+    node,
+    node_config::{self, CONTACTS_FILE, EPOCH_FILE, MAIN_CHANNEL, NODE_FILE},
+};
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+
+use self::{
+    backup::{ArchiveArgs, BackupArgs, CheckArgs, PrepareArgs, RestoreArgs},
+    export::ExportArgs,
+};
+use super::{channel::reach, network, proposal};
+use crate::{
+    output, statement,
+    target::{Target, TargetArgs},
+};
+
+/// How long the voters that are left may take to elect a leader, on slow machines and links.
+const ELECTED_WITHIN: Duration = Duration::from_secs(15);
+
+/// Pause between two questions.
+const PAUSE: Duration = Duration::from_millis(250);
+
+/// What to do with a node.
+#[derive(Debug, Subcommand)]
+pub enum NodeCommand {
+    /// Run a node from its directory, until Ctrl-C
+    Run {
+        /// Node directory (contains node.toml)
+        node_dir: PathBuf,
+    },
+    /// Check the configuration and the TLS files, and print every setting, its meaning and the source of its value
+    Config {
+        /// Node directory (contains node.toml)
+        node_dir: PathBuf,
+    },
+    /// Show the target node's role in the network, its log and its health
+    Show,
+    /// Rotate the key that encrypts the target node's private records, while the node runs
+    RotateKey,
+    /// Back up a node, running or stopped: configuration, accounts, private records with their files, audit trail and
+    /// additional channels. The backup contains secrets
+    Backup(BackupArgs),
+    /// Read a whole backup, verify its digests, and decrypt every private record and file. Exits with 2 if a vault key is
+    /// held outside the backup and was not supplied
+    CheckBackup(CheckArgs),
+    /// Export the member's own records and files from a stopped or retired node, or from a backup, for another network
+    Export(ExportArgs),
+    /// Extract the ledger of a backup into a directory without keys or private records, for an audit or a recovery
+    Archive(ArchiveArgs),
+    /// Create a new node from a backup, to replace the node that was backed up
+    Restore(RestoreArgs),
+    /// Create a new node from the directory of the node that it replaces
+    Prepare(PrepareArgs),
+    /// Register a new node as the replacement of the old node. The member's admin can do this through any node
+    Replace {
+        /// The file replace-node.cbor in the new node's directory
+        #[arg(long)]
+        request: PathBuf,
+        /// Key file of the member's admin
+        #[arg(long)]
+        admin_key: PathBuf,
+        /// Replace the node although new proofs would stop until a seal is completed, no other node holds the whole history,
+        /// or an additional channel would stop permanently
+        #[arg(long)]
+        force: bool,
+    },
+    /// Promote the replacement of a voter to voter. The member's admin can do this through any node
+    Promote {
+        /// Number of the node
+        node: NodeId,
+        /// Key file of the member's admin
+        #[arg(long)]
+        admin_key: PathBuf,
+    },
+    /// Change the addresses at which peers reach a node. The member's admin can do this through any node
+    Move {
+        /// Number of the node
+        node: NodeId,
+        /// New address of the node; may be repeated
+        #[arg(long, required = true, value_name = "HOST:PORT")]
+        address: Vec<String>,
+        /// Key file of the member's admin
+        #[arg(long)]
+        admin_key: PathBuf,
+    },
+}
+
+/// Does it.
+pub async fn run(
+    command: NodeCommand,
+    target: &TargetArgs,
+    json: bool,
+    log_format: Option<LogFormat>,
+) -> anyhow::Result<()> {
+    match command {
+        NodeCommand::Run { node_dir } => node::run(&node_dir, log_format, crate::pages::file).await,
+        NodeCommand::Config { node_dir } => {
+            let file = node_dir.join(NODE_FILE);
+            let explained = node_config::explain(&file)?;
+            let config = node_config::NodeConfig::read(&file)?;
+            let problems =
+                config.tls.iter().flat_map(|it| it.problems(config.public_url.as_deref()));
+            let checked = Problems::check(file, problems.map(|it| it.to_string()).collect());
+            // With --json, the output is one document: the settings or the error.
+            if checked.is_ok() || !json {
+                let settings: toml::Table = explained.parse()?;
+                output::result(json, &settings, format_args!("{}", explained.trim_end()));
+            }
+            Ok(checked?)
+        }
+        NodeCommand::Show => network::node(&Target::from_args(target)?, json).await,
+        NodeCommand::RotateKey => {
+            Target::from_args(target)?.client()?.rotate_vault_key().await?;
+            output::result(
+                json,
+                &json!({ "rotated": true }),
+                format_args!(
+                    "Rotated the vault key. Create a new backup: earlier backups still open with the old key"
+                ),
+            );
+            reach::name_others(&Target::from_args(target)?, "node rotate-key").await
+        }
+        NodeCommand::Backup(args) => backup::backup(&args, json),
+        NodeCommand::Archive(args) => backup::archive(&args, json),
+        NodeCommand::CheckBackup(args) => backup::check(&args, json),
+        NodeCommand::Export(args) => export::run(args, json),
+        NodeCommand::Restore(args) => backup::restore(&args, json),
+        NodeCommand::Prepare(args) => backup::prepare(&args, json),
+        NodeCommand::Replace { request, admin_key, force } => {
+            let client = Target::from_args(target)?.client()?;
+            replace(&request, &admin_key, &client, &target.channel, force, json).await
+        }
+        NodeCommand::Move { node, address, admin_key } => {
+            let client = Target::from_args(target)?.client()?;
+            check_addresses(&address, nodes(&client).await?.iter().filter(|it| it.id != node))?;
+            let args = cbor::encode(&MoveNode { node, addresses: address.clone() });
+            govern(&client, "move-node", args, &admin_key).await?;
+            output::result(
+                json,
+                &json!({ "moved": node, "addresses": address }),
+                format_args!(
+                    "Peers now dial node {node} at {}. If the node must listen on another address, change `p2p` in \
+                     its node.toml and restart it",
+                    address.join(", ")
+                ),
+            );
+            let command = format!("node move {node} --address HOST:PORT --admin-key FILE");
+            reach::name_others(&Target::from_args(target)?, &command).await
+        }
+        NodeCommand::Promote { node, admin_key } => {
+            let client = Target::from_args(target)?.client()?;
+            let args = cbor::encode(&PromoteNode { node });
+            govern(&client, "promote-node", args, &admin_key).await?;
+            output::result(
+                json,
+                &json!({ "promoted": node }),
+                format_args!("Node {node} becomes a voter as soon as it has caught up"),
+            );
+            Ok(())
+        }
+    }
+}
+
+async fn replace(
+    request: &Path,
+    admin_key: &Path,
+    client: &Client,
+    channel: &str,
+    force: bool,
+    json: bool,
+) -> anyhow::Result<()> {
+    let bytes = precinto_server::files::read_small(request)
+        .with_context(|| format!("cannot read {}", request.display()))?;
+    let args: ReplaceNode = cbor::decode(&bytes).with_context(|| {
+        format!("{} is not a valid node replacement request", request.display())
+    })?;
+    // Repeated after an interruption, all that is left to do is the list.
+    let (new, old) = (args.successor.id, args.successor.replaces);
+    let dir = request.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let before = nodes(client).await?;
+    if !before.iter().any(|node| node.storage_id == args.successor.storage_id) {
+        check_addresses(&args.successor.addresses, before.iter().filter(|it| it.id != old))?;
+        preflight(client, dir, old, force).await?;
+        govern(client, "replace-node", bytes, admin_key).await?;
+    }
+    let (after, epoch) = (nodes(client).await?, client.status().await?.epoch);
+    write_contacts(dir, &after, epoch)?;
+    let place = dir.display();
+    if !dir.join(NODE_FILE).exists() {
+        let also = if epoch > 0 { format!(" and {EPOCH_FILE}") } else { String::new() };
+        output::notice(format_args!(
+            "note: before node {new} starts, copy {CONTACTS_FILE}{also} from {place} to the node's directory"
+        ));
+    }
+    let (start, option) = match channel {
+        MAIN_CHANNEL => (format!("precinto node run {place}"), String::new()),
+        _ => (format!("start node {new}, or restart it"), format!(" --channel {channel}")),
+    };
+    output::result(
+        json,
+        &json!({ "node": new, "replaces": old }),
+        format_args!(
+            "Node {old} is retired, and node {new} is registered as its replacement. Next:\n\n  \
+         {start}\n  \
+         precinto{option} node promote {new} --admin-key FILE   (if it replaces a voter)\n"
+        ),
+    );
+    Ok(())
+}
+
+/// Refuses the replacement of a node if the target node warns of it. With `force`, prints the warnings instead.
+async fn preflight(client: &Client, dir: &Path, old: NodeId, force: bool) -> anyhow::Result<()> {
+    let mut warnings = match client.preview_replacement(old).await {
+        // The contract refuses the call itself.
+        Err(error) if error.code() == Some("unknown-node") => return Ok(()),
+        Err(ClientError::Problem(problem)) if problem.status == 404 => {
+            output::notice(format_args!(
+                "note: the target node runs an earlier release, which cannot check the effect on proofs and history"
+            ));
+            return Ok(());
+        }
+        other => other?,
+    };
+    warnings.extend(reach::unchecked(client, dir, old).await?);
+    if !force {
+        proposal::refuse_warnings(&warnings)?;
+    }
+    warnings.extend(client.replacement_cautions(old).await?);
+    for warning in warnings {
+        output::notice(format_args!("warning: {}", output::plain(&warning.message)));
+    }
+    Ok(())
+}
+
+/// The registry's nodes, not older than the question. Where a voter was lost the others may still be
+/// electing a leader.
+pub(crate) async fn nodes(client: &Client) -> anyhow::Result<Vec<Node>> {
+    let (args, fresh) = (cbor::encode(&()), Consistency::Linearizable);
+    let deadline = Instant::now() + ELECTED_WITHIN;
+    loop {
+        match client.query(CONTRACT, "nodes", &args, fresh).await {
+            Ok(answer) => return Ok(cbor::decode(&answer.result)?),
+            Err(error) if error.retryable() && Instant::now() < deadline => sleep(PAUSE).await,
+            Err(error) => return Err(error.into()),
+        }
+    }
+}
+
+/// Submits a call of the governance contract that the admin signs.
+async fn govern(
+    client: &Client,
+    method: &str,
+    args: Vec<u8>,
+    admin_key: &Path,
+) -> anyhow::Result<()> {
+    let key = keyfile::read_signing_key(admin_key)?;
+    let answer = statement::submit(client, key, (CONTRACT, method), args).await?.value;
+    if answer.status == Status::Committed {
+        return Ok(());
+    }
+    let code = answer.code.unwrap_or_else(|| answer.status.to_string());
+    bail!("{method}: {} [{code}] (transaction {})", answer.message.unwrap_or_default(), answer.id)
+}

@@ -1,0 +1,310 @@
+//! `precinto node backup`, `check-backup`, `archive`, `restore` and `prepare`.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use precinto_admin::setup::{
+    backup::{self, Description, SavedLedger, VaultCheck},
+    successor::{self, NewNode, REQUEST_FILE, Successor},
+};
+use precinto_server::{keyfile, node_config::MAIN_CHANNEL};
+use serde_json::{Value, json};
+use zeroize::Zeroizing;
+
+use crate::{exit::Failure, output};
+
+#[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+#[derive(Debug, Args)]
+pub struct BackupArgs {
+    /// Node directory (contains node.toml); the node may be running
+    node_dir: PathBuf,
+    /// Backup file to create (mode 0600); an existing file is never overwritten
+    #[arg(long)]
+    to: PathBuf,
+    /// Encrypt the backup to this age public key (age1...); may be repeated
+    #[arg(long, value_name = "KEY")]
+    recipient: Vec<String>,
+    /// Encrypt the backup to the age public keys in this file, one per line; may be repeated
+    #[arg(long, value_name = "FILE")]
+    recipients_file: Vec<PathBuf>,
+    /// Include the ledger of every channel, with its history
+    #[arg(long)]
+    ledger: bool,
+}
+
+#[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+#[derive(Debug, Args)]
+pub struct ArchiveArgs {
+    #[command(flatten)]
+    backup: FileArgs,
+    /// Directory to create
+    #[arg(long)]
+    to: PathBuf,
+}
+
+#[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+#[derive(Debug, Args)]
+pub struct CheckArgs {
+    #[command(flatten)]
+    backup: FileArgs,
+    #[command(flatten)]
+    keys: VaultKeyArgs,
+    /// Directory for a temporary copy of the vaults and their keys; default: TMPDIR, or /tmp
+    #[arg(long, value_name = "DIR")]
+    scratch: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct VaultKeyArgs {
+    /// File with a vault key that the node got from a variable or a program; may be repeated
+    #[arg(long, value_name = "FILE")]
+    vault_key: Vec<PathBuf>,
+}
+
+impl VaultKeyArgs {
+    pub(crate) fn read(&self) -> anyhow::Result<Vec<Zeroizing<[u8; 32]>>> {
+        self.vault_key.iter().map(|it| keyfile::read(it)).collect()
+    }
+}
+
+#[derive(Debug, Args)]
+struct FileArgs {
+    /// Backup file created by `node backup`
+    file: PathBuf,
+    /// File with the age secret key that decrypts the backup
+    #[arg(long, value_name = "FILE")]
+    identity: Option<PathBuf>,
+}
+
+#[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+#[derive(Debug, Args)]
+pub struct RestoreArgs {
+    #[command(flatten)]
+    backup: FileArgs,
+    /// Directory for the new node
+    #[arg(long)]
+    to: PathBuf,
+    /// Disable this account before the node starts; may be repeated
+    #[arg(long, value_name = "NAME")]
+    disable: Vec<String>,
+    #[command(flatten)]
+    new: NewNode,
+}
+
+#[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+#[derive(Debug, Args)]
+pub struct PrepareArgs {
+    /// Directory for the new node
+    new_dir: PathBuf,
+    /// Directory of the old node; the node's data may be missing
+    #[arg(long)]
+    from: PathBuf,
+    #[command(flatten)]
+    new: NewNode,
+}
+
+/// Creates a backup.
+pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
+    let recipients = backup::recipients(&args.recipient, &args.recipients_file)?;
+    let (saved, mut warnings) = backup::create(&args.node_dir, &args.to, &recipients, args.ledger)?;
+    if recipients.is_empty() {
+        warnings.push(
+            "the backup is not encrypted. With the vault key, which it includes if the key is a file, the backup opens \
+             every private record: use --recipient"
+                .into(),
+        );
+    }
+    let (node, to) = (saved.node, args.to.display().to_string());
+    let mut fields = fields(&saved, &to);
+    fields["encrypted"] = json!(!recipients.is_empty());
+    fields["warnings"] = json!(warnings);
+    output::result(
+        json,
+        &fields,
+        format_args!("Backed up node {node} to {to}.\n{}", summary(&saved)),
+    );
+    warn(&warnings, json);
+    Ok(())
+}
+
+/// Verifies a backup.
+pub fn check(args: &CheckArgs, json: bool) -> anyhow::Result<()> {
+    let FileArgs { file, identity } = &args.backup;
+    let scratch = args.scratch.clone().unwrap_or_else(std::env::temp_dir);
+    let (saved, vaults) = backup::check(file, identity.as_deref(), &args.keys.read()?, &scratch)?;
+    let (node, file) = (saved.node, file.display().to_string());
+    let time = saved.created_ms.map(|it| format!(", created {}", output::time(it)));
+    let (time, mut summary) = (time.unwrap_or_default(), summary(&saved));
+    let mut fields = fields(&saved, &file);
+    for (index, (channel, vault)) in saved.channels.iter().zip(&vaults).enumerate() {
+        fields["channels"][index]["records"] = json!(vault);
+        let verdict = match vault {
+            VaultCheck::Readable { documents } => format!("can be read (documents: {documents})"),
+            VaultCheck::Unreadable { detail } => format!("CANNOT BE READ in full: {detail}"),
+            VaultCheck::NotChecked { detail } => format!("were NOT CHECKED: {detail}"),
+        };
+        let line = format!("The private records of channel {} {verdict}", channel.name);
+        summary += &format!("\n{}", output::plain(&line));
+    }
+    let failure = if vaults.iter().any(|it| matches!(it, VaultCheck::Unreadable { .. })) {
+        let hint = "supply the vault key of the backup's time, or run `precinto fsck` on the node and create a new backup";
+        Some(Failure::failed(
+            "vault-unreadable",
+            format!("private records in {file} cannot be read"),
+            hint,
+        ))
+    } else if vaults.iter().any(|it| matches!(it, VaultCheck::NotChecked { .. })) {
+        let hint = "pass the vault key with --vault-key FILE";
+        Some(Failure::usage(
+            "vault-not-checked",
+            format!("private records in {file} were not checked"),
+            hint,
+        ))
+    } else {
+        None
+    };
+    let state = if failure.is_none() { "is an intact" } else { "matches its digests, and is a" };
+    output::result(
+        json,
+        &fields,
+        format_args!("{file} {state} backup of node {node}{time}.\n{summary}"),
+    );
+    failure.map_or(Ok(()), |it| Err(it.into()))
+}
+
+/// Extracts the ledger archive of a backup.
+pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
+    let FileArgs { file, identity } = &args.backup;
+    let saved = backup::extract_archive(file, identity.as_deref(), &args.to)?;
+    let (mut fields, to) = (fields(&saved, &file.display().to_string()), args.to.display());
+    fields["archive"] = json!(to.to_string());
+    output::result(
+        json,
+        &fields,
+        format_args!(
+            "Created the archive {to}:\n{}Verify it with a genesis that you trust: precinto audit --from {to} --genesis FILE \
+             --to DIR",
+            ledgers(&saved)
+        ),
+    );
+    Ok(())
+}
+
+/// Returns one line for each ledger of a backup.
+fn ledgers(saved: &Description) -> String {
+    let lines = saved.channels.iter().filter_map(|channel| {
+        let SavedLedger { bytes, height, history_from } = channel.ledger.as_ref()?;
+        let history = match history_from {
+            0 => "from the genesis".to_owned(),
+            first => format!("WITHOUT the blocks before height {first}"),
+        };
+        let name = output::plain(&channel.name);
+        Some(format!(
+            "  channel {name}: the ledger up to height {height} ({bytes} bytes), {history}\n"
+        ))
+    });
+    lines.collect()
+}
+
+fn fields(saved: &Description, file: &str) -> Value {
+    json!({
+        "node": saved.node,
+        "file": file,
+        "format": saved.format,
+        "created_ms": saved.created_ms,
+        "channels": saved.channels,
+    })
+}
+
+fn summary(saved: &Description) -> String {
+    if saved.format == 1 {
+        return "The backup has format 1: configuration, accounts and modules, but no private records".into();
+    }
+    let mut text =
+        "Included: configuration, accounts, webhooks, modules, audit trail, and\n".to_owned();
+    for channel in &saved.channels {
+        text += &format!(
+            "  channel {}: private records ({} bytes; attached files: {}), {} the vault key\n",
+            output::plain(&channel.name),
+            channel.vault_bytes,
+            channel.vault_files,
+            if channel.vault_key { "with" } else { "without" }
+        );
+    }
+    let ledgers = ledgers(saved);
+    let omitted = if ledgers.is_empty() { "the ledger (see --ledger), " } else { "" };
+    format!(
+        "{text}{ledgers}Not included: {omitted}the node's signing keys, the member's root and admin keys, plaintext tokens"
+    )
+}
+
+/// Creates a node from a backup.
+pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
+    let FileArgs { file, identity } = &args.backup;
+    let mut made =
+        successor::restore(file, identity.as_deref(), &args.disable, &args.new, &args.to)?;
+    let time = made.backup_ms.map_or_else(|| "the time of the backup".into(), output::time);
+    if let Some(enabled) = &made.enabled {
+        made.warnings.push(format!(
+            "accounts, passwords and tokens are as of {time}, so any that were disabled or revoked later work again. \
+             Enabled accounts: {}. To disable some before the node starts, remove {} and repeat the command with \
+             --disable NAME",
+            enabled.join(", "),
+            args.to.display()
+        ));
+    }
+    if made.backup_ms.is_some() {
+        made.warnings.push(format!(
+            "own records filed after {time} are lost unless another node of the member has them. The new node then \
+             raises the alarm `vault`, and `precinto fsck` lists them"
+        ));
+    }
+    print(&made, &args.new, json);
+    Ok(())
+}
+
+/// Creates a node from the old node's directory.
+pub fn prepare(args: &PrepareArgs, json: bool) -> anyhow::Result<()> {
+    print(&successor::prepare(&args.from, &args.new, &args.new_dir)?, &args.new, json);
+    Ok(())
+}
+
+fn print(made: &Successor, new: &NewNode, json: bool) {
+    let (node, replaces, dir) = (new.node, made.replaces, made.channels[0].1.display());
+    let (mut replace, mut promote, mut channels) = (String::new(), String::new(), Vec::new());
+    for (name, place) in &made.channels {
+        let request = place.join(REQUEST_FILE).display().to_string();
+        let option =
+            if name == MAIN_CHANNEL { String::new() } else { format!(" --channel {name}") };
+        replace +=
+            &format!("  precinto{option} node replace --request {request} --admin-key FILE\n");
+        promote += &format!("  precinto{option} node promote {node} --admin-key FILE\n");
+        channels.push(json!({ "name": name, "request": request }));
+    }
+    let fields = json!({
+        "node": node,
+        "replaces": replaces,
+        "request": channels[0]["request"],
+        "channels": channels,
+        "backup_ms": made.backup_ms,
+        "enabled_accounts": made.enabled,
+        "warnings": made.warnings,
+    });
+    output::result(
+        json,
+        &fields,
+        format_args!(
+            "Created node {node} (the replacement for node {replaces}) in {dir}. Next, the member's admin runs, through \
+             any running node (--at, or --url and --token-file):\n\n{replace}\nThen start the node and, where the old \
+             node was a voter, run:\n\n{promote}\nIf most voters are lost, pass the request to `precinto root recover` instead."
+        ),
+    );
+    warn(&made.warnings, json);
+}
+
+/// Prints warnings for people. The JSON result has them as a field.
+fn warn(warnings: &[String], json: bool) {
+    for warning in warnings.iter().filter(|_| !json) {
+        output::notice(format_args!("warning: {}", output::plain(warning)));
+    }
+}

@@ -1,0 +1,215 @@
+//! `precinto proposal`: changes of a channel on which its members vote.
+
+mod new;
+mod show;
+
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Subcommand, ValueEnum};
+use precinto_api::codes;
+use precinto_client::{
+    Client, ClientError, Problem,
+    types::{ProposalAnswer, ProposalWarning, Status, TransactionAnswer},
+};
+use precinto_protocol::{
+    cbor,
+    governance::{CONTRACT, ProposalStatus, Vote, code},
+};
+use precinto_server::keyfile;
+use serde::Serialize;
+
+use crate::{
+    commands::tx,
+    named::Named,
+    output::{
+        self,
+        received::{Receive, Received},
+    },
+    statement,
+    target::Target,
+};
+
+/// What to do with proposals.
+#[derive(Debug, Subcommand)]
+pub enum ProposalCommand {
+    /// Propose changes, which take effect together when enough members have voted yes. Proposing is not a ballot
+    New(Box<new::NewArgs>),
+    /// List the proposals, newest first
+    List {
+        /// List only proposals with this status
+        #[arg(long, value_parser = Named(ProposalStatus::ALL, ProposalStatus::name))]
+        status: Option<ProposalStatus>,
+    },
+    /// Show a proposal's changes, ballots, installation reports and warnings
+    Show {
+        /// Number of the proposal
+        proposal: u64,
+    },
+    /// Cast your administration's ballot. A ballot is final
+    Vote {
+        /// Number of the proposal
+        proposal: u64,
+        /// Your administration's vote
+        vote: Choice,
+        /// Vote yes despite warnings
+        #[arg(long)]
+        force: bool,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        author: Author,
+    },
+    /// Withdraw an open proposal of your administration
+    Withdraw {
+        /// Number of the proposal
+        proposal: u64,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        author: Author,
+    },
+}
+
+/// A member's vote.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
+pub enum Choice {
+    /// Approve the proposal
+    Yes,
+    /// Reject the proposal
+    No,
+}
+
+/// Who signs a call.
+#[derive(Debug, Args)]
+pub struct Author {
+    /// Sign with this key file of an admin; default: the node signs for the account, which needs the role admin
+    #[arg(long, value_name = "FILE")]
+    admin_key: Option<PathBuf>,
+}
+
+/// Runs a `proposal` command.
+pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let mut cautions = Vec::new();
+    let answer = match command {
+        ProposalCommand::New(args) => return new::run(*args, &client, json).await,
+        ProposalCommand::List { status } => return list(&client, status, json).await,
+        ProposalCommand::Show { proposal } => {
+            cautions = client.proposal_cautions(proposal).await?;
+            client.proposal(proposal).received().await?
+        }
+        ProposalCommand::Vote { proposal, vote, force, author } => {
+            let approve = vote == Choice::Yes;
+            // Read first, because the deciding ballot closes the proposal. The ballot itself reports an unknown one.
+            let before = client.proposal_cautions(proposal).await;
+            let answer = match &author.admin_key {
+                None => client.vote(proposal, approve, force).received().await?,
+                Some(key) => {
+                    require_enabled(&client).await?;
+                    if approve && !force {
+                        refuse_warnings(&client.proposal(proposal).await?.proposal.warnings)?;
+                    }
+                    submit(&client, key, "vote", cbor::encode(&Vote { proposal, approve })).await?;
+                    client.proposal(proposal).received().await?
+                }
+            };
+            cautions = before.unwrap_or_default();
+            answer
+        }
+        ProposalCommand::Withdraw { proposal, author } => match &author.admin_key {
+            None => client.withdraw_proposal(proposal).received().await?,
+            Some(key) => {
+                require_enabled(&client).await?;
+                submit(&client, key, "withdraw", cbor::encode(&proposal)).await?;
+                client.proposal(proposal).received().await?
+            }
+        },
+    };
+    print(&answer, &cautions, json);
+    Ok(())
+}
+
+/// A proposal or a preview with its cautions, as JSON.
+#[derive(Serialize)]
+struct Cautioned<'a, T> {
+    #[serde(flatten)]
+    subject: &'a T,
+    cautions: &'a [ProposalWarning],
+}
+
+fn print(answer: &Received<ProposalAnswer>, cautions: &[ProposalWarning], json: bool) {
+    let subject = &answer.part("proposal", |it| it.proposal.clone());
+    if json {
+        output::json(&Cautioned { subject, cautions })
+    } else {
+        show::proposal(subject, cautions)
+    }
+}
+
+async fn list(client: &Client, status: Option<ProposalStatus>, json: bool) -> anyhow::Result<()> {
+    let (mut proposals, mut before) = (Received::list(), None);
+    let last = loop {
+        let page = client.proposals(status, before, None).received().await?;
+        let page = proposals.gather(page, "proposals", |it| &mut it.proposals);
+        anyhow::ensure!(
+            before.is_none() || page.next < before,
+            "the node repeated a page of proposals"
+        );
+        before = page.next;
+        if before.is_none() {
+            break page;
+        }
+    };
+    if json {
+        let mut all = serde_json::to_value(last)?;
+        all["proposals"] = serde_json::to_value(proposals)?;
+        output::json(&all);
+    } else {
+        show::list(&proposals);
+    }
+    Ok(())
+}
+
+/// Signs a call with an admin's own key, and waits for its commit.
+async fn submit(
+    client: &Client,
+    key: &Path,
+    method: &str,
+    args: Vec<u8>,
+) -> anyhow::Result<TransactionAnswer> {
+    let key = keyfile::read_signing_key(key)?;
+    let answer = statement::submit(client, key, (CONTRACT, method), args).await?.value;
+    if let (Status::Rejected, Some(code)) = (answer.status, &answer.code) {
+        return Err(refusal(code, answer.message.as_deref().unwrap_or_default()));
+    }
+    tx::committed(&answer)?;
+    Ok(answer)
+}
+
+async fn require_enabled(client: &Client) -> anyhow::Result<()> {
+    if client.governance().await?.enabled {
+        return Ok(());
+    }
+    let detail = "this channel's governance contract predates proposals";
+    Err(refusal(codes::GOVERNANCE_NOT_ENABLED, detail))
+}
+
+/// Refuses a change that has warnings. The error names all of them, because `--force` overrides all.
+pub(crate) fn refuse_warnings(warnings: &[ProposalWarning]) -> anyhow::Result<()> {
+    let messages: Vec<&str> = warnings.iter().map(|it| it.message.as_str()).collect();
+    warnings.first().map_or(Ok(()), |it| Err(refusal(&it.code, &messages.join(". Also, "))))
+}
+
+/// Returns the error that the node would give, so that codes and exit codes do not depend on who signs.
+fn refusal(error_code: &str, detail: &str) -> anyhow::Error {
+    let info = codes::lookup(error_code);
+    let problem = Problem {
+        title: info.title.into(),
+        status: info.status,
+        detail: output::plain(detail),
+        code: error_code.into(),
+        hint: info.hint.into(),
+        retryable: error_code == code::RECOVERY_PENDING,
+        retry_after: None,
+        transaction: None,
+    };
+    ClientError::from(Box::new(problem)).into()
+}

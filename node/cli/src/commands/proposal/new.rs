@@ -1,0 +1,204 @@
+//! `precinto proposal new`: builds a proposal from options and files.
+
+use std::path::PathBuf;
+
+use anyhow::Context;
+use clap::{ArgGroup, Args};
+use precinto_admin::setup::{installation, request::Request};
+use precinto_api::read_time;
+use precinto_client::Client;
+use precinto_protocol::{
+    aeo::{DAY_MS, Date},
+    cbor,
+    genesis::Parameter,
+    governance::{Action, Propose},
+    policy::Policy,
+    registry::{MethodPolicy, NodeRole},
+};
+
+use super::{Author, Cautioned, print, refuse_warnings, show, submit};
+use crate::{
+    exit::Failure,
+    output::{self, received::Receive},
+};
+
+/// The changes, reason and times of a proposal.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("changes").required(true).multiple(true)))]
+pub struct NewArgs {
+    /// Reason for the proposal, which all members can read
+    #[arg(long, value_name = "TEXT")]
+    reason: String,
+    /// Add the member or node of a file from `precinto network request`; may be repeated
+    #[arg(long, value_name = "REQUEST", group = "changes")]
+    add: Vec<PathBuf>,
+    /// Remove a member and retire its nodes
+    #[arg(long, value_name = "ID", group = "changes")]
+    remove_member: Option<String>,
+    /// Retire a node; may be repeated
+    #[arg(long, value_name = "N", group = "changes")]
+    retire_node: Vec<u64>,
+    /// Make a node a voter; may be repeated
+    #[arg(long, value_name = "N", group = "changes")]
+    voter: Vec<u64>,
+    /// Make a node a learner; may be repeated
+    #[arg(long, value_name = "N", group = "changes")]
+    learner: Vec<u64>,
+    /// Set a parameter; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", group = "changes", value_parser = parse_parameter)]
+    set: Vec<Action>,
+    /// Set the policy of a method; may be repeated
+    #[arg(long, value_name = "CONTRACT.METHOD=POLICY", group = "changes", value_parser = parse_policy)]
+    policy: Vec<Action>,
+    /// Install or upgrade a contract, with the manifest (.toml) beside its module; may be repeated. Existing methods keep
+    /// their policies. The upload needs an account with the role admin
+    #[arg(long, value_name = "MODULE.wasm", group = "changes")]
+    install: Vec<PathBuf>,
+    /// Activate the next protocol version
+    #[arg(long, value_name = "N", group = "changes")]
+    protocol: Option<u32>,
+    /// Cancel a pending proposal, even an accepted one, with the quorum of that proposal; may be repeated
+    #[arg(long, value_name = "PROPOSAL", group = "changes")]
+    cancel: Vec<u64>,
+    /// Number of days after which the proposal expires
+    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=365))]
+    expires_days: u32,
+    /// Time at which the proposal expires: a date (its end, UTC), an RFC 3339 time, or Unix time in milliseconds
+    #[arg(long, value_name = "TIME", conflicts_with = "expires_days", value_parser = read_time)]
+    expires: Option<u64>,
+    /// Earliest time at which the proposal takes effect: a date (its start, UTC), an RFC 3339 time, or Unix time in
+    /// milliseconds
+    #[arg(long, value_name = "TIME", value_parser = start_time)]
+    not_before: Option<u64>,
+    /// Earliest height at which the proposal takes effect
+    #[arg(long, value_name = "HEIGHT")]
+    not_before_height: Option<u64>,
+    /// Show the effect and the quorum, and neither upload nor submit anything
+    #[arg(long)]
+    preview: bool,
+    /// Propose despite warnings
+    #[arg(long)]
+    force: bool,
+    #[command(flatten)]
+    author: Author,
+}
+
+fn parse_parameter(text: &str) -> Result<Action, String> {
+    let (name, value) = text.split_once('=').ok_or("expected NAME=VALUE")?;
+    let value =
+        value.parse::<u64>().map_err(|_| format!("{value:?} is not an unsigned whole number"))?;
+    Ok(Action::SetParameter(Parameter { name: name.into(), value }))
+}
+
+fn parse_policy(text: &str) -> Result<Action, String> {
+    let expected = "expected CONTRACT.METHOD=POLICY";
+    let (name, policy) = text.split_once('=').ok_or(expected)?;
+    let (contract, method) = name.split_once('.').ok_or(expected)?;
+    let policy = policy.parse::<Policy>().map_err(|error| error.to_string())?.to_string();
+    let policy = MethodPolicy { method: method.into(), policy };
+    Ok(Action::SetPolicy { contract: contract.into(), policy })
+}
+
+fn start_time(text: &str) -> Result<u64, String> {
+    Date::parse(text).map_or_else(|| read_time(text), |day| Ok(day.end_ms() - DAY_MS))
+}
+
+impl NewArgs {
+    /// Returns the actions and the modules to upload. The order lets an action refer to what an earlier one creates.
+    async fn actions(&self, client: &Client) -> anyhow::Result<(Vec<Action>, Vec<Vec<u8>>)> {
+        let mut actions: Vec<Action> =
+            self.protocol.map(Action::ActivateProtocol).into_iter().collect();
+        for file in &self.add {
+            actions.push(Request::read(file)?.action());
+        }
+        for (nodes, role) in [(&self.voter, NodeRole::Voter), (&self.learner, NodeRole::Learner)] {
+            actions.extend(nodes.iter().map(|node| Action::SetRole { node: *node, role }));
+        }
+        actions.extend(self.retire_node.iter().copied().map(Action::RetireNode));
+        actions.extend(self.remove_member.clone().map(Action::RemoveMember));
+        actions.extend(self.set.iter().cloned());
+        let mut modules = Vec::new();
+        if !self.install.is_empty() {
+            let (configuration, _) = client.configuration().await?;
+            for file in &self.install {
+                let (contract, module) = installation::read(file, &configuration.contracts)?;
+                actions.push(Action::InstallContract(contract));
+                modules.push(module);
+            }
+        }
+        actions.extend(self.policy.iter().cloned());
+        let cancel = |id: &u64| Action::CancelProposal { proposal: *id, quorums: Vec::new() };
+        actions.extend(self.cancel.iter().map(cancel));
+        Ok((actions, modules))
+    }
+}
+
+pub(super) async fn run(args: NewArgs, client: &Client, json: bool) -> anyhow::Result<()> {
+    if let Some(node) = args.voter.iter().find(|node| args.learner.contains(node)) {
+        let message = format!("node {node} is named by both --voter and --learner");
+        return Err(Failure::usage("invalid-change", message, "choose one role").into());
+    }
+    let (actions, modules) = args.actions(client).await?;
+    let as_of = client.status().await?.as_of;
+    let default_expiry_ms = as_of.time_ms + as_of.age_ms + u64::from(args.expires_days) * DAY_MS;
+    let terms = Propose {
+        actions,
+        reason: args.reason,
+        expires_ms: args.expires.unwrap_or(default_expiry_ms),
+        not_before_ms: args.not_before.unwrap_or(0),
+        not_before_height: args.not_before_height.unwrap_or(0),
+    };
+    let preview = client.preview_proposal(&terms).received().await?;
+    let cautions = client.preview_cautions(&terms).await?;
+    if args.preview {
+        if json {
+            output::json(&Cautioned { subject: &preview, cautions: &cautions });
+        } else {
+            show::preview(&preview, &cautions);
+        }
+        return Ok(());
+    }
+    if !args.force {
+        refuse_warnings(&preview.warnings)?;
+    }
+    for module in modules {
+        client.upload_module(module).await?;
+    }
+    let answer = match &args.author.admin_key {
+        None => client.propose(&terms, args.force).received().await?,
+        Some(key) => {
+            let done = submit(client, key, "propose", cbor::encode(&terms)).await?;
+            let result = done.result.and_then(|result| hex::decode(result).ok());
+            let id = result.and_then(|result| cbor::decode::<u64>(&result).ok());
+            client
+                .proposal(id.context("the node did not return the proposal's number")?)
+                .received()
+                .await?
+        }
+    };
+    print(&answer, &cautions, json);
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn malformed_settings_are_refused() {
+        let quorum = Parameter { name: "quorum-nodes".into(), value: 75 };
+        assert_eq!(parse_parameter("quorum-nodes=75"), Ok(Action::SetParameter(quorum)));
+        for bad in ["quorum-nodes", "a=", "a=-1", "a=1.5"] {
+            assert!(parse_parameter(bad).is_err(), "{bad}");
+        }
+        assert!(parse_policy("aeo.certify=owner.admin").is_ok());
+        for bad in ["aeo.certify", "aeo=owner.admin", "aeo.certify=owner.boss"] {
+            assert!(parse_policy(bad).is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn a_date_as_the_earliest_time_is_the_start_of_that_day() {
+        assert_eq!(start_time("2027-03-01"), read_time("2027-03-01T00:00:00Z"));
+    }
+}

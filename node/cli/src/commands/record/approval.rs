@@ -1,0 +1,182 @@
+//! `record pending`, `record approve` and `record decline`: what waits for a second person.
+
+use clap::Args;
+use precinto_client::{Client, types::PendingRecord};
+use precinto_protocol::commitment::RecordType;
+use precinto_records::FILED;
+
+use super::find::reference;
+use crate::{
+    WAIT,
+    exit::{Failure, Found},
+    named::Named,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+};
+
+/// Proposals of one request: each is signed and sent by itself.
+const BATCH: usize = 100;
+
+/// What is decided about, as `record pending` shows it.
+#[derive(Debug, Args)]
+pub struct Decision {
+    /// Type of the records
+    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    record_type: RecordType,
+    /// Proposals to decide on; a unique prefix of each is enough
+    #[arg(required = true)]
+    proposals: Vec<String>,
+}
+
+/// Prints what waits, or the document of one proposal.
+pub(super) async fn pending(
+    client: &Client,
+    record_type: RecordType,
+    proposal: Option<String>,
+    json: bool,
+) -> anyhow::Result<()> {
+    let waiting = waiting(client, record_type).await?;
+    if let Some(proposal) = proposal {
+        let chosen = choose(&waiting, &[proposal])?.remove(0);
+        let document = chosen.record.as_ref().map_or("", |it| it.get());
+        output::line(format_args!("{document}"));
+    } else if json {
+        output::json(&serde_json::json!({ "pending": waiting }));
+    } else {
+        output::table(&table(&waiting));
+    }
+    Ok(())
+}
+
+impl Decision {
+    /// Approves them.
+    pub(super) async fn approve(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let waiting = waiting(client, self.record_type).await?;
+        let chosen = choose(&waiting, &self.proposals)?;
+        let mut results = Received::list();
+        for batch in chosen.chunks(BATCH) {
+            let proposals: Vec<(&str, &str)> = batch.iter().map(|it| named(it)).collect();
+            let kind = self.record_type.name();
+            let answer = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
+            results.gather(answer, "results", |it| &mut it.results);
+        }
+        let refused = results.iter().any(|it| it.outcome == "refused");
+        if json {
+            output::json(&results);
+        } else {
+            for (record, result) in chosen.iter().zip(&results.value) {
+                let why = result.error.iter().map(ToString::to_string);
+                let why = why.chain(result.faults.iter().map(|it| it.hint.clone()));
+                let why: String = why.map(|it| format!(": {it}")).collect();
+                output::line(format_args!("{}: record {}{why}", result.outcome, record.id));
+            }
+        }
+        if refused { Err(Found.into()) } else { Ok(()) }
+    }
+
+    /// Drops them.
+    pub(super) async fn decline(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let waiting = waiting(client, self.record_type).await?;
+        let chosen = choose(&waiting, &self.proposals)?;
+        for declined in &chosen {
+            client.decline_record(self.record_type.name(), named(declined)).await?;
+            if !json {
+                output::line(format_args!("declined: record {}", declined.id));
+            }
+        }
+        if json {
+            let ids: Vec<&str> = chosen.iter().map(|it| it.id.as_str()).collect();
+            output::json(&serde_json::json!({ "declined": ids }));
+        }
+        Ok(())
+    }
+}
+
+async fn waiting(
+    client: &Client,
+    record_type: RecordType,
+) -> anyhow::Result<Received<Vec<PendingRecord>>> {
+    let (mut waiting, mut cursor) = (Received::list(), None);
+    loop {
+        let page = client.pending_records(record_type.name(), cursor.as_deref()).received().await?;
+        cursor = waiting.gather(page, "pending", |it| &mut it.pending).next;
+        if cursor.is_none() {
+            return Ok(waiting);
+        }
+    }
+}
+
+fn named(record: &PendingRecord) -> (&str, &str) {
+    (&record.id, &record.proposal)
+}
+
+/// The proposals that begin like this: exactly one for each.
+fn choose<'w>(
+    waiting: &'w [PendingRecord],
+    begins: &[String],
+) -> anyhow::Result<Vec<&'w PendingRecord>> {
+    let one = |begin: &String| {
+        let mut fitting = waiting.iter().filter(|it| it.proposal.starts_with(begin.as_str()));
+        match (fitting.next(), fitting.next()) {
+            (Some(only), None) => Ok(only),
+            (None, _) => {
+                let hint = "see `precinto record pending`: the proposal may have been replaced, approved or declined";
+                Err(Failure::failed(
+                    "unknown-proposal",
+                    format!("no pending proposal begins with {begin}"),
+                    hint,
+                )
+                .into())
+            }
+            (Some(_), Some(_)) => {
+                let message = format!("several proposals begin with {begin}");
+                Err(Failure::usage("ambiguous", message, "specify a longer prefix").into())
+            }
+        }
+    };
+    begins.iter().map(one).collect()
+}
+
+fn table(waiting: &[PendingRecord]) -> Table {
+    let mut table =
+        Table::new(["PROPOSAL", "REFERENCE", "ACTION", "PROPOSED BY", "PROPOSED (UTC)"]);
+    for it in waiting {
+        let what = it.withdrawal.as_ref().map(|reason| format!("withdraw: {reason}"));
+        table.row([
+            output::short(&it.proposal).to_owned(),
+            reference(it.record.as_deref()),
+            what.unwrap_or_else(|| "file".into()),
+            format!("{} {}", it.role, output::short(&it.proposed_by)),
+            output::time(it.proposed_ms),
+        ]);
+    }
+    table
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_beginning_names_a_proposal_if_no_other_has_it() {
+        let waiting = ["ab1", "ab2", "c"].map(|proposal| PendingRecord {
+            id: format!("id of {proposal}"),
+            proposal: proposal.into(),
+            withdrawal: None,
+            proposed_by: String::new(),
+            role: "inspector".into(),
+            proposed_ms: 0,
+            record: None,
+        });
+        let chosen = |begin: &str| {
+            let chosen = choose(&waiting, &[begin.into()]);
+            chosen.map(|it| it[0].id.as_str()).map_err(|error| error.to_string())
+        };
+        assert_eq!(chosen("c"), Ok("id of c"));
+        assert_eq!(chosen("ab2"), Ok("id of ab2"));
+        assert!(chosen("ab").unwrap_err().contains("several"));
+        assert!(chosen("d").unwrap_err().contains("no pending proposal"));
+    }
+}

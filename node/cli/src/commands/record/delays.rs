@@ -1,0 +1,115 @@
+//! `record delays`: how late findings are when others can know of them.
+
+use clap::Args;
+use futures::{StreamExt, TryStreamExt, stream};
+use precinto_client::{
+    Client,
+    types::{Delay, KeptRecord},
+};
+use serde::Serialize;
+
+use super::find::{AT_ONCE, Filter, PAGE};
+use crate::output::{self, Table, progress::Progress};
+
+/// `record delays`. All that is given must fit.
+#[derive(Debug, Args)]
+pub struct Delays {
+    #[command(flatten)]
+    filter: Filter,
+}
+
+/// Times within which shares of the records had come a step further, in milliseconds.
+#[derive(Serialize)]
+struct Step {
+    step: &'static str,
+    half_ms: u64,
+    nine_of_ten_ms: u64,
+    all_ms: u64,
+}
+
+impl Delays {
+    /// Tells how late the records were in their first versions: a correction is no late finding.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let (kind, filter) = self.filter.read();
+        let (mut delays, mut count, mut cursor) = (Vec::new(), 0, None::<String>);
+        let mut progress = Progress::new("Reading", None, !json);
+        loop {
+            let page = client.find_records(kind, &filter, cursor.as_deref(), Some(PAGE)).await?;
+            count += page.records.len();
+            progress.add(page.records.len());
+            let first = page.records.into_iter().map(|it| first_delay(client, kind, it));
+            let first: Vec<_> = stream::iter(first).buffered(AT_ONCE).try_collect().await?;
+            delays.extend(first.into_iter().flatten());
+            cursor = page.next;
+            if cursor.is_none() {
+                break;
+            }
+        }
+        drop(progress);
+        let steps = if delays.is_empty() { Vec::new() } else { steps(&delays) };
+        if json {
+            let told = delays.len();
+            output::json(&serde_json::json!({ "records": count, "told": told, "steps": steps }));
+        } else {
+            output::table(&table(&steps));
+            let silent = count - delays.len();
+            let silent =
+                if silent > 0 { format!("; {silent} without delay data") } else { String::new() };
+            output::line(format_args!("{count} records{silent}"));
+        }
+        Ok(())
+    }
+}
+
+async fn first_delay(
+    client: &Client,
+    kind: &str,
+    record: KeptRecord,
+) -> anyhow::Result<Option<Delay>> {
+    if record.version == 1 {
+        return Ok(record.delay);
+    }
+    let first = client.record_version(kind, &record.id, Some(&record.member), 1).await?;
+    Ok(first.delay)
+}
+
+/// Of at least one delay.
+fn steps(delays: &[Delay]) -> Vec<Step> {
+    let step = |step, delay: fn(&Delay) -> u64| {
+        let mut times: Vec<u64> = delays.iter().map(delay).collect();
+        times.sort_unstable();
+        let within = |tenths: usize| times[(times.len() * tenths).div_ceil(10) - 1];
+        Step { step, half_ms: within(5), nine_of_ten_ms: within(9), all_ms: within(10) }
+    };
+    vec![
+        step("until it was entered", |it| it.entry_ms),
+        step("from then until it was on record", |it| it.recording_ms),
+        step("together", |it| it.entry_ms + it.recording_ms),
+    ]
+}
+
+fn table(steps: &[Step]) -> Table {
+    let mut table = Table::new(["", "MEDIAN", "90TH PERCENTILE", "MAXIMUM"]);
+    for Step { step, half_ms, nine_of_ten_ms, all_ms } in steps {
+        let [half, nine_of_ten, all] =
+            [half_ms, nine_of_ten_ms, all_ms].map(|it| output::span(*it));
+        table.row([(*step).to_owned(), half, nine_of_ten, all]);
+    }
+    table
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shares_are_of_all_records() {
+        let delays: Vec<Delay> =
+            (1..=20).rev().map(|it| Delay { entry_ms: it, recording_ms: 100 - it }).collect();
+        let [entry, _, together] = &steps(&delays)[..] else { panic!("three steps") };
+        assert_eq!((entry.half_ms, entry.nine_of_ten_ms, entry.all_ms), (10, 18, 20));
+        assert_eq!((together.half_ms, together.all_ms), (100, 100));
+        let one = &steps(&delays[..1])[0];
+        assert_eq!((one.half_ms, one.nine_of_ten_ms, one.all_ms), (20, 20, 20));
+    }
+}

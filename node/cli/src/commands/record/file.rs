@@ -1,0 +1,391 @@
+//! `record check` and `record file`.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+    time::Instant,
+};
+
+use clap::Args;
+use futures::{StreamExt, stream};
+use precinto_client::{
+    Client, ClientError,
+    types::{BatchMode, ComparedFiling, Fault, Filing, FilingOptions},
+};
+use precinto_import::{Place, records::rivals};
+use precinto_protocol::commitment::RecordType;
+use precinto_records::{
+    Checker, FILED, MAX_RECORD_BYTES, Problem, Schema, Tables, complete, with_normal_number,
+};
+use serde::Serialize;
+use serde_json::value::RawValue;
+
+use super::documents;
+use crate::{
+    WAIT,
+    exit::{Failure, Found},
+    named::Named,
+    output::{self, progress::Progress},
+};
+
+/// Documents of one request: so few that it stays below what a node reads, and that progress is seen.
+pub(super) const BATCH: usize = 250;
+
+/// Bytes of their documents: a node reads 4 MiB of a request.
+pub(super) const BATCH_BYTES: usize = 3 * 1024 * 1024;
+
+/// Requests at once: while one is ordered the next is checked.
+pub(super) const IN_FLIGHT: usize = 4;
+
+/// Bad documents that are shown to people: who has more sees the cause in these.
+const MAX_SHOWN: usize = 20;
+
+/// `record file`.
+#[derive(Debug, Args)]
+pub struct File {
+    /// Type of the records
+    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    record_type: RecordType,
+    /// File with one JSON document, or with one document per line; - for standard input
+    file: PathBuf,
+    /// File the valid documents even if others are invalid
+    #[arg(long)]
+    skip_bad: bool,
+    /// File the document only if this version is still the newest; 0: only if the records are new
+    #[arg(long, value_name = "VERSION")]
+    follows: Option<u32>,
+    /// Also file documents that repeat an earlier version, which undoes the later corrections
+    #[arg(long, conflicts_with = "follows")]
+    restore: bool,
+}
+
+/// What became of a file.
+#[derive(Debug, Default, Serialize)]
+struct Report {
+    /// New records and new versions.
+    filed: usize,
+    /// New ones that were not final in time.
+    pending: usize,
+    /// The ledger had the same.
+    unchanged: usize,
+    /// They wait for a second person.
+    proposed: usize,
+    /// Bad documents, or refused ones.
+    refused: Vec<Refused>,
+    /// How long it took.
+    seconds: f64,
+    /// Of a file with one document, its record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    record: Option<Filing>,
+}
+
+/// A document that was not filed.
+#[derive(Debug, Serialize)]
+struct Refused {
+    /// Where it begins.
+    #[serde(flatten)]
+    place: Place,
+    /// Everything that is wrong with it.
+    faults: Vec<Fault>,
+    /// Why the node or the ledger refused it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    error: Option<precinto_client::Problem>,
+}
+
+/// Says everything that is wrong with the documents of a file.
+pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow::Result<()> {
+    let documents = documents::read(file)?;
+    let mut refused = faults(record_type, &documents);
+    refuse_rivals(record_type, &documents, &mut refused);
+    if json {
+        let good = documents.len() - refused.len();
+        output::json(&serde_json::json!({ "good": good, "refused": refused }));
+    } else {
+        print(&refused);
+        output::line(format_args!(
+            "{} valid, {} invalid",
+            documents.len() - refused.len(),
+            refused.len()
+        ));
+    }
+    if refused.is_empty() { Ok(()) } else { Err(Found.into()) }
+}
+
+fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Refused> {
+    let (checker, schema) = (Checker::new(Tables::default()), Schema::newest(record_type));
+    let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
+    let now_ms = now.map_or(0, |it| it.as_millis() as u64);
+    let entered = output::time(now_ms).replace(' ', "T") + "Z";
+    let bad = |document: &documents::Document| {
+        // The node makes the same changes, with the account's pseudonym.
+        let text = match record_type {
+            RecordType::ControlResult => complete(&document.text, &entered, &"0".repeat(32)),
+            RecordType::Aeo => with_normal_number(&document.text),
+            _ => document.text.clone(),
+        };
+        let faults = checker.check(schema, text.as_bytes(), now_ms).err()?;
+        let fault =
+            |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
+        let faults = faults.into_iter().map(fault).collect();
+        Some(Refused { place: document.place, faults, error: None })
+    };
+    documents.iter().filter_map(bad).collect()
+}
+
+/// Adds the valid documents that contradict each other to `refused`, and sorts the list.
+fn refuse_rivals(
+    record_type: RecordType,
+    documents: &[documents::Document],
+    refused: &mut Vec<Refused>,
+) {
+    let bad: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
+    let valid = documents.iter().filter(|it| !bad.contains(&it.place));
+    for (place, other) in rivals(record_type, valid.map(|it| (it.place, it.text.as_str()))) {
+        let hint = format!(
+            "has the same reference as the different document on line {other}; keep only one"
+        );
+        let code = precinto_records::Fault::Contradiction.code().into();
+        let faults = vec![Fault { pointer: String::new(), code, hint }];
+        refused.push(Refused { place, faults, error: None });
+    }
+    refused.sort_by_key(|it| it.place);
+}
+
+impl File {
+    /// Of all documents of `file`, which are good.
+    pub fn of(record_type: RecordType, file: PathBuf) -> File {
+        File { record_type, file, skip_bad: false, follows: None, restore: false }
+    }
+
+    /// Files the documents, once the node has checked all of them: it knows codes and schemas that this program may
+    /// not.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let (began, mut documents) = (Instant::now(), documents::read(&self.file)?);
+        let count = documents.len();
+        if count > 1 && self.follows > Some(0) {
+            let message = format!(
+                "--follows names a version of one record, but the file has {count} documents"
+            );
+            return Err(
+                Failure::failed("bad-records", message, "file each correction separately").into()
+            );
+        }
+        // What fits into no request.
+        let unfit: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
+        let mut refused = faults(self.record_type, &unfit);
+        let (mut follows, mut warned) = (BTreeMap::new(), BTreeSet::new());
+        self.send(
+            client,
+            BatchMode::Check,
+            &documents,
+            &BTreeMap::new(),
+            !json,
+            |place, result| {
+                let restored =
+                    result.comparison.as_ref().filter(|it| self.restore && it.verdict == "earlier");
+                follows.extend(self.follows.or(restored.map(|it| it.newest)).map(|it| (place, it)));
+                for Fault { pointer, hint, .. } in
+                    result.comparison.into_iter().flat_map(|it| it.warnings)
+                {
+                    if warned.insert(hint.clone()) {
+                        output::notice(format_args!("line {place}: warning: {pointer}: {hint}"));
+                    }
+                }
+                refused.extend(Refused::of(place, result.filing));
+            },
+        )
+        .await?;
+        refuse_rivals(self.record_type, &documents, &mut refused);
+        if !refused.is_empty() && !self.skip_bad {
+            print(&refused);
+            let example =
+                format!("`precinto record example {}` prints a valid record", self.record_type);
+            let (what, hint) = match count {
+                1 => ("the record is invalid".into(), example),
+                _ => (
+                    format!("{} of {count} records are invalid", refused.len()),
+                    format!(
+                        "correct the invalid records, or file only the valid records with --skip-bad; {example}"
+                    ),
+                ),
+            };
+            let message = format!("nothing was filed: {what}");
+            return Err(Failure::failed("bad-records", message, hint).into());
+        }
+        let bad: BTreeSet<Place> = refused.iter().map(|it| it.place).collect();
+        documents.retain(|it| !bad.contains(&it.place));
+        let mut report = Report { refused, ..Report::default() };
+        self.send(client, BatchMode::SkipBad, &documents, &follows, !json, |place, result| {
+            report.add(place, result.filing, count == 1);
+        })
+        .await?;
+        report.seconds = began.elapsed().as_secs_f64();
+        report.conclude(json)
+    }
+
+    /// Sends documents in batches, and hands what became of each to `told`, with its place.
+    async fn send(
+        &self,
+        client: &Client,
+        mode: BatchMode,
+        documents: &[documents::Document],
+        follows: &BTreeMap<Place, u32>,
+        shown: bool,
+        mut told: impl FnMut(Place, ComparedFiling),
+    ) -> Result<(), ClientError> {
+        let what = if mode == BatchMode::Check { "Checking" } else { "Filing" };
+        let mut progress = Progress::new(what, Some(documents.len()), shown);
+        let send = async |batch: &[documents::Document]| {
+            let records = batch.iter().map(|it| RawValue::from_string(it.text.clone()));
+            let records: Vec<_> = records.collect::<Result<_, _>>().expect("only JSON is sent");
+            let follows = batch.iter().map(|it| follows.get(&it.place).copied()).collect();
+            send_batch(client, self.record_type, &records, FilingOptions::new(mode, follows)).await
+        };
+        let mut answers =
+            stream::iter(batches(documents).into_iter().map(send)).buffered(IN_FLIGHT);
+        let mut places = documents.iter().map(|it| it.place);
+        while let Some(answer) = answers.next().await {
+            for (filing, place) in answer?.into_iter().zip(&mut places) {
+                progress.add(1);
+                told(place, filing);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Checks or files the documents of one request.
+pub(super) async fn send_batch(
+    client: &Client,
+    record_type: RecordType,
+    documents: &[Box<RawValue>],
+    mut options: FilingOptions,
+) -> Result<Vec<ComparedFiling>, ClientError> {
+    // Older nodes refuse the option, so the request has it only where it is needed.
+    let omits_fields = |text: &str| complete(text, "", "") != text;
+    options.complete = record_type == RecordType::ControlResult
+        && documents.iter().any(|it| omits_fields(it.get()));
+    client.file_records_with(record_type.name(), documents, &options, Some(WAIT)).await
+}
+
+/// Whether a text can be a record as far as its bytes tell.
+pub(crate) fn is_fit(text: &str) -> bool {
+    text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
+}
+
+impl Refused {
+    /// If that is what became of a document.
+    fn of(place: Place, Filing { outcome, faults, error, .. }: Filing) -> Option<Refused> {
+        (outcome == "refused").then_some(Refused { place, faults, error })
+    }
+}
+
+impl Report {
+    fn add(&mut self, place: Place, filing: Filing, only: bool) {
+        match filing.outcome.as_str() {
+            "filed" if filing.transaction.as_ref().is_some_and(|it| it.height.is_none()) => {
+                self.pending += 1;
+            }
+            "filed" => self.filed += 1,
+            "unchanged" => self.unchanged += 1,
+            "proposed" => self.proposed += 1,
+            // Since it was checked.
+            _ => return self.refused.extend(Refused::of(place, filing)),
+        }
+        self.record = only.then_some(filing);
+    }
+
+    fn conclude(&self, json: bool) -> anyhow::Result<()> {
+        if json {
+            output::json(self);
+        } else {
+            print(&self.refused);
+            match &self.record {
+                Some(Filing { id: Some(id), version: Some(version), outcome, .. }) => {
+                    output::line(format_args!("{outcome}: record {id}, version {version}"));
+                }
+                _ => output::line(format_args!(
+                    "{} filed, {} unchanged, {} refused in {:.1} s",
+                    self.filed,
+                    self.unchanged,
+                    self.refused.len(),
+                    self.seconds
+                )),
+            }
+            if self.proposed > 0 {
+                output::line(format_args!(
+                    "{} waiting for approval by a supervisor: see precinto record pending",
+                    self.proposed
+                ));
+            }
+        }
+        if self.pending > 0 {
+            let message = format!("{} records are not final yet", self.pending);
+            let hint =
+                "run the same command again: records that are already on the ledger stay unchanged";
+            return Err(Failure::retry("not-final", message, hint).into());
+        }
+        if self.refused.is_empty() { Ok(()) } else { Err(Found.into()) }
+    }
+}
+
+/// Documents as they go into requests.
+pub(crate) fn batches(mut documents: &[documents::Document]) -> Vec<&[documents::Document]> {
+    let mut batches = Vec::new();
+    while !documents.is_empty() {
+        let mut bytes = 0;
+        let fits = documents.iter().take(BATCH).take_while(|it| {
+            bytes += it.text.len() + 1;
+            bytes <= BATCH_BYTES
+        });
+        let (batch, others) = documents.split_at(fits.count().max(1));
+        batches.push(batch);
+        documents = others;
+    }
+    batches
+}
+
+fn print(refused: &[Refused]) {
+    for Refused { place, faults, error } in refused.iter().take(MAX_SHOWN) {
+        for fault in faults {
+            let Fault { pointer, code, hint } = fault;
+            output::notice(format_args!("line {place}: {pointer} {hint} [{code}]"));
+        }
+        if let Some(error) = error {
+            output::notice(format_args!("line {place}: {error}"));
+        }
+    }
+    if refused.len() > MAX_SHOWN {
+        output::notice(format_args!("... and {} more", refused.len() - MAX_SHOWN));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn different_documents_with_one_reference_are_all_refused() {
+        let written =
+            [("A", "B1"), ("B", "A1"), ("A", "A1"), ("B", "A1"), ("A", "B1"), ("C", "A1")];
+        let document = |((reference, result), line): (_, u64)| documents::Document {
+            place: line.into(),
+            text: format!(r#"{{"reference":"{reference}","result":"{result}"}}"#),
+        };
+        let documents: Vec<_> = written.into_iter().zip(1..).map(document).collect();
+        let mut refused = Vec::new();
+        refuse_rivals(RecordType::ControlResult, &documents, &mut refused);
+        assert_eq!(refused.iter().map(|it| it.place.line).collect::<Vec<_>>(), [1, 3, 5]);
+    }
+
+    #[test]
+    fn requests_are_no_larger_than_a_node_reads() {
+        let document = |bytes| documents::Document { place: 1.into(), text: "x".repeat(bytes) };
+        let documents: Vec<_> =
+            [BATCH_BYTES + 1, 1, 1, BATCH_BYTES - 4, 1].map(document).into_iter().collect();
+        let sizes: Vec<usize> = batches(&documents).iter().map(|it| it.len()).collect();
+        assert_eq!(sizes, [1, 2, 2]);
+        let many: Vec<_> = (0..=BATCH).map(|_| document(1)).collect();
+        assert_eq!(batches(&many).len(), 2);
+    }
+}

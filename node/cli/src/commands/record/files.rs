@@ -1,0 +1,195 @@
+//! `record attach` and `record fetch`: files that belong to records.
+
+use std::{
+    fs::{self, File},
+    io::{self, Read, Seek, SeekFrom, Write},
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context;
+use precinto_client::{CHUNK_BYTES, Client, ClientError, types::FileAnswer};
+use precinto_protocol::{commitment::RecordType, hash::Hash};
+use precinto_server::temporary::Temporary;
+use serde::Deserialize;
+use sha2::{Digest, Sha256};
+
+use super::documents;
+use crate::{
+    exit::Failure,
+    output::{self, progress::Progress},
+};
+
+/// Sends a file to the node, from where it was interrupted. `quiet`: without showing how far it is.
+pub async fn attach(path: &Path, client: &Client, quiet: bool) -> anyhow::Result<Hash> {
+    let unreadable = || format!("cannot read {}", path.display());
+    let sent = upload(&mut File::open(path).with_context(unreadable)?, client, quiet).await;
+    sent.map_err(|error| if error.is::<io::Error>() { error.context(unreadable()) } else { error })
+}
+
+/// Sends files to the node and prints their digests.
+pub(super) async fn attach_all(
+    paths: &[PathBuf],
+    client: &Client,
+    json: bool,
+) -> anyhow::Result<()> {
+    let mut files = Vec::new();
+    for path in paths {
+        let (digest, path) =
+            (attach(path, client, json).await?.to_hex(), path.display().to_string());
+        if !json {
+            output::line(format_args!("{digest}  {path}"));
+        }
+        files.push(serde_json::json!({ "sha256": digest, "path": path }));
+    }
+    if json {
+        output::json(&serde_json::json!({ "files": files }));
+    }
+    Ok(())
+}
+
+/// Sends the content of `file` to the node, as [`attach`] does.
+pub(crate) async fn upload(
+    file: &mut (impl Read + Seek),
+    client: &Client,
+    quiet: bool,
+) -> anyhow::Result<Hash> {
+    let (digest, bytes) = digest(file)?;
+    let chunks = bytes.div_ceil(CHUNK_BYTES as u64);
+    let mut state = match client.file(&digest).await {
+        Err(error) if error.code() == Some("unknown-file") => {
+            FileAnswer { bytes, chunks: 0, complete: false }
+        }
+        state => state?,
+    };
+    let mut progress = Progress::new("Uploading", Some(chunks as usize), !quiet);
+    progress.add(state.chunks as usize);
+    file.seek(SeekFrom::Start(u64::from(state.chunks) * CHUNK_BYTES as u64))?;
+    while !state.complete {
+        let chunk = next_chunk(file)?;
+        state = client.add_chunk(&digest, bytes, state.chunks, chunk).await?;
+        progress.add(1);
+    }
+    Ok(digest)
+}
+
+/// Returns the SHA-256 and the size of a file's content.
+pub(crate) fn digest(file: &mut impl Read) -> io::Result<(Hash, u64)> {
+    let (mut digest, mut bytes) = (Sha256::new(), 0);
+    loop {
+        let chunk = next_chunk(file)?;
+        if chunk.is_empty() {
+            return Ok((Hash(digest.finalize().into()), bytes));
+        }
+        digest.update(&chunk);
+        bytes += chunk.len() as u64;
+    }
+}
+
+/// Empty at the end.
+fn next_chunk(file: &mut impl Read) -> io::Result<Vec<u8>> {
+    let mut chunk = Vec::with_capacity(CHUNK_BYTES);
+    file.take(CHUNK_BYTES as u64).read_to_end(&mut chunk)?;
+    Ok(chunk)
+}
+
+/// Of a record, what it says about its files.
+#[derive(Deserialize)]
+struct Listed {
+    #[serde(default)]
+    images: Vec<ListedFile>,
+    #[serde(default)]
+    spectra: Vec<ListedFile>,
+    file: Option<ListedFile>,
+}
+
+#[derive(Deserialize)]
+struct ListedFile {
+    sha256: String,
+    bytes: u64,
+    #[serde(default)]
+    format: String,
+    /// Of a document or table.
+    #[serde(default)]
+    media_type: String,
+}
+
+impl ListedFile {
+    /// What the name of such a file ends with.
+    fn extension(&self) -> &str {
+        let subtype = self.media_type.rsplit('/').next().unwrap_or_default();
+        if self.format.is_empty() { subtype } else { &self.format }
+    }
+}
+
+/// Writes all files of a record to a directory, each as `<sha256>.<format>`; those that are there stay.
+pub(super) async fn fetch(
+    client: &Client,
+    (record_type, id, member): (RecordType, &str, Option<&str>),
+    to: &Path,
+    json: bool,
+) -> anyhow::Result<()> {
+    let record = client.record(record_type.name(), id, member).await?;
+    let is_lost = client.is_lost(record_type.name(), &record).await?;
+    documents::note_terms(&record);
+    let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record, is_lost)?)?;
+    fs::create_dir_all(to).with_context(|| format!("cannot create {}", to.display()))?;
+    let mut files = Vec::new();
+    for file in images.iter().chain(&spectra).chain(&file) {
+        let target = to.join(&file.sha256).with_extension(file.extension());
+        if !target.exists() {
+            let of = (record_type.name(), id, record.member.as_str());
+            write(client, of, file, &target, json).await?;
+        }
+        let path = target.display().to_string();
+        if !json {
+            output::line(format_args!("{path}"));
+        }
+        files.push(serde_json::json!({ "sha256": file.sha256, "path": path }));
+    }
+    if json {
+        output::json(&serde_json::json!({ "files": files }));
+    }
+    Ok(())
+}
+
+/// A file that is there is whole, and the right one.
+async fn write(
+    client: &Client,
+    record: (&str, &str, &str),
+    listed: &ListedFile,
+    target: &Path,
+    json: bool,
+) -> anyhow::Result<()> {
+    let part = Temporary::adopt(target.with_extension("part"));
+    let mut file =
+        File::create(part.path()).with_context(|| format!("cannot write {}", target.display()))?;
+    download(client, record, (&listed.sha256, listed.bytes), &mut file, json).await?;
+    Ok(part.publish(target)?)
+}
+
+/// Writes a record's file of this SHA-256 and size to `to`, and checks the digest at the end.
+pub(crate) async fn download(
+    client: &Client,
+    (record_type, id, member): (&str, &str, &str),
+    (sha256, bytes): (&str, u64),
+    to: &mut impl Write,
+    json: bool,
+) -> anyhow::Result<()> {
+    let digest: Hash = sha256.parse()?;
+    let chunks = bytes.div_ceil(CHUNK_BYTES as u64) as u32;
+    let mut progress = Progress::new("Downloading", Some(chunks as usize), !json);
+    let mut found = Sha256::new();
+    for index in 0..chunks {
+        let content: Result<_, ClientError> =
+            client.chunk(record_type, id, member, (&digest, index)).await;
+        let content = content?;
+        found.update(&content);
+        to.write_all(&content)?;
+        progress.add(1);
+    }
+    if found.finalize()[..] != digest.as_bytes()[..] {
+        let message = format!("the downloaded file does not match its SHA-256 digest {digest}");
+        return Err(Failure::failed("wrong-digest", message, "notify the record's owner").into());
+    }
+    Ok(())
+}

@@ -1,0 +1,300 @@
+//! `record find` and what shows a record.
+
+use std::{path::PathBuf, sync::Arc};
+
+use clap::Args;
+use futures::{StreamExt, TryStreamExt, stream};
+use precinto_client::{
+    Client,
+    types::{Delay, KeptRecord, RecordFilter, RecordScope},
+};
+use precinto_protocol::{
+    agreements::Purpose,
+    commitment::RecordType,
+    records::{Category, Finding},
+};
+use precinto_records::FILED;
+use serde::Serialize;
+use serde_json::{Value, value::RawValue};
+
+use super::table::RecordTable;
+use crate::{
+    coverage::Needed,
+    named::Named,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+};
+
+/// Records of one page: the most that the interface gives.
+pub(super) const PAGE: u32 = 100;
+
+/// Which records are looked for. All that is given must fit.
+#[derive(Debug, Args)]
+pub(super) struct Filter {
+    /// Type of the records
+    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    record_type: RecordType,
+    /// Words to search for in descriptions and remarks
+    text: Vec<String>,
+    /// Only records of the member with this id; default: all records at your node, including those received from
+    /// partners
+    #[arg(long)]
+    member: Option<String>,
+    /// Only records with this reference (the administration's own reference)
+    #[arg(long)]
+    reference: Option<String>,
+    /// Identifier of a consignment, such as "container CSQU3054383" (also mrn, ucr, parcel), or of an operator, such as
+    /// "eori NL555000111"; separate several operators with commas
+    #[arg(long, value_name = "KIND NUMBER")]
+    identifier: Option<String>,
+    /// Commodity code: 2, 4 or 6 digits
+    #[arg(long, value_name = "CODE")]
+    hs: Option<String>,
+    /// Finding of the control
+    #[arg(long, value_parser = Named(Finding::ALL, Finding::name))]
+    finding: Option<Finding>,
+    /// Type of irregularity, such as drugs
+    #[arg(long, value_name = "CODE")]
+    irregularity: Option<String>,
+    /// Category of irregularity
+    #[arg(long, value_parser = Named(Category::ALL, Category::name))]
+    category: Option<Category>,
+    /// Earliest date (UTC) or time of the control or image (not the time at which it was recorded)
+    #[arg(long, value_name = "TIME")]
+    from: Option<String>,
+    /// Latest date (UTC) or time of the control or image
+    #[arg(long, value_name = "TIME")]
+    until: Option<String>,
+}
+
+/// `record find`.
+#[derive(Debug, Args)]
+pub struct Find {
+    #[command(flatten)]
+    filter: Filter,
+    /// Maximum number of records to list
+    #[arg(long, default_value_t = 50)]
+    limit: usize,
+    /// Write all matching records as JSON Lines: each document with its record id, version and transaction
+    #[arg(long, conflicts_with = "limit")]
+    export: bool,
+    /// Export your own records with all their fields to this .xlsx or .csv file, as a table that `record import` reads
+    #[arg(long, short, value_name = "FILE", requires = "export", conflicts_with_all = ["receipts", "member", "limit"])]
+    output: Option<PathBuf>,
+    /// Add to each record the node's receipt that proves the transaction is in the log (a COSE statement in
+    /// hexadecimal)
+    #[arg(long, requires = "export")]
+    receipts: bool,
+    /// Only your own records, and partners' records that an agreement in force shares for this purpose
+    #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
+    purpose: Option<Purpose>,
+    /// Only records filed, corrected, withdrawn or received since this point: a date, a time, or the resume point that
+    /// an earlier export printed
+    #[arg(long, value_name = "POINT")]
+    changed_since: Option<String>,
+    /// Export even if some partners' records have not arrived yet; by default the export waits for those records
+    #[arg(long, requires = "export")]
+    incomplete: bool,
+}
+
+impl Filter {
+    /// The type of the records, and what they must have.
+    pub(super) fn read(self) -> (&'static str, RecordFilter) {
+        let filter = RecordFilter {
+            member: self.member,
+            reference: self.reference,
+            identifier: self.identifier,
+            hs: self.hs,
+            finding: self.finding.map(|it| it.to_string()),
+            irregularity: self.irregularity,
+            category: self.category.map(|it| it.to_string()),
+            text: Some(self.text.join(" ")).filter(|text| !text.is_empty()),
+            from: self.from,
+            until: self.until,
+        };
+        (self.record_type.name(), filter)
+    }
+}
+
+impl Find {
+    /// Finds them.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let create = |file| RecordTable::create(file, self.filter.record_type);
+        let mut exported = self.output.map(create).transpose()?;
+        let (kind, mut filter) = self.filter.read();
+        if exported.is_some() {
+            // An import would file a partner's record as the member's own.
+            filter.member = Some(client.status().await?.member);
+        }
+        let limit = if self.export { usize::MAX } else { self.limit };
+        let (mut found, mut is_complete) = (Received::list(), false);
+        let (mut count, mut excluded, mut resume) = (0, 0, None);
+        if self.export {
+            let member = filter.member.as_deref();
+            let needed = Needed { record_type: kind, purpose: self.purpose, member };
+            needed.wait(client, self.incomplete).await?;
+        }
+        let purpose = self.purpose.map(|it| it.to_string());
+        let scope = RecordScope { purpose, changed_since: self.changed_since };
+        let query = Arc::new((filter, scope));
+        let request = |cursor: Option<String>, room: usize| {
+            let (client, query) = (client.clone(), query.clone());
+            let wanted = Some(PAGE.min(u32::try_from(room).unwrap_or(PAGE)));
+            tokio::spawn(async move {
+                client
+                    .find_records_in(kind, (&query.0, &query.1), cursor.as_deref(), wanted)
+                    .received()
+                    .await
+            })
+        };
+        let mut requested = Some(request(None, limit));
+        while let Some(response) = requested.take() {
+            let page = response.await??;
+            excluded += page.excluded;
+            resume = resume.or(page.resume.clone());
+            count += page.records.len();
+            is_complete = page.next.is_none();
+            if !is_complete && count < limit {
+                // The node reads the next page while this one is written.
+                requested = Some(request(page.next.clone(), limit - count));
+            }
+            if !self.export {
+                found.gather(page, "records", |it| &mut it.records);
+            } else if let Some(exported) = &mut exported {
+                page.records.iter().try_for_each(|it| exported.add(it))?;
+            } else if !page.records.is_empty() {
+                let rows = page.records.iter().map(|it| row(client, it, self.receipts));
+                let rows: Vec<String> = stream::iter(rows).buffered(AT_ONCE).try_collect().await?;
+                output::line(format_args!("{}", rows.join("\n")));
+            }
+        }
+        if let Some(exported) = exported {
+            count = exported.finish(json)?;
+        }
+        if let Some(purpose) = self.purpose.filter(|_| excluded > 0) {
+            output::notice(format_args!(
+                "Left out {excluded} records that are not shared for {purpose}"
+            ));
+        }
+        if self.export {
+            output::notice(format_args!("{count} records"));
+            resume.inspect(|it| {
+                output::notice(format_args!("For later changes: --changed-since {it}"))
+            });
+        } else if json {
+            output::json(&serde_json::json!({ "records": found, "complete": is_complete }));
+        } else {
+            output::table(&table(&found));
+            let rest = if is_complete { "" } else { "; increase --limit to see more" };
+            let noun = if count == 1 { "record" } else { "records" };
+            output::line(format_args!("{count} {noun}{rest}"));
+        }
+        Ok(())
+    }
+}
+
+/// What is asked for about single records at the same time.
+pub(super) const AT_ONCE: usize = 8;
+
+/// A record as one line of JSON.
+async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow::Result<String> {
+    #[derive(Serialize)]
+    struct Row<'a> {
+        #[serde(flatten)]
+        record: &'a KeptRecord,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        receipt: Option<String>,
+    }
+    let receipt = match with_receipt {
+        true => Some(hex::encode(client.receipt(record.transaction.parse()?).await?)),
+        false => None,
+    };
+    Ok(serde_json::to_string(&Row { record, receipt })?)
+}
+
+fn table(found: &[KeptRecord]) -> Table {
+    let mut table = Table::new([
+        "MEMBER",
+        "RECORD",
+        "REFERENCE",
+        "VERSION",
+        "SUMMARY",
+        "RECORDED AT (UTC)",
+        "REPORTING DELAY",
+    ]);
+    for record in found {
+        let is_uncovered = record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty());
+        table.row([
+            record.member.clone(),
+            record.id.clone(),
+            reference(record.record.as_deref()),
+            record.version.to_string(),
+            facts(&record.public.facts)
+                + if is_uncovered { " (no agreement in force)" } else { "" },
+            output::time(record.recorded_ms),
+            record.delay.map_or_else(String::new, |it| output::span(it.entry_ms + it.recording_ms)),
+        ]);
+    }
+    table
+}
+
+/// The administration's own reference of a document.
+pub(super) fn reference(document: Option<&RawValue>) -> String {
+    let document = document.and_then(|it| serde_json::from_str::<Value>(it.get()).ok());
+    let Some(document) = document else { return "(not at this node)".into() };
+    let name = |name: &&str| document.get(name)?.as_str();
+    ["reference", "number", "name"].iter().find_map(name).unwrap_or("(not shown)").into()
+}
+
+/// Texts and lists of texts, as they stand.
+fn facts(facts: &Value) -> String {
+    let shown = |value: &Value| match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Array(list) if !list.is_empty() => {
+            Some(list.iter().filter_map(Value::as_str).collect::<Vec<_>>().join("+"))
+        }
+        _ => None,
+    };
+    let values = facts.as_object().into_iter().flat_map(|facts| facts.values());
+    values.filter_map(shown).collect::<Vec<_>>().join(" ")
+}
+
+/// Shows a record to people.
+pub(super) fn print(record: &KeptRecord) {
+    let withdrawn = record.withdrawn.as_ref();
+    let withdrawn = withdrawn.map(|it| format!(", withdrawn: {it}")).unwrap_or_default();
+    output::line(format_args!("record      {}, version {}{withdrawn}", record.id, record.version));
+    output::line(format_args!("owner       {}", record.member));
+    output::line(format_args!("recorded at {} UTC", output::time(record.recorded_ms)));
+    if let Some(Delay { entry_ms, recording_ms }) = record.delay {
+        let [entry, recording] = [entry_ms, recording_ms].map(output::span);
+        output::line(format_args!("delay       entered after {entry}; recorded {recording} later"));
+    }
+    output::line(format_args!("transaction {}", record.transaction));
+    output::line(format_args!("commitment  {}", record.public.commitment));
+    output::line(format_args!("public data {}", facts(&record.public.facts)));
+    if let Some(approver) = &record.public.approved_by {
+        output::line(format_args!("approved by {approver}"));
+    }
+    if !record.public.endorsed_by.is_empty() {
+        output::line(format_args!("endorsed by {}", record.public.endorsed_by.join(", ")));
+    }
+    if let Some(sharing) = &record.sharing {
+        let terms = match &sharing.agreements[..] {
+            [] => "no agreement in force covers this copy".into(),
+            ids => format!("{}, under {}", sharing.purposes.join(", "), ids.join(", ")),
+        };
+        let until =
+            sharing.keep_until_ms.map(|it| format!("; retained until {} UTC", output::time(it)));
+        output::line(format_args!("shared for  {terms}{}", until.unwrap_or_default()));
+    }
+    match &record.record {
+        Some(document) => output::line(format_args!("\n{}", document.get())),
+        None => output::line(format_args!("\nThis node does not have the document.")),
+    }
+    if record.partial {
+        output::line(format_args!("\nThe record's owner does not share the other fields."));
+    }
+}

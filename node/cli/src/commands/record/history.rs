@@ -1,0 +1,95 @@
+//! `record history`: the versions of a record, and what changed.
+
+use precinto_client::{
+    Client,
+    types::{Change, RecordVersion},
+};
+use precinto_protocol::commitment::RecordType;
+use serde_json::Value;
+
+use crate::output::{
+    self,
+    received::{Receive, Received},
+};
+
+/// Characters of a value that are shown: who wants all of it looks at the version.
+const SHOWN: usize = 60;
+
+/// Prints the versions of a record of `member`, of the node's own if absent.
+pub(super) async fn run(
+    client: &Client,
+    (record_type, id, member): (RecordType, &str, Option<&str>),
+    json: bool,
+) -> anyhow::Result<()> {
+    let (mut versions, mut from) = (Received::list(), None);
+    loop {
+        let page = client.record_versions(record_type.name(), id, member, from).received().await?;
+        from = versions.gather(page, "versions", |it| &mut it.versions).next;
+        if from.is_none() {
+            break;
+        }
+    }
+    if json {
+        output::json(&serde_json::json!({ "versions": versions }));
+    } else {
+        versions.iter().for_each(print);
+        if let Some(held) = versions.iter().rfind(|it| it.version.sharing.is_some()) {
+            super::documents::note_terms(&held.version);
+        }
+    }
+    Ok(())
+}
+
+fn print(RecordVersion { version, author, changes, more_changes }: &RecordVersion) {
+    let withdrawn = version.withdrawn.as_ref().map(|it| format!(", withdrawn: {it}"));
+    let author = author.as_ref().map(|it| format!(", {}", author_of(it)));
+    let recorded = output::time(version.recorded_ms);
+    let [withdrawn, author] = [withdrawn, author].map(Option::unwrap_or_default);
+    output::line(format_args!("version {}, {recorded} UTC{author}{withdrawn}", version.version));
+    print_changes(changes.as_deref().unwrap_or_default(), *more_changes);
+}
+
+/// Prints the differences between two documents, one on each line.
+pub(super) fn print_changes(changes: &[Change], more_changes: Option<usize>) {
+    for Change { pointer, before, after } in changes {
+        let [before, after] =
+            [before, after].map(|it| it.as_ref().map_or("(absent)".into(), shown));
+        output::line(format_args!("  {pointer}: {before} -> {after}"));
+    }
+    if let Some(more) = more_changes {
+        output::line(format_args!("  and {more} more changes"));
+    }
+}
+
+/// Who judged, and how: a pseudonym, or an object with it.
+fn author_of(author: &Value) -> String {
+    let text = |name: &str| author.get(name).and_then(Value::as_str);
+    let pseudonym = author.as_str().or(text("pseudonym")).unwrap_or_default();
+    let method = text("method").map(|it| format!(" ({it})")).unwrap_or_default();
+    format!("by {}{method}", output::short(pseudonym))
+}
+
+fn shown(value: &Value) -> String {
+    let text = value.to_string();
+    match text.char_indices().nth(SHOWN) {
+        Some((end, _)) => format!("{}...", &text[..end]),
+        None => text,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn authors_and_values_are_shortened() {
+        let pseudonym = "5f0c1e7a9b3d4862a1c0ffee00d1ce42";
+        assert_eq!(author_of(&json!(pseudonym)), "by 5f0c1e7a9b3d4862");
+        let author = json!({ "pseudonym": pseudonym, "method": "goods" });
+        assert_eq!(author_of(&author), "by 5f0c1e7a9b3d4862 (goods)");
+        assert_eq!(shown(&json!("ñ".repeat(100))).chars().count(), SHOWN + 3);
+        assert_eq!(shown(&json!({ "a": 1 })), "{\"a\":1}");
+    }
+}

@@ -1,0 +1,94 @@
+//! The node's comparisons of a table's records with the versions on record.
+
+use std::collections::BTreeMap;
+
+use precinto_client::types::Comparison;
+use precinto_import::Place;
+use serde::Serialize;
+
+use crate::{commands::record::history::print_changes, output};
+
+/// Records of each verdict whose differences a report lists, unless `--show` asks for more.
+const MAX_LISTED: usize = 50;
+
+#[derive(Default, Serialize)]
+pub(super) struct Compared {
+    /// Number of valid records by verdict.
+    verdicts: BTreeMap<String, usize>,
+    /// The first records that are neither new nor unchanged.
+    differences: Vec<Difference>,
+    /// Each warning, with the first line that it concerns.
+    warnings: BTreeMap<String, u64>,
+    /// Verdicts by place, until the check ends: a later row can still invalidate a record.
+    #[serde(skip)]
+    places: BTreeMap<String, Vec<Place>>,
+}
+
+#[derive(Serialize)]
+struct Difference {
+    #[serde(flatten)]
+    place: Place,
+    #[serde(flatten)]
+    comparison: Comparison,
+}
+
+impl Compared {
+    pub(super) fn add(&mut self, place: Place, comparison: Comparison, shown: usize) {
+        for warning in &comparison.warnings {
+            self.warnings.entry(warning.hint.clone()).or_insert(place.line);
+        }
+        let places = self.places.entry(comparison.verdict.clone()).or_default();
+        places.push(place);
+        let differs = !["new", "unchanged"].contains(&comparison.verdict.as_str());
+        if differs && places.len() <= shown.max(MAX_LISTED) {
+            self.differences.push(Difference { place, comparison });
+        }
+    }
+
+    /// Ends the check, and counts the records whose places are valid.
+    pub(super) fn finish(&mut self, is_valid: impl Fn(&Place) -> bool) {
+        self.differences.retain(|it| is_valid(&it.place));
+        for (verdict, places) in std::mem::take(&mut self.places) {
+            self.verdicts.insert(verdict, places.into_iter().filter(&is_valid).count());
+        }
+    }
+
+    fn count(&self, verdict: &str) -> usize {
+        self.verdicts.get(verdict).copied().unwrap_or(0)
+    }
+
+    /// Returns the number of valid records that the node would refuse to file.
+    pub(super) fn skipped(&self, restore: bool) -> usize {
+        self.count("withdrawn") + if restore { 0 } else { self.count("earlier") }
+    }
+
+    /// Prints the warnings and the differences. After filing, ordinary corrections are left out.
+    pub(super) fn print(&self, file: &str, is_check: bool) {
+        for (warning, line) in &self.warnings {
+            output::notice(format_args!("{file}:{line}: warning: {warning}"));
+        }
+        for Difference { place, comparison } in &self.differences {
+            let newest = comparison.newest;
+            let text = match (comparison.verdict.as_str(), comparison.repeats) {
+                ("correction", _) if !is_check => continue,
+                ("correction", _) => format!("corrects version {newest}"),
+                ("withdrawn", _) => "the record is withdrawn".into(),
+                (_, Some(number)) => {
+                    format!("repeats version {number}; --restore replaces version {newest}")
+                }
+                (_, None) => {
+                    format!("may repeat an earlier version; --restore replaces version {newest}")
+                }
+            };
+            output::line(format_args!("{file}:{place}: {text}"));
+            print_changes(&comparison.changes, comparison.more_changes);
+        }
+        if is_check && !self.verdicts.is_empty() {
+            let [new, unchanged, corrections, earlier, withdrawn] =
+                ["new", "unchanged", "correction", "earlier", "withdrawn"].map(|it| self.count(it));
+            output::line(format_args!(
+                "{file}: {new} new, {unchanged} unchanged, {corrections} corrections, {earlier} earlier versions, {withdrawn} withdrawn"
+            ));
+        }
+    }
+}

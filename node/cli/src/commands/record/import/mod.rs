@@ -1,0 +1,222 @@
+//! `precinto record import`: files the rows of a table as records.
+//!
+//! The table is streamed twice: the node checks every record in the first pass, and files in the second. Memory
+//! therefore does not grow with the documents.
+
+mod compared;
+mod report;
+
+use std::{
+    collections::BTreeSet,
+    fs::File,
+    io::{BufReader, Seek},
+    path::PathBuf,
+    time::Instant,
+};
+
+use anyhow::Context;
+use futures::{StreamExt, stream};
+use precinto_client::{
+    Client, ClientError,
+    types::{BatchMode, ComparedFiling, FilingOptions},
+};
+use precinto_import::{
+    Error, Mapping, Place, RowError,
+    records::{self, Record, Refused, Summary},
+};
+use precinto_protocol::commitment::RecordType;
+use precinto_records::{FILED, MAX_RECORD_BYTES};
+use serde_json::value::RawValue;
+use tokio::{sync::mpsc, task::spawn_blocking};
+
+use self::report::Report;
+use super::file::{BATCH, BATCH_BYTES, IN_FLIGHT, send_batch};
+use crate::{
+    exit::{Failure, Found},
+    named::Named,
+    output::progress::Progress,
+    reading::{self, Reading},
+};
+
+/// The format of a table of records, for `--help`.
+pub(super) const HELP: &str = "\
+Each row is a record, and each heading is the place of a field in the document: reference, selection/reason, lines/0/hs.
+Adjacent rows with the same reference become one record with several lines. The file may be CSV, XLSX, XLS, ODS, JSON or
+JSON Lines. A table with other headings or national codes needs a mapping file: see docs/using/IMPORT.md.
+
+The node checks every row before it files any. A row whose reference is already on record with other values files a
+correction, unless it repeats an earlier version: such a row is refused, and the other rows are filed. Importing the same
+file again therefore changes nothing, even after a correction.
+";
+
+/// `record import`.
+#[derive(Debug, clap::Args)]
+pub struct Import {
+    /// Type of the records
+    #[arg(value_parser = Named(&FILED, RecordType::name))]
+    record_type: RecordType,
+    /// The table; - for standard input
+    file: PathBuf,
+    /// Check the table and show the records as they were understood, without filing them
+    #[arg(long)]
+    dry_run: bool,
+    /// Number of records that --dry-run shows
+    #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = clap::value_parser!(u16))]
+    show: u16,
+    /// File the valid records even if others are invalid
+    #[arg(long)]
+    skip_bad: bool,
+    /// Also file rows that repeat an earlier version of their record, which undoes the later corrections
+    #[arg(long)]
+    restore: bool,
+    /// Write all errors to this file: XLSX if the name ends in .xlsx, otherwise JSON Lines
+    #[arg(long, value_name = "FILE")]
+    errors: Option<PathBuf>,
+    #[command(flatten)]
+    reading: Reading,
+}
+
+/// The records of one request, and the rows between them that are no records.
+#[derive(Default)]
+struct Batch {
+    records: Vec<Record>,
+    documents: Vec<Box<RawValue>>,
+    bytes: usize,
+    refused: Vec<Refused>,
+}
+
+/// The versions that the check saw, each with the place of its record, in order.
+type Versions = Vec<(Place, u32)>;
+
+impl Import {
+    /// Checks the table, and files it unless this is a dry run.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let (began, mapping) = (Instant::now(), self.reading.mapping()?);
+        let input = reading::open(&self.file)?.into_inner();
+        let shown = if self.dry_run { self.show.into() } else { 0 };
+        let mut report = Report::new(&self.file, shown, self.errors.as_deref())?;
+        let progress = Progress::new("Checking", None, !json);
+        let (summary, seen) =
+            self.pass(client, (&input, &mapping), None, &mut report, progress).await?;
+        let skipped = report.checked(summary);
+        let is_blocked = report.invalid > 0 && !self.skip_bad;
+        if !self.dry_run && !is_blocked {
+            let progress = Progress::new("Filing", Some(report.valid), !json);
+            self.pass(client, (&input, &mapping), Some((skipped, seen)), &mut report, progress)
+                .await?;
+        }
+        report.conclude(self.dry_run || is_blocked, began.elapsed(), json)?;
+        if is_blocked {
+            let (invalid, all) = (report.invalid, report.invalid + report.valid);
+            let message = format!("nothing was filed: {invalid} of {all} records are invalid");
+            let hint = "correct the invalid rows, or file only the valid records with --skip-bad";
+            return Err(Failure::failed("bad-rows", message, hint).into());
+        }
+        if report.pending > 0 {
+            let message = format!("{} records are not final yet", report.pending);
+            let hint = "run the same import again: records that are on the ledger stay unchanged";
+            return Err(Failure::retry("not-final", message, hint).into());
+        }
+        let refused =
+            if self.dry_run { report.compared.skipped(self.restore) } else { report.refused };
+        if report.invalid + refused == 0 { Ok(()) } else { Err(Found.into()) }
+    }
+
+    /// Sends the table to the node: for checking, or with `checked` for filing. `checked` has the places of the
+    /// records to skip, and the versions that the other records follow.
+    async fn pass(
+        &self,
+        client: &Client,
+        (input, mapping): (&File, &Mapping),
+        checked: Option<(BTreeSet<Place>, Versions)>,
+        report: &mut Report,
+        mut progress: Progress,
+    ) -> anyhow::Result<(Summary, Versions)> {
+        let (skipped, versions) = checked.unzip();
+        let (versions, mut seen) = (&versions.unwrap_or_default(), Versions::new());
+        let mode = if skipped.is_some() { BatchMode::SkipBad } else { BatchMode::Check };
+        let (sender, mut receiver) = mpsc::channel(IN_FLIGHT);
+        let (mut input, mapping, record_type) =
+            (input.try_clone()?, mapping.clone(), self.record_type);
+        input.rewind()?;
+        let reader = spawn_blocking(move || read(input, record_type, &mapping, skipped, &sender));
+        let send = |batch: Batch| async move {
+            let follows = batch.records.iter().map(|record| {
+                let found = versions.binary_search_by_key(&record.place, |it| it.0);
+                found.ok().map(|index| versions[index].1)
+            });
+            let options = FilingOptions::new(mode, follows.collect());
+            let results = match batch.documents.is_empty() {
+                true => Vec::new(),
+                false => send_batch(client, record_type, &batch.documents, options).await?,
+            };
+            Ok::<(Batch, Vec<ComparedFiling>), ClientError>((batch, results))
+        };
+        let mut sent = stream::poll_fn(|cx| receiver.poll_recv(cx)).map(send).buffered(IN_FLIGHT);
+        while let Some(response) = sent.next().await {
+            let (batch, results) = response?;
+            anyhow::ensure!(
+                results.len() == batch.records.len(),
+                "the node's response is incomplete"
+            );
+            progress.add(results.len());
+            batch.refused.into_iter().try_for_each(|it| report.add_invalid(it.place, it.errors))?;
+            for (record, filing) in batch.records.into_iter().zip(results) {
+                let follows = filing.comparison.as_ref().and_then(|it| it.follows(self.restore));
+                seen.extend(follows.map(|version| (record.place, version)));
+                report.add(record, filing, mode)?;
+            }
+        }
+        reader
+            .await
+            .context("failed to read the table")?
+            .map(|summary| (summary, seen))
+            .map_err(|it| reading::failure(&self.file, it))
+    }
+}
+
+/// Reads the table in batches. With `skipped`, leaves out those records and the rows that the first pass reported.
+fn read(
+    input: File,
+    record_type: RecordType,
+    mapping: &Mapping,
+    skipped: Option<BTreeSet<Place>>,
+    batches: &mpsc::Sender<Batch>,
+) -> Result<Summary, Error> {
+    let mut batch = Batch::default();
+    let flush = |batch: &mut Batch| {
+        let stopped = |_| Error::new("failed", "the import was stopped", "run it again");
+        batches.blocking_send(std::mem::take(batch)).map_err(stopped)
+    };
+    let summary = records::read::<Error>(BufReader::new(input), record_type, mapping, |item| {
+        match (item.and_then(encode), &skipped) {
+            (Ok((record, _)), Some(skipped)) if skipped.contains(&record.place) => {}
+            (Ok((record, document)), _) => {
+                batch.bytes += document.get().len();
+                batch.records.push(record);
+                batch.documents.push(document);
+            }
+            (Err(_), Some(_)) => {}
+            (Err(refused), None) => batch.refused.push(refused),
+        }
+        let is_full = batch.records.len() + batch.refused.len() == BATCH;
+        if is_full || batch.bytes + MAX_RECORD_BYTES > BATCH_BYTES {
+            flush(&mut batch)
+        } else {
+            Ok(())
+        }
+    })?;
+    flush(&mut batch)?;
+    Ok(summary)
+}
+
+fn encode(record: Record) -> Result<(Record, Box<RawValue>), Refused> {
+    let document =
+        serde_json::value::to_raw_value(&record.document).expect("a JSON value can be written");
+    if document.get().len() <= MAX_RECORD_BYTES {
+        return Ok((record, document));
+    }
+    let reason = format!("the record exceeds {MAX_RECORD_BYTES} bytes");
+    let errors = vec![RowError::of_row(record.place, reason, "split it into several records")];
+    Err(Refused { reference: None, place: record.place, lines: record.lines, errors })
+}

@@ -1,0 +1,254 @@
+//! The result of `record import`.
+
+use std::{collections::BTreeSet, path::Path, time::Duration};
+
+use precinto_client::types::{BatchMode, ComparedFiling, Filing};
+use precinto_import::{
+    Notice, Place, RowError,
+    records::{Record, Summary},
+};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::compared::Compared;
+use crate::{
+    output::{self, error_file::ErrorFile, table_writer::is_xlsx},
+    reading,
+};
+
+/// Different errors that a report lists; `--errors` writes all.
+const MAX_KINDS: usize = 50;
+
+#[derive(Default, Serialize)]
+pub(super) struct Report {
+    file: String,
+    /// The form in which the file was read.
+    format: String,
+    rows: u64,
+    /// Headings of the columns that the mapping does not use.
+    unread: Vec<String>,
+    notices: Vec<Notice>,
+    /// Records that passed the check.
+    pub valid: usize,
+    pub invalid: usize,
+    /// New records and new versions.
+    filed: usize,
+    /// Those of `filed` that are new versions.
+    corrected: usize,
+    unchanged: usize,
+    /// Records that await four-eyes approval.
+    proposed: usize,
+    /// Records whose transactions were not final in time.
+    pub pending: usize,
+    /// Valid records that the node or the ledger refused.
+    pub refused: usize,
+    /// The first error of each kind.
+    errors: Vec<Repeated>,
+    /// Errors of further kinds.
+    other_errors: usize,
+    /// The first valid records of a dry run.
+    understood: Vec<Understood>,
+    #[serde(flatten)]
+    pub compared: Compared,
+    seconds: f64,
+    #[serde(skip)]
+    shown: usize,
+    /// Places of the invalid records.
+    #[serde(skip)]
+    bad: BTreeSet<Place>,
+    #[serde(skip)]
+    log: Option<ErrorFile>,
+}
+
+#[derive(Serialize)]
+struct Repeated {
+    #[serde(flatten)]
+    first: RowError,
+    /// Number of rows with the same column and reason.
+    count: usize,
+}
+
+#[derive(Serialize)]
+struct Understood {
+    #[serde(flatten)]
+    place: Place,
+    lines: Vec<u64>,
+    document: Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    verdict: Option<String>,
+}
+
+impl Report {
+    pub(super) fn new(file: &Path, shown: usize, log: Option<&Path>) -> anyhow::Result<Report> {
+        let create = |path: &Path| {
+            let is_input = path
+                .canonicalize()
+                .is_ok_and(|it| file.canonicalize().is_ok_and(|file| file == it));
+            anyhow::ensure!(!is_input, "--errors names the table itself");
+            ErrorFile::create(path, !is_xlsx(path), true)
+        };
+        let log = log.map(create).transpose()?;
+        Ok(Report { file: file.display().to_string(), shown, log, ..Report::default() })
+    }
+
+    pub(super) fn add_invalid(
+        &mut self,
+        place: Place,
+        errors: Vec<RowError>,
+    ) -> anyhow::Result<()> {
+        self.bad.insert(place);
+        self.add_errors(errors)
+    }
+
+    fn add_errors(&mut self, errors: Vec<RowError>) -> anyhow::Result<()> {
+        for error in errors {
+            if let Some(log) = &mut self.log {
+                log.add(&error)?;
+            }
+            let is_like = |it: &&mut Repeated| {
+                (&it.first.field, &it.first.reason) == (&error.field, &error.reason)
+            };
+            let has_room = self.errors.len() < MAX_KINDS;
+            match self.errors.iter_mut().find(is_like) {
+                Some(known) => known.count += 1,
+                None if has_room => self.errors.push(Repeated { first: error, count: 1 }),
+                None => self.other_errors += 1,
+            }
+        }
+        Ok(())
+    }
+
+    /// Counts the node's response for one record.
+    pub(super) fn add(
+        &mut self,
+        record: Record,
+        ComparedFiling { filing, comparison, .. }: ComparedFiling,
+        mode: BatchMode,
+    ) -> anyhow::Result<()> {
+        match filing.outcome.as_str() {
+            "good" => {
+                self.valid += 1;
+                let verdict = comparison.as_ref().map(|it| it.verdict.clone());
+                if let Some(comparison) = comparison {
+                    self.compared.add(record.place, comparison, self.shown);
+                }
+                if self.understood.len() < self.shown {
+                    self.understood.push(Understood {
+                        place: record.place,
+                        lines: record.lines,
+                        document: record.document,
+                        verdict,
+                    });
+                }
+            }
+            "filed" if filing.transaction.as_ref().is_some_and(|it| it.height.is_none()) => {
+                self.pending += 1
+            }
+            "filed" => {
+                self.filed += 1;
+                self.corrected += usize::from(filing.version > Some(1));
+            }
+            "unchanged" => self.unchanged += 1,
+            "proposed" => self.proposed += 1,
+            _ if mode == BatchMode::Check => {
+                return self.add_invalid(record.place, errors(&record, filing));
+            }
+            _ => {
+                self.refused += 1;
+                return self.add_errors(errors(&record, filing));
+            }
+        }
+        Ok(())
+    }
+
+    /// Ends the check. Returns the places of the records that must not be filed.
+    pub(super) fn checked(&mut self, summary: Summary) -> BTreeSet<Place> {
+        self.valid -= summary.spoiled.difference(&self.bad).count();
+        self.understood.retain(|it| !summary.spoiled.contains(&it.place));
+        self.compared.finish(|place| !summary.spoiled.contains(place));
+        self.bad.extend(summary.spoiled);
+        (self.format, self.rows) = (reading::describe(&summary.head), summary.rows);
+        (self.unread, self.invalid) = (summary.unread, self.bad.len());
+        self.notices = summary.notices;
+        std::mem::take(&mut self.bad)
+    }
+
+    pub(super) fn conclude(
+        &mut self,
+        is_check: bool,
+        took: Duration,
+        json: bool,
+    ) -> anyhow::Result<()> {
+        self.log.take().map(ErrorFile::finish).transpose()?;
+        self.errors.sort_by_key(|it| it.first.place());
+        self.seconds = took.as_secs_f64();
+        if json {
+            output::json(self);
+            return Ok(());
+        }
+        let Report { file, rows, valid, invalid, filed, corrected, unchanged, seconds, .. } =
+            &*self;
+        output::line(format_args!("{file}: read as {}", self.format));
+        reading::print_notices(file, &self.notices);
+        if !self.unread.is_empty() {
+            output::notice(format_args!("{file}: not read: {}", self.unread.join(", ")));
+        }
+        for Understood { place, document, verdict, .. } in &self.understood {
+            let verdict = verdict.as_ref().map(|it| format!("{it}: ")).unwrap_or_default();
+            output::line(format_args!("{file}:{place}: {verdict}{document}"));
+        }
+        self.compared.print(file, is_check);
+        self.errors.iter().for_each(|it| it.print(file));
+        if self.other_errors > 0 {
+            output::notice(format_args!(
+                "... and {} more errors; --errors FILE writes all",
+                self.other_errors
+            ));
+        }
+        if is_check {
+            output::line(format_args!(
+                "{file}: {rows} rows; records: {valid} valid, {invalid} invalid"
+            ));
+            return Ok(());
+        }
+        let refused = invalid + self.refused;
+        output::line(format_args!(
+            "{file}: {filed} filed ({corrected} as corrections), {unchanged} unchanged, {refused} refused in {seconds:.1} s"
+        ));
+        if self.proposed > 0 {
+            let count = self.proposed;
+            output::line(format_args!(
+                "{count} waiting for approval by a supervisor: see precinto record pending"
+            ));
+        }
+        Ok(())
+    }
+}
+
+impl Repeated {
+    fn print(&self, file: &str) {
+        let RowError { field, value, reason, hint, .. } = &self.first;
+        let value = (!value.is_empty()).then(|| format!("{value:?}"));
+        let hint = (!hint.is_empty()).then(|| format!("({hint})"));
+        let more = (self.count > 1).then(|| format!("[{} rows in all]", self.count));
+        let words = [Some(field.clone()), value, Some(reason.clone()), hint, more];
+        let words: Vec<String> = words.into_iter().flatten().filter(|it| !it.is_empty()).collect();
+        output::notice(format_args!("{file}:{}: {}", self.first.place(), words.join(" ")));
+    }
+}
+
+/// Places the node's objections in the table.
+fn errors(record: &Record, filing: Filing) -> Vec<RowError> {
+    let faults = filing.faults.into_iter().map(|fault| {
+        let (place, field) = record.locate(&fault.pointer);
+        RowError {
+            field,
+            code: fault.code.clone().into(),
+            ..RowError::of_row(place, format!("{} [{}]", fault.hint, fault.code), "")
+        }
+    });
+    let refusal = filing
+        .error
+        .map(|it| RowError::of_row(record.place, format!("{} [{}]", it.detail, it.code), it.hint));
+    faults.chain(refusal).collect()
+}

@@ -1,0 +1,336 @@
+//! `precinto record`: what stays with one's own administration and is notarized.
+
+mod approval;
+mod codes;
+mod delays;
+pub(crate) mod documents;
+pub(crate) mod export;
+mod file;
+mod files;
+mod find;
+mod history;
+mod holders;
+mod import;
+mod table;
+mod uploads;
+
+pub use file::File;
+pub(crate) use file::{batches, is_fit};
+pub use files::attach;
+pub(crate) use files::{digest, download, upload};
+
+use std::path::PathBuf;
+
+use clap::Subcommand;
+use precinto_client::ProofOf;
+use precinto_protocol::{commitment::RecordType, records::WithdrawalReason};
+use precinto_records::{CodeList, FILED, NOTARIZED, Schema};
+
+use super::tx;
+use crate::{
+    WAIT,
+    named::Named,
+    output::{self, received::Receive},
+    proof::ProofArgs,
+    target::{Target, TargetArgs},
+};
+
+/// Control results, reference data, reference tables, what documents say, and who authorized operators are. They stay at the
+/// own administration's node; the ledger has their commitments. docs/using/RECORDS.md says what is in them.
+#[derive(Debug, Subcommand)]
+pub enum RecordCommand {
+    /// Print an example record to use as a template, or the schema that defines its fields; needs no node
+    Example {
+        /// Type of the record
+        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        record_type: RecordType,
+        /// Print the JSON Schema instead
+        #[arg(long)]
+        schema: bool,
+    },
+    /// Show the meaning of the codes in the built-in code lists; needs no node
+    Codes {
+        /// Code list to show; default: show the available lists
+        #[arg(value_parser = Named(CodeList::NAMES, |name| name))]
+        list: Option<&'static str>,
+    },
+    /// Validate documents, except for codes from published tables; needs no node
+    Check {
+        /// Type of the records
+        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        record_type: RecordType,
+        /// File with one JSON document, or with one document per line; - for standard input
+        file: PathBuf,
+    },
+    /// Store and notarize documents as records. A document with a known reference becomes a new version. Filing the
+    /// same document again changes nothing (idempotent), so you can repeat an interrupted run
+    File(File),
+    /// File the rows of a table (CSV, XLSX, XLS, ODS or JSON) as records
+    #[command(after_help = import::HELP)]
+    Import(Box<import::Import>),
+    /// Find records
+    Find(find::Find),
+    /// Show a record
+    #[command(disable_version_flag = true)]
+    Show {
+        /// Type of the record
+        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        record_type: RecordType,
+        /// Id of the record
+        id: String,
+        /// Id of the member that owns the record; default: your own member
+        #[arg(long)]
+        member: Option<String>,
+        /// Version number; default: the newest version
+        #[arg(long, value_name = "NUMBER")]
+        version: Option<u32>,
+        /// Print only the document
+        #[arg(long)]
+        document: bool,
+        /// Field to disclose in the proof, as a JSON pointer such as /result or /lines/0/hs; all other fields stay
+        /// hidden (selective disclosure). May be repeated
+        #[arg(long = "field", value_name = "POINTER", requires = "proof")]
+        fields: Vec<String>,
+        /// Where a proof goes
+        #[command(flatten)]
+        proof: ProofArgs,
+    },
+    /// Write a complete record of your member and its proof to one JSON file, which `precinto verify` checks offline
+    #[command(disable_version_flag = true)]
+    Export(export::Export),
+    /// Show all versions of a record, with the author, the method and the changed fields of each version
+    History {
+        /// Type of the record
+        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        record_type: RecordType,
+        /// Id of the record
+        id: String,
+        /// Id of the member that owns the record; default: your own member
+        #[arg(long)]
+        member: Option<String>,
+    },
+    /// Show reporting delays: the time from a control until its record was entered, and until the record was on the
+    /// ledger, where other members can see it
+    Delays(delays::Delays),
+    /// List your member's proposed records that are waiting for four-eyes approval, if your node requires it
+    /// (`records.approval`)
+    Pending {
+        /// Type of the records
+        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        record_type: RecordType,
+        /// Print the document of this proposal; a unique prefix is enough
+        proposal: Option<String>,
+    },
+    /// Approve records that other people proposed. Needs the role `supervisor`
+    Approve(approval::Decision),
+    /// Decline records that you or other people proposed, and discard their documents
+    Decline(approval::Decision),
+    /// Upload files that your records list, such as X-ray images or tables; partners fetch the files from your node.
+    /// Run the command again to resume an interrupted upload. A file that no record lists is erased after seven days
+    Attach {
+        /// Files to upload
+        #[arg(required = true)]
+        files: Vec<PathBuf>,
+    },
+    /// List the uploaded files that no record or table names; the node erases them after seven days. Needs the role `admin`
+    Uploads {
+        /// Erase this upload now; may be repeated
+        #[arg(long, value_name = "SHA256")]
+        remove: Vec<precinto_protocol::hash::Hash>,
+    },
+    /// Download the files that a record lists to a directory, from your node or from the owner's node
+    Fetch {
+        /// Type of the record
+        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        record_type: RecordType,
+        /// Id of the record
+        id: String,
+        /// Id of the member that owns the record; default: your own member
+        #[arg(long)]
+        member: Option<String>,
+        /// Output directory
+        #[arg(long, value_name = "DIR")]
+        to: PathBuf,
+    },
+    /// Declare that you agree with the current annotations of another member's images. Needs the role `annotator`
+    Agree {
+        /// Id of the record
+        id: String,
+        /// Member that owns the record
+        #[arg(long)]
+        member: String,
+    },
+    /// Show which members received a record, who read it at those members, and which members have erased it
+    Holders {
+        /// Type of the record
+        #[arg(value_parser = Named(&FILED, RecordType::name))]
+        record_type: RecordType,
+        /// Id of the record
+        id: String,
+    },
+    /// Show a partner node's complete access report for one period, as notarized in a transaction that `record holders`
+    /// lists. With --json, also print the proof for third parties
+    Reading {
+        /// Id of the transaction
+        transaction: String,
+    },
+    /// Withdraw a record permanently: the record is no longer valid, but stays visible. With the reason `rights`, every
+    /// holder also erases the document. Needs the role `supervisor`
+    Withdraw {
+        /// Type of the record
+        #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
+        record_type: RecordType,
+        /// Id of the record
+        id: String,
+        /// Reason for the withdrawal
+        #[arg(long, value_parser = Named(WithdrawalReason::ALL, WithdrawalReason::name))]
+        reason: WithdrawalReason,
+        /// Withdraw only if this version is still the newest
+        #[arg(long, value_name = "VERSION")]
+        follows: Option<u32>,
+    },
+}
+
+/// Does what was asked.
+pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    let client = || Target::from_args(target)?.client();
+    match command {
+        // Needs neither a node nor a network.
+        RecordCommand::Example { record_type, schema } => {
+            let newest = Schema::newest(record_type);
+            let text = if schema { newest.text } else { newest.example };
+            output::line(format_args!("{}", text.trim_end()));
+            Ok(())
+        }
+        RecordCommand::Codes { list } => {
+            codes::show(list, json);
+            Ok(())
+        }
+        RecordCommand::Check { record_type, file } => file::check(record_type, &file, json),
+        RecordCommand::Import(args) => args.run(&client()?, json).await,
+        RecordCommand::File(args) => args.run(&client()?, json).await,
+        RecordCommand::Find(find) => find.run(&client()?, json).await,
+        RecordCommand::Show { record_type, id, member, version, document, fields, proof } => {
+            let (client, record_type) = (client()?, record_type.name());
+            let member = member.as_deref();
+            let started_ms = proof.start(&client).await?;
+            let found = match version {
+                None => client.record(record_type, &id, member).received().await?,
+                Some(number) => {
+                    client.record_version(record_type, &id, member, number).received().await?
+                }
+            };
+            let fields = fields.join(",");
+            proof
+                .write(
+                    &client,
+                    ProofOf::Record {
+                        record_type,
+                        id: &id,
+                        member: &found.member,
+                        version,
+                        fields: &fields,
+                    },
+                    started_ms,
+                )
+                .await?;
+            let is_lost = client.is_lost(record_type, &found).await?;
+            if document {
+                documents::note_terms(&found);
+                output::line(format_args!("{}", documents::of(&found, is_lost)?));
+            } else if json && is_lost {
+                let mut marked = serde_json::to_value(&found)?;
+                marked["lost"] = true.into();
+                output::json(&marked);
+            } else if json {
+                output::json(&found);
+            } else {
+                find::print(&found);
+                if is_lost {
+                    output::line(format_args!(
+                        "The owner has lost it, and no partner could return it."
+                    ));
+                }
+            }
+            Ok(())
+        }
+        RecordCommand::History { record_type, id, member } => {
+            history::run(&client()?, (record_type, &id, member.as_deref()), json).await
+        }
+        RecordCommand::Delays(delays) => delays.run(&client()?, json).await,
+        RecordCommand::Pending { record_type, proposal } => {
+            approval::pending(&client()?, record_type, proposal, json).await
+        }
+        RecordCommand::Approve(decision) => decision.approve(&client()?, json).await,
+        RecordCommand::Decline(decision) => decision.decline(&client()?, json).await,
+        RecordCommand::Attach { files } => files::attach_all(&files, &client()?, json).await,
+        RecordCommand::Uploads { remove } => uploads::run(&client()?, &remove, json).await,
+        RecordCommand::Export(export) => export.run(&client()?, json).await,
+        RecordCommand::Fetch { record_type, id, member, to } => {
+            files::fetch(&client()?, (record_type, &id, member.as_deref()), &to, json).await
+        }
+        RecordCommand::Agree { id, member } => {
+            let answer =
+                client()?.agree_with_annotations(&id, &member, Some(WAIT)).received().await?;
+            if json {
+                return tx::report(&answer, json);
+            }
+            tx::check_final(&answer)?;
+            output::line(format_args!("agreed with the annotations of {id}"));
+            Ok(())
+        }
+        RecordCommand::Holders { record_type, id } => {
+            // Read first: a recovery that ends between the two requests must not hide a holder.
+            if client()?.exchange_report().await.is_ok_and(|it| it.recovery.is_some()) {
+                output::notice(format_args!("{}", crate::commands::exchange::RECOVERING));
+            }
+            let answer = client()?.holders(record_type.name(), &id).received().await?;
+            if json {
+                output::json(&answer)
+            } else {
+                holders::print(&answer.holders)
+            }
+            Ok(())
+        }
+        RecordCommand::Reading { transaction } => {
+            let told = client()?.told_reading(&transaction).received().await?;
+            if json {
+                output::json(&told)
+            } else {
+                holders::print_reading(&told)
+            }
+            Ok(())
+        }
+        RecordCommand::Withdraw { record_type, id, reason, follows } => {
+            let (client, reason) = (client()?, reason.name());
+            let kind = record_type.name();
+            let filing = match follows {
+                None => client.withdraw_record(kind, &id, reason, Some(WAIT)).received().await?,
+                Some(version) => {
+                    client
+                        .withdraw_record_version(kind, &id, version, reason, Some(WAIT))
+                        .received()
+                        .await?
+                }
+            };
+            if json {
+                output::json(&filing);
+            }
+            match (&filing.transaction, &filing.proposal) {
+                (Some(transaction), _) => tx::check_final(transaction)?,
+                (None, Some(proposal)) if !json => {
+                    let proposal = output::short(proposal);
+                    output::line(format_args!(
+                        "This is a proposal. Another supervisor of your member approves it with:\n  \
+                         precinto record approve {kind} {proposal}"
+                    ));
+                }
+                (None, _) => {}
+            }
+            if !json && filing.transaction.is_some() {
+                output::line(format_args!("withdrawn: {id} ({reason})"));
+            }
+            Ok(())
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! `record find --export --output`: whole records as a table that `record import` reads.
+
+use std::{
+    fs::File,
+    io::{BufRead, BufReader, BufWriter, Seek, Write},
+    path::PathBuf,
+};
+
+use anyhow::{Context, ensure};
+use precinto_client::types::KeptRecord;
+use precinto_import::records::{Export, ExportedRow};
+use precinto_records::RecordType;
+
+use crate::{
+    exit::Failure,
+    output::{
+        self,
+        table_writer::{Destination, TableWriter, is_xlsx},
+    },
+};
+
+const SPOOLING: &str = "cannot write to the temporary directory";
+
+pub(super) struct RecordTable {
+    file: PathBuf,
+    destination: Destination,
+    out: Box<dyn Write + Send>,
+    export: Export,
+    /// The rows, in a file without a name, until all columns are known.
+    spool: BufWriter<File>,
+    records: usize,
+    omitted: usize,
+}
+
+impl RecordTable {
+    pub(super) fn create(file: PathBuf, record_type: RecordType) -> anyhow::Result<RecordTable> {
+        let is_csv = file.extension().is_some_and(|it| it.eq_ignore_ascii_case("csv"));
+        let message = format!("{} does not end in .xlsx or .csv", file.display());
+        ensure!(
+            is_csv || is_xlsx(&file),
+            Failure::usage("bad-file", message, "for JSON Lines, omit --output")
+        );
+        let (destination, out) = Destination::open(Some(&file), !is_csv)?;
+        let spool = BufWriter::new(tempfile::tempfile().context(SPOOLING)?);
+        let export = Export::new(record_type);
+        Ok(RecordTable { file, destination, out, export, spool, records: 0, omitted: 0 })
+    }
+
+    pub(super) fn add(&mut self, record: &KeptRecord) -> anyhow::Result<()> {
+        let Some(document) = record.record.as_ref().filter(|_| record.withdrawn.is_none()) else {
+            self.omitted += 1;
+            return Ok(());
+        };
+        for row in self.export.rows(serde_json::from_str(document.get())?) {
+            writeln!(self.spool, "{}", serde_json::to_string(&row)?).context(SPOOLING)?;
+        }
+        self.records += 1;
+        Ok(())
+    }
+
+    /// Writes the table, and returns the number of its records.
+    pub(super) fn finish(mut self, json: bool) -> anyhow::Result<usize> {
+        self.spool.rewind().context(SPOOLING)?;
+        let columns = self.export.columns();
+        let mut table = TableWriter::new(self.out, is_xlsx(&self.file), columns.iter().copied())?;
+        for line in BufReader::new(self.spool.get_ref()).lines() {
+            let row: ExportedRow = serde_json::from_str(&line?)?;
+            table.row(columns.iter().map(|(name, _)| row.get(*name).map_or("", String::as_str)))?;
+        }
+        table.finish()?;
+        self.destination.publish()?;
+        let (file, records, omitted) =
+            (self.file.display().to_string(), self.records, self.omitted);
+        if omitted > 0 {
+            output::notice(format_args!(
+                "Left out {omitted} records that are withdrawn or have no document at this node"
+            ));
+        }
+        if json {
+            output::json(
+                &serde_json::json!({ "file": file, "records": records, "omitted": omitted }),
+            );
+        }
+        Ok(records)
+    }
+}

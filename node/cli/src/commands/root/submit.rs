@@ -1,0 +1,159 @@
+//! `precinto root submit`, which also reports the channels that a change has not reached.
+
+use std::{collections::BTreeMap, path::Path};
+
+use precinto_admin::root::{self, Document};
+use precinto_client::{
+    Client,
+    types::{ChannelDifference, RootAnswer},
+};
+use precinto_protocol::{
+    governance::{RootAction, RootCall, RootChange, RootRequest, code},
+    identity::{KeyId, Role},
+    registry::IdentityStatus,
+};
+use precinto_server::node_config::MAIN_CHANNEL;
+use serde::Serialize;
+
+use crate::{
+    commands::{channel::reach, identity::identities},
+    exit::Failure,
+    output,
+    target::{Target, TargetArgs},
+};
+
+const UNFINISHED: &str = "channels-unfinished";
+
+/// The result. A transaction is absent if the change was already in effect.
+#[derive(Serialize)]
+struct Submitted {
+    #[serde(flatten)]
+    first: Option<RootAnswer>,
+    channels: BTreeMap<String, Option<RootAnswer>>,
+    channel_differences: Vec<ChannelDifference>,
+}
+
+impl Submitted {
+    async fn print(&mut self, client: &Client, member: &str, json: bool) -> anyhow::Result<()> {
+        let text = |answer: &Option<RootAnswer>| match answer {
+            Some(it) => format!("Committed transaction {} in block {}", it.transaction, it.height),
+            None => "The change is already in effect".to_owned(),
+        };
+        if !json {
+            output::line(format_args!("{}", text(&self.first)));
+            for (name, answer) in &self.channels {
+                output::line(format_args!("{} (channel {name})", text(answer)));
+            }
+        }
+        self.channel_differences = reach::differences(client, member).await?;
+        if json {
+            output::json(self);
+        } else {
+            reach::print(&self.channel_differences);
+        }
+        Ok(())
+    }
+
+    fn new(first: Option<RootAnswer>) -> Submitted {
+        Submitted { first, channels: BTreeMap::new(), channel_differences: Vec::new() }
+    }
+}
+
+pub(super) async fn submit(file: &Path, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
+    let document = Document::read(file)?;
+    let action = match &document {
+        Document::Statement(it) => Some(&it.signed.statement.action),
+        _ => None,
+    };
+    if let Some(RootAction::Recover(_)) = action {
+        let message = "a recovery cannot be submitted";
+        let hint = "run `precinto root apply` at each stopped survivor and at each successor";
+        return Err(Failure::failed(code::BAD_ROOT_STATEMENT, message, hint).into());
+    }
+    let target = Target::from_args(target)?;
+    let client = target.client()?;
+    let answer = match &document {
+        Document::Statement(statement) => client.submit_root_statement(&statement.signed).await?,
+        Document::Seal(file) => client.submit_seal(&file.seal).await?,
+        Document::Call(call) => return calls(file, call, &target, json).await,
+    };
+    let member = client.status().await?.member;
+    Submitted::new(Some(answer)).print(&client, &member, json).await?;
+    match action.filter(|_| target.channel() == MAIN_CHANNEL) {
+        Some(RootAction::Enable(_)) => output::notice(format_args!(
+            "note: each additional channel needs its own statement. Every member runs `precinto status` at each of its \
+             nodes, which lists those channels"
+        )),
+        Some(RootAction::ReplaceRoot { .. }) => reach::name_other_nodes(&client, &member).await?,
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Submits a call and, in `main`, those of the other channels. One that fails does not stop the rest.
+async fn calls(file: &Path, first: &RootCall, target: &Target, json: bool) -> anyhow::Result<()> {
+    let (client, request) = (target.client()?, &first.request);
+    let is_main = target.channel() == MAIN_CHANNEL;
+    let others = if is_main { root::calls_beside(file, request)? } else { Vec::new() };
+    let mut done = Submitted::new(match others.is_empty() {
+        true => Some(client.submit_root_call(first).await?),
+        false => unless_in_effect(&client, first).await?,
+    });
+    let (served, mut failed) = (reach::channels(target).await?, Vec::new());
+    for (name, call) in others {
+        let result = if served.contains(&name) {
+            unless_in_effect(&target.in_channel(&name).client()?, &call).await
+        } else {
+            let message = format!(
+                "the target node does not serve it. At a node that does, run `precinto --channel {name} root submit {}.{name}`",
+                file.display()
+            );
+            Err(Failure::failed(UNFINISHED, message, "").into())
+        };
+        match result {
+            Ok(answer) => drop(done.channels.insert(name, answer)),
+            Err(error) => failed.push((name, error)),
+        }
+    }
+    done.print(&client, &request.member, json).await?;
+    if !is_main {
+        return Ok(());
+    }
+    reach::name_other_nodes(&client, &request.member).await?;
+    reach::all_succeeded(failed, "Keep the old key. It is safe to repeat this command")?;
+    let key_id = Some(KeyId::of(&request.key).to_string());
+    let lacks = |it: &&ChannelDifference| it.key_id == key_id || it.code == "not-compared";
+    let behind: Vec<&str> =
+        done.channel_differences.iter().filter(lacks).map(|it| it.channel.as_str()).collect();
+    if behind.is_empty() {
+        return Ok(());
+    }
+    let message =
+        format!("the change is in effect in main, but not confirmed in: {}", behind.join(", "));
+    let hint =
+        "keep the old key, and run the commands that `precinto status` lists at the member's node";
+    Err(Failure::failed(UNFINISHED, message, hint).into())
+}
+
+async fn unless_in_effect(client: &Client, call: &RootCall) -> anyhow::Result<Option<RootAnswer>> {
+    let RootRequest { channel, member, key, change, .. } = &call.request;
+    let (configuration, checkpoint) = client.configuration().await?;
+    let in_effect = match change {
+        RootChange::EnrolAdmin { revoke_others } => {
+            let mut admins = identities(client, member).await?;
+            admins.retain(|it| {
+                it.roles.contains(&Role::Admin) && it.status == IdentityStatus::Active
+            });
+            let new = admins.iter().find(|it| it.public_key == *key);
+            // The call revoked every admin key that was older than its own.
+            new.is_some_and(|new| {
+                !revoke_others || admins.iter().all(|it| it.valid_from_ms >= new.valid_from_ms)
+            })
+        }
+        _ => configuration.member(member).is_some_and(|it| it.root_key == *key),
+    };
+    if in_effect && checkpoint.genesis == *channel {
+        return Ok(None);
+    }
+    Ok(Some(client.submit_root_call(call).await?))
+}

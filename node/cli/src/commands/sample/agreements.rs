@@ -1,0 +1,166 @@
+//! Sharing agreements and mutual recognition arrangements of the demo data.
+
+use futures::future::try_join_all;
+use precinto_client::types::{NewAgreement, NewMra, Share, SharingTerms};
+use precinto_protocol::{
+    aeo::SupplyChainRole,
+    agreements::Purpose::{self, JointOperation, Recognition, RiskModels, Training},
+    commitment::RecordType::{self, Aeo, ControlResult, Document, ReferenceData},
+};
+
+use super::load::Member;
+use crate::{WAIT, commands::tx};
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    InForce,
+    /// Only the proposer has signed.
+    Proposed,
+    /// All parties have signed, and the last party has suspended the agreement.
+    Suspended,
+}
+
+struct Agreement {
+    id: &'static str,
+    /// The parties, starting with the proposer; empty for all members.
+    parties: &'static [&'static str],
+    /// Record types with their withheld fields.
+    shares: &'static [(RecordType, &'static [&'static str])],
+    purposes: &'static [Purpose],
+    state: State,
+}
+
+/// The tour expects that uy-dna and br-rfb exchange control results under `pool` only, and no images.
+const AGREEMENTS: [Agreement; 7] = [
+    Agreement {
+        id: "pool",
+        parties: &[],
+        shares: &[(ControlResult, &["/author"])],
+        purposes: &[RiskModels],
+        state: State::InForce,
+    },
+    Agreement {
+        id: "names",
+        parties: &[],
+        shares: &[(Aeo, &[])],
+        purposes: &[Recognition],
+        state: State::InForce,
+    },
+    Agreement {
+        id: "andes",
+        parties: &["pe-sunat", "cl-sna"],
+        shares: &[(ControlResult, &[]), (ReferenceData, &[])],
+        purposes: &[RiskModels, Training, JointOperation],
+        state: State::InForce,
+    },
+    Agreement {
+        id: "xray-pool",
+        parties: &["uy-dna", "pe-sunat", "cl-sna"],
+        shares: &[(ReferenceData, &[])],
+        purposes: &[RiskModels, Training],
+        state: State::InForce,
+    },
+    Agreement {
+        id: "certificates",
+        parties: &["uy-dna", "br-rfb"],
+        shares: &[(Document, &["/items/*/value", "/parties"])],
+        purposes: &[JointOperation],
+        state: State::InForce,
+    },
+    Agreement {
+        id: "ports",
+        parties: &["uy-dna", "cl-sna"],
+        shares: &[(Document, &[])],
+        purposes: &[JointOperation],
+        state: State::Suspended,
+    },
+    Agreement {
+        id: "xray-training",
+        parties: &["pe-sunat", "br-rfb"],
+        shares: &[(ReferenceData, &[])],
+        purposes: &[Training],
+        state: State::Proposed,
+    },
+];
+
+/// Id, parties starting with the proposer, recognized types, first day relative to today, and state.
+type Arrangement = (&'static str, &'static [&'static str], &'static [&'static str], i32, State);
+
+const ARRANGEMENTS: [Arrangement; 3] = [
+    ("uy-br", &["uy-dna", "br-rfb"], &["AEOC", "AEOS"], -540, State::InForce),
+    ("pacific", &["pe-sunat", "cl-sna", "uy-dna"], &["AEOS"], -300, State::InForce),
+    ("br-pe", &["pe-sunat", "br-rfb"], &["AEOC", "AEOS"], 0, State::Proposed),
+];
+
+/// Returns the members with these ids, or all members for no ids. Returns `None` if the network lacks one of
+/// them, or has only one member.
+fn parties<'a>(members: &'a [Member], ids: &[&str]) -> Option<Vec<&'a Member>> {
+    if ids.is_empty() {
+        return (members.len() > 1).then(|| members.iter().collect());
+    }
+    ids.iter().map(|id| members.iter().find(|it| it.id == *id)).collect()
+}
+
+fn texts<T: ToString>(items: &[T]) -> Vec<String> {
+    items.iter().map(T::to_string).collect()
+}
+
+/// Concludes the sharing agreements.
+pub(super) async fn share_records(members: &[Member]) -> anyhow::Result<()> {
+    let conclude = async |&Agreement { id, parties: ids, shares, purposes, state }| {
+        let Some(parties) = parties(members, ids) else { return Ok(()) };
+        let share = |(record_type, withheld): &(RecordType, &[&str])| Share {
+            record_type: record_type.to_string(),
+            withheld: texts(withheld),
+            ..Share::default()
+        };
+        let terms = SharingTerms {
+            shares: shares.iter().map(share).collect(),
+            purposes: texts(purposes),
+            valid_from: parties[0].day(-1),
+            valid_until: None,
+            text: None,
+            keep_days: None,
+            replaces: None,
+            onward: None,
+            two_persons: false,
+        };
+        let ids = parties.iter().map(|it| it.id.clone()).collect();
+        let agreement = NewAgreement { id: id.into(), parties: ids, terms };
+        let proposer = &parties[0].staff.supervisor;
+        tx::committed(&proposer.propose_agreement(&agreement, Some(WAIT)).await?)?;
+        let change = async |party: &Member, change: &str| {
+            tx::committed(&party.staff.supervisor.change_agreement(id, change, Some(WAIT)).await?)
+        };
+        if state != State::Proposed {
+            try_join_all(parties[1..].iter().map(|it| change(it, "sign"))).await?;
+        }
+        if state == State::Suspended {
+            change(parties[parties.len() - 1], "suspend").await?;
+        }
+        anyhow::Ok(())
+    };
+    try_join_all(AGREEMENTS.iter().map(conclude)).await.map(drop)
+}
+
+/// Concludes the mutual recognition arrangements.
+pub(super) async fn recognize(members: &[Member]) -> anyhow::Result<()> {
+    for (id, ids, types, from, state) in ARRANGEMENTS {
+        let Some(parties) = parties(members, ids) else { continue };
+        let arrangement = NewMra {
+            id: id.into(),
+            parties: texts(ids),
+            types: texts(types),
+            roles: texts(SupplyChainRole::ALL),
+            needs_consent: true,
+            valid_from: parties[0].day(from),
+            ..NewMra::default()
+        };
+        let proposer = &parties[0].staff.supervisor;
+        tx::committed(&proposer.aeo_propose_mra(&arrangement, Some(WAIT)).await?)?;
+        for party in parties[1..].iter().filter(|_| state == State::InForce) {
+            tx::committed(&party.staff.supervisor.aeo_accept_mra(id, Some(WAIT)).await?)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,206 @@
+//! Authorizations of the demo data, with their histories.
+//!
+//! The operators of `operators.jsonl` are only suspended and reinstated, so that importing that file again
+//! changes nothing. Additional operators show expiry, amendment and the permanent ends.
+
+use anyhow::{Context, bail, ensure};
+use precinto_client::types::{
+    AliasRequest, AmendRequest, BatchMode, BatchRow, CertifyRequest, ChangeRequest, DecideRequest,
+    ItemAnswer, WrittenIdentifier,
+};
+use precinto_protocol::commitment::RecordType;
+use precinto_sample::Company;
+
+use self::Step::{Amend, Annul, Reinstate, Revoke, Suspend, Withdraw};
+use super::{OPERATORS, load::Member, records};
+use crate::{
+    WAIT,
+    commands::{aeo::import, tx},
+};
+
+/// A change of an authorization. Status changes have a reason class.
+#[derive(Clone, Copy)]
+enum Step {
+    Suspend(&'static str),
+    Reinstate,
+    Withdraw,
+    Revoke(&'static str),
+    Annul,
+    /// Adds the role `warehouse-keeper`, and removes the end date.
+    Amend,
+}
+
+/// Number of rows of `operators.jsonl`.
+const LISTED: usize = 50;
+
+/// Additional authorizations, numbered from 51: first and last day relative to today, and whether the identifier
+/// is published.
+const ADDITIONAL: [(i32, Option<i32>, bool); 11] = [
+    (-730, Some(-200), true),
+    (-775, Some(-45), true),
+    (-724, Some(6), true),
+    (-711, Some(19), true),
+    (-703, Some(27), false),
+    (-690, None, true),
+    (-610, None, true),
+    (-280, None, true),
+    (14, Some(1_109), true),
+    (-720, Some(10), true),
+    (-540, None, true),
+];
+
+/// Histories by authorization number, with each step's effective day relative to today. The contract accepts at
+/// most 366 days into the past. The tour needs the numbers 1 to 5 unchanged.
+const HISTORIES: [(usize, &[(i32, Step)]); 10] = [
+    (7, &[(-21, Suspend("examination"))]),
+    (12, &[(-330, Suspend("solvency")), (-270, Reinstate)]),
+    (18, &[(-75, Suspend("restructuring"))]),
+    (23, &[(-180, Suspend("holder-request")), (-150, Reinstate)]),
+    (31, &[(-3, Suspend("security"))]),
+    (56, &[(-300, Suspend("criminal-procedure")), (-240, Revoke("infringement"))]),
+    (57, &[(-135, Withdraw)]),
+    (58, &[(0, Annul)]),
+    (
+        60,
+        &[
+            (-360, Suspend("examination")),
+            (-315, Reinstate),
+            (-210, Amend),
+            (-120, Suspend("security")),
+            (-90, Reinstate),
+        ],
+    ),
+    (PENDING, &[(-40, Suspend("infringement"))]),
+];
+
+/// Number of the suspended authorization whose revocation awaits approval at the members of [`PENDING_AT`].
+const PENDING: usize = 61;
+const PENDING_AT: [&str; 2] = ["uy-dna", "br-rfb"];
+
+/// Numbers of the authorizations whose holder's D-U-N-S number is declared as an alias.
+const ALIASED: [usize; 2] = [53, 60];
+
+/// Loads a member's authorizations, and with `details` their `aeo` records.
+pub(super) async fn load(member: &Member, details: bool) -> anyhow::Result<()> {
+    let (list, options) = (member.folder.join(OPERATORS), import::Options::default());
+    let imported = import::import(&member.target, &list, &options, false).await?.done;
+    ensure!(imported == LISTED, "imported {imported} of {LISTED} rows of {}", list.display());
+    let companies = member.sample.companies(ADDITIONAL.len());
+    let company = |number: usize| &companies[number - 1];
+    let grants = companies[LISTED..].iter().zip(ADDITIONAL);
+    submit(member, grants.map(|(company, terms)| certify(member, company, terms)).collect())
+        .await?;
+    if details {
+        let details = companies.iter().map(|it| it.record.as_str());
+        records::file(&member.staff.officer, RecordType::Aeo, details).await?;
+    }
+    // The rows of a batch are independent, so each batch has one step of each history.
+    let rounds = HISTORIES.iter().map(|(_, steps)| steps.len()).max().unwrap_or(0);
+    for round in 0..rounds {
+        let rows = HISTORIES.iter().filter_map(|(number, steps)| {
+            let (day, step) = *steps.get(round)?;
+            Some(row(member, company(*number), day, step))
+        });
+        submit(member, rows.collect()).await?;
+    }
+    for number in ALIASED {
+        declare_alias(member, company(number)).await?;
+    }
+    let officer = &member.staff.officer;
+    let request = change(member, company(PENDING), 0, "infringement");
+    let request = ChangeRequest { effective: None, ..request };
+    if PENDING_AT.contains(&member.id.as_str()) {
+        tx::committed(&officer.aeo_revoke(&request, Some(WAIT)).await?)?;
+    }
+    // A second suspension leaves a rejected transaction on the ledger.
+    match officer.aeo_suspend(&request, Some(WAIT)).await {
+        Err(error) if error.code() == Some("already-suspended") => Ok(()),
+        Err(error) => Err(error.into()),
+        Ok(answer) => bail!("transaction {} is {}; expected a rejection", answer.id, answer.status),
+    }
+}
+
+/// Submits rows as the officer, and approves revocations and annulments as the supervisor.
+async fn submit(member: &Member, rows: Vec<BatchRow>) -> anyhow::Result<()> {
+    let answer = member.staff.officer.aeo_batch(&rows, BatchMode::SkipBad, Some(WAIT)).await?;
+    for (row, result) in rows.into_iter().zip(answer.results) {
+        let done = match result.context("the node did not submit a row")? {
+            ItemAnswer::Transaction(done) => done,
+            ItemAnswer::Refused { error } => bail!("the node refused {row:?}: {error}"),
+        };
+        tx::committed(&done)?;
+        if let BatchRow::Revoke(change) | BatchRow::Annul(change) = row {
+            let decision = DecideRequest { number: change.number, proposal: done.id };
+            tx::committed(&member.staff.supervisor.aeo_approve(&decision, Some(WAIT)).await?)?;
+        }
+    }
+    Ok(())
+}
+
+fn certify(
+    member: &Member,
+    company: &Company,
+    (from, until, publish): (i32, Option<i32>, bool),
+) -> BatchRow {
+    BatchRow::Certify(CertifyRequest {
+        scheme: company.scheme.into(),
+        identifier: company.identifier.clone(),
+        number: company.number.clone(),
+        types: vec!["AEOC".into(), "AEOS".into()],
+        roles: vec!["importer".into(), "exporter".into()],
+        valid_from: member.day(from),
+        valid_until: until.map(|it| member.day(it)),
+        consent: true,
+        publish,
+        record: None,
+    })
+}
+
+fn row(member: &Member, company: &Company, day: i32, step: Step) -> BatchRow {
+    let change = |class| change(member, company, day, class);
+    match step {
+        Suspend(class) => BatchRow::Suspend(change(class)),
+        Reinstate => BatchRow::Reinstate(change("criteria")),
+        Withdraw => BatchRow::Withdraw(change("holder-request")),
+        Revoke(class) => BatchRow::Revoke(change(class)),
+        Annul => BatchRow::Annul(ChangeRequest { effective: None, ..change("false-information") }),
+        Amend => BatchRow::Amend(AmendRequest {
+            scheme: company.scheme.into(),
+            identifier: company.identifier.clone(),
+            number: company.number.clone(),
+            types: vec!["AEOC".into(), "AEOS".into()],
+            roles: vec!["importer".into(), "exporter".into(), "warehouse-keeper".into()],
+            valid_until: None,
+            consent: true,
+            publish: true,
+            record: None,
+            effective: Some(member.day(day)),
+        }),
+    }
+}
+
+fn change(member: &Member, company: &Company, day: i32, class: &str) -> ChangeRequest {
+    let effective = member.day(day);
+    ChangeRequest {
+        scheme: company.scheme.into(),
+        identifier: company.identifier.clone(),
+        number: company.number.clone(),
+        class: class.into(),
+        reference: format!("RES-{}/{}", 400 + day, &effective[..4]),
+        effective: Some(effective),
+    }
+}
+
+async fn declare_alias(member: &Member, company: &Company) -> anyhow::Result<()> {
+    let written = |scheme: &str, identifier: &str| WrittenIdentifier {
+        scheme: scheme.into(),
+        identifier: identifier.into(),
+    };
+    let request = AliasRequest {
+        alias: written("duns", company.duns.as_ref().expect("an additional company")),
+        operator: written(company.scheme, &company.identifier),
+        mode: "common".into(),
+        publish: true,
+    };
+    tx::committed(&member.staff.officer.aeo_declare_alias(&request, Some(WAIT)).await?)
+}

@@ -1,0 +1,86 @@
+//! Control results and X-ray images of the demo data.
+
+use std::fs;
+
+use anyhow::{Context, bail};
+use precinto_client::{
+    Client,
+    types::{BatchMode, Filing, Status, TransactionAnswer},
+};
+use precinto_protocol::commitment::RecordType::{self, ControlResult, ReferenceData};
+use serde_json::{Value, value::RawValue};
+
+use super::load::{Member, poll};
+use crate::{
+    WAIT,
+    commands::{record::attach, tx},
+};
+
+/// Records in one request: few enough that a busy machine responds in time.
+const BATCH: usize = 100;
+
+/// Files JSON documents, and returns the ids of their records. Filing is idempotent, so a batch is sent again
+/// after a timeout or an election.
+pub(super) async fn file(
+    client: &Client,
+    record_type: RecordType,
+    documents: impl Iterator<Item = &str>,
+) -> anyhow::Result<Vec<String>> {
+    let documents = documents.map(|it| RawValue::from_string(it.into()));
+    let (what, mut ids) = (format!("filing {record_type} records"), Vec::new());
+    for batch in documents.collect::<Result<Vec<_>, _>>()?.chunks(BATCH) {
+        let filed = poll(&what, async || {
+            let mode = BatchMode::SkipBad;
+            let answer = client.file_records(record_type.name(), batch, mode, Some(WAIT)).await?;
+            answer.results.into_iter().map(final_id).collect::<anyhow::Result<Option<Vec<_>>>>()
+        });
+        ids.extend(filed.await?);
+    }
+    Ok(ids)
+}
+
+/// Returns the id of a record that is on the ledger, or `None` if the record must be filed again.
+fn final_id(filing: Filing) -> anyhow::Result<Option<String>> {
+    let is_committed = |it: &TransactionAnswer| it.status == Status::Committed;
+    match filing.outcome.as_str() {
+        "unchanged" => Ok(filing.id),
+        "filed" => Ok(filing.id.filter(|_| filing.transaction.as_ref().is_some_and(is_committed))),
+        _ if filing.error.as_ref().is_some_and(|it| it.retryable) => Ok(None),
+        _ => bail!("the node did not file a record: {}", serde_json::to_string(&filing)?),
+    }
+}
+
+fn read(member: &Member, name: &str) -> anyhow::Result<String> {
+    let path = member.folder.join(name);
+    fs::read_to_string(&path).with_context(|| format!("failed to read {}", path.display()))
+}
+
+/// Files a member's X-ray records and uploads their images.
+pub(super) async fn file_images(member: &Member) -> anyhow::Result<()> {
+    let annotator = &member.staff.annotator;
+    file(annotator, ReferenceData, read(member, "reference-data.jsonl")?.lines()).await?;
+    for image in fs::read_dir(member.folder.join("images"))? {
+        attach(&image?.path(), annotator, true).await?;
+    }
+    Ok(())
+}
+
+/// Files a member's control results, their corrections, and a duplicate of one result under another reference.
+/// Returns the id of the duplicate, whose withdrawal leaves the training data as the sample has it.
+pub(super) async fn file_controls(member: &Member) -> anyhow::Result<String> {
+    let (inspector, results) = (&member.staff.inspector, read(member, "control-results.jsonl")?);
+    file(inspector, ControlResult, results.lines()).await?;
+    file(inspector, ControlResult, read(member, "corrections.jsonl")?.lines()).await?;
+    file(inspector, ControlResult, read(member, "confirmations.jsonl")?.lines()).await?;
+    let mut duplicate: Value = serde_json::from_str(results.lines().last().unwrap_or_default())?;
+    duplicate["reference"] = "SAMPLE-1/CR-DUPLICATE".into();
+    let ids = file(inspector, ControlResult, [duplicate.to_string().as_str()].into_iter()).await?;
+    ids.into_iter().next().context("the node returned no result for a filed record")
+}
+
+/// Withdraws a duplicate control result.
+pub(super) async fn withdraw(member: &Member, id: &str) -> anyhow::Result<()> {
+    let (supervisor, name) = (&member.staff.supervisor, ControlResult.name());
+    let filing = supervisor.withdraw_record(name, id, "duplicate", Some(WAIT)).await?;
+    tx::committed(&filing.transaction.context("the withdrawal was not submitted")?)
+}

@@ -1,0 +1,154 @@
+//! Scores and features that the client computes itself, from the results that the node serves.
+
+use std::path::Path;
+
+use precinto_analytics::{
+    Consignment, FEATURE_VERSION, Feature, History, Input, Model, classifier::AnyCard,
+};
+use precinto_client::{
+    Client,
+    types::{DetailedScore, ModelWarning},
+};
+use precinto_protocol::aeo::Date;
+use precinto_records::read_declaration;
+
+use super::{ScoreArgs, Scored, outcome::Outcome};
+use crate::{
+    commands::{
+        model::{data, health, read_model, registry, table},
+        record::documents::Document,
+    },
+    exit::Failure,
+    output::{
+        self,
+        progress::Progress,
+        table_writer::{Destination, TableWriter, is_xlsx},
+    },
+};
+
+/// A valid declaration.
+struct Declared<'a> {
+    document: &'a Document,
+    reference: String,
+    consignment: Consignment,
+}
+
+/// What the registry knows of a model.
+#[derive(Default)]
+struct Known {
+    name: Option<String>,
+    /// Day of the last control that the model was trained on.
+    until: Option<Date>,
+    warnings: Vec<ModelWarning>,
+}
+
+/// Returns the valid declarations, and the outcomes of the others.
+fn validate<'a>(documents: &'a [Document], member: &str) -> (Vec<Declared<'a>>, Vec<Outcome>) {
+    let (mut valid, mut invalid) = (Vec::new(), Vec::new());
+    for document in documents {
+        match read_declaration(document.text.as_bytes()) {
+            Ok(declaration) => valid.push(Declared {
+                document,
+                reference: declaration["reference"].as_str().unwrap_or_default().into(),
+                consignment: Consignment::of_declaration(&declaration, member),
+            }),
+            Err(problems) => invalid.push(Outcome::invalid(document, problems)),
+        }
+    }
+    (valid, invalid)
+}
+
+impl ScoreArgs {
+    pub(super) async fn locally(
+        &self,
+        client: &Client,
+        documents: &[Document],
+        json: bool,
+    ) -> anyhow::Result<Scored> {
+        let (model, Known { name, until, warnings }) = self.load(client, json).await?;
+        let member = client.status().await?.member;
+        let (declared, mut outcomes) = validate(documents, &member);
+        let (inputs, references) = data::usable(client, json).await?;
+        let mut progress = Progress::new("Scoring", Some(declared.len()), !json);
+        let cases: Vec<_> = declared.iter().map(|it| &it.consignment).collect();
+        let mut score = |history: &History, indices: &[usize]| {
+            let scorer = history.scorer(&model, &member);
+            let indices = indices.iter().inspect(|_| progress.add(1));
+            indices.map(|at| scorer.score(&model, cases[*at], self.reasons)).collect::<Vec<_>>()
+        };
+        let scores = match self.backtest {
+            true => History::new(references).replay(inputs.iter().map(Input::entry), &cases, score),
+            false => score(&data::history(&inputs, references), &Vec::from_iter(0..cases.len())),
+        };
+        for (Declared { document, reference, consignment }, score) in declared.iter().zip(scores) {
+            let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
+            score.reference = Some(reference.clone());
+            score.later_results |= self.backtest && until.is_some_and(|it| it >= consignment.day());
+            outcomes.push(Outcome::new(document, name.clone(), score));
+        }
+        Ok(Scored { outcomes, warnings })
+    }
+
+    async fn load(&self, client: &Client, json: bool) -> anyhow::Result<(Model, Known)> {
+        if let Some(file) = &self.model_file {
+            if self.backtest {
+                output::notice(format_args!(
+                    "A model file has no card. Make sure that the model was trained only on controls before these declarations."
+                ));
+            }
+            return Ok((read_model(file)?.1, Known::default()));
+        }
+        let registered = registry::find(client, self.model.as_deref()).await?;
+        let AnyCard::Risk(card) = &registered.card else {
+            let message = "this model is an image classifier: it cannot score declarations";
+            return Err(Failure::failed("invalid-model", message, "specify a risk model").into());
+        };
+        let model = Model::read(&registered.fetch(client, &card.file, json).await?)?;
+        let (name, until) = (Some(card.reference.clone()), Date::parse(&card.data.until));
+        let warnings =
+            health::of(client, &registered).await?.map(|it| it.warnings).unwrap_or_default();
+        Ok((model.or_in(card.currency), Known { name, until, warnings }))
+    }
+}
+
+/// Returns the feature version of the active model, or else the newest.
+pub(super) async fn active_version(client: &Client) -> anyhow::Result<u64> {
+    match registry::find(client, None).await.map(|it| it.card) {
+        Ok(AnyCard::Risk(card)) => Ok(card.feature_version),
+        // A `Failure` means that there is no registry or no active model.
+        Err(error) if !error.is::<Failure>() => Err(error),
+        _ => Ok(FEATURE_VERSION),
+    }
+}
+
+/// Prints the features of a version. Returns the number of invalid declarations.
+pub(super) async fn print_features(
+    client: &Client,
+    documents: &[Document],
+    version: u64,
+    file: Option<&Path>,
+) -> anyhow::Result<usize> {
+    let member = client.status().await?.member;
+    let (declared, invalid) = validate(documents, &member);
+    invalid.iter().for_each(Outcome::print);
+    let (inputs, references) = data::usable(client, false).await?;
+    let history = data::history(&inputs, references);
+    let (scorer, features) = (
+        history.features(version, None, &member),
+        Feature::of_version(version).unwrap_or_default(),
+    );
+    let xlsx = file.is_some_and(is_xlsx);
+    let (destination, out) = Destination::open(file, xlsx)?;
+    let columns = [("reference", false), ("line", true)].into_iter();
+    let mut rows =
+        TableWriter::new(out, xlsx, columns.chain(features.iter().map(|it| (it.name, true))))?;
+    for Declared { reference, consignment, .. } in &declared {
+        for (line, values) in scorer.by_line(consignment) {
+            let keys = [reference.clone(), line.to_string()];
+            rows.row(keys.into_iter().chain(table::cells(&values).take(features.len())))?;
+        }
+    }
+    rows.finish()?;
+    destination.publish()?;
+    Ok(invalid.len())
+}

@@ -1,0 +1,243 @@
+//! `precinto score`: scoring declarations at the node, or locally with a model file or as a backtest.
+
+mod local;
+mod outcome;
+
+use std::path::PathBuf;
+
+use clap::{
+    Args,
+    builder::{PossibleValuesParser, RangedU64ValueParser},
+};
+use futures::{StreamExt, stream};
+use precinto_analytics::{FEATURE_VERSION, Threat};
+use precinto_client::{
+    Client,
+    types::{ModelWarning, ScoreOptions},
+};
+use precinto_records::read_declaration;
+use serde_json::value::RawValue;
+
+use self::outcome::{AT_STAKE, Outcome};
+use super::{
+    model::health::warn,
+    record::{batches, documents::Document, is_fit},
+};
+use crate::{
+    declarations::{Declarations, TableOptions},
+    exit::Found,
+    output::{self, loading::CONTROL_RESULTS, progress::Progress},
+};
+
+/// Requests in flight: while the node scores one batch, the next is sent.
+const IN_FLIGHT: usize = 3;
+
+/// Options of `precinto score`.
+#[derive(Debug, Args)]
+pub struct ScoreArgs {
+    /// JSON file with one declaration (schemas/declaration/1.json) or with one on each line, or a table (CSV, XLSX, XLS,
+    /// ODS) with a row for each line of a declaration; - for standard input
+    file: PathBuf,
+    /// Name of a registered model; default: the active model
+    #[arg(long, value_name = "NAME")]
+    model: Option<String>,
+    /// Score locally with this model file, for a network without a model registry. No declaration is selected for a
+    /// random control
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["model", "random_share"])]
+    model_file: Option<PathBuf>,
+    /// Score each declaration with only the results that were known before the day on which it was accepted
+    #[arg(long, conflicts_with = "random_share")]
+    backtest: bool,
+    /// Number of reasons for each score, at most 20. Scoring without reasons is much faster
+    #[arg(long, default_value_t = 3, value_parser = RangedU64ValueParser::<usize>::new().range(..=20))]
+    reasons: usize,
+    /// Fraction of the declarations to select for a random control, from 0 to 1; default: 0.05
+    #[arg(long, value_name = "SHARE")]
+    random_share: Option<f64>,
+    /// Print only this number of declarations with the highest scores, highest first
+    #[arg(long, value_name = "NUMBER")]
+    top: Option<usize>,
+    /// Rank the top declarations by a threat's score or by the money at stake, instead of the overall score
+    #[arg(long, requires = "top", value_name = "SCORE", value_parser = PossibleValuesParser::new(Threat::ALL.map(Threat::name).into_iter().chain([AT_STAKE])))]
+    by: Option<String>,
+    /// Print the features of every line as CSV instead of scores
+    #[arg(long, conflicts_with_all = ["model", "model_file", "backtest", "random_share", "top", "reasons"])]
+    features: bool,
+    /// Print the features of this version; default: that of the active model, or else the newest
+    #[arg(long, requires = "features", value_name = "NUMBER", value_parser = RangedU64ValueParser::<u64>::new().range(1..=FEATURE_VERSION))]
+    feature_version: Option<u64>,
+    /// Write the scores or the features to this file as a table: XLSX if the name ends in .xlsx, otherwise CSV
+    #[arg(long, short, value_name = "FILE")]
+    output: Option<PathBuf>,
+    #[command(flatten)]
+    table: TableOptions,
+}
+
+/// The outcomes of a file, with the warnings about the model.
+#[derive(Default)]
+struct Scored {
+    outcomes: Vec<Outcome>,
+    warnings: Vec<ModelWarning>,
+}
+
+impl ScoreArgs {
+    /// Scores the file. Invalid declarations are reported, and make the command end with status 1.
+    pub async fn run(mut self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let Declarations { documents, refused } = self.table.read(&self.file)?;
+        let bad_rows = refused
+            .into_iter()
+            .map(|(reference, place, faults)| Outcome::refused(reference, place, faults));
+        if self.features {
+            let invalid = bad_rows.len();
+            bad_rows.for_each(|it| it.print());
+            let version = match self.feature_version {
+                Some(version) => version,
+                None => local::active_version(client).await?,
+            };
+            let printed =
+                local::print_features(client, &documents, version, self.output.as_deref());
+            return conclude(invalid + printed.await?);
+        }
+        let Scored { mut outcomes, warnings } = match self.top {
+            _ if self.backtest || self.model_file.is_some() => {
+                self.locally(client, &documents, json).await?
+            }
+            None => self.at_node(client, &documents, self.reasons, json).await?,
+            Some(top) => self.top_at_node(client, documents, top, json).await?,
+        };
+        outcomes.extend(bad_rows);
+        outcomes.sort_by_key(Outcome::place);
+        if let Some(top) = self.top {
+            outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
+        }
+        if let Some(file) = &self.output {
+            outcome::write_table(&outcomes, file)?;
+        }
+        for it in outcomes.iter().filter(|it| self.output.is_none() || it.is_refused()) {
+            if json { output::json_line(it) } else { it.print() }
+        }
+        warn(&warnings);
+        self.report_hindsight(&outcomes);
+        conclude(outcomes.iter().filter(|it| it.is_refused()).count())
+    }
+
+    fn report_hindsight(&self, outcomes: &[Outcome]) {
+        let count = outcomes.iter().filter(|it| it.score.later_results).count();
+        let advice = match self.backtest {
+            true => {
+                "The model was trained on controls of their day or later. For a fair test, train one with `precinto model train --until DAY`."
+            }
+            false => {
+                "The rates include controls of later days, perhaps their own results. To test a model, add --backtest."
+            }
+        };
+        if count > 0 {
+            output::notice(format_args!(
+                "Declarations that were scored with hindsight: {count}. {advice}"
+            ));
+        }
+    }
+
+    /// Scores all declarations without reasons, then explains only the highest.
+    async fn top_at_node(
+        &mut self,
+        client: &Client,
+        mut documents: Vec<Document>,
+        top: usize,
+        json: bool,
+    ) -> anyhow::Result<Scored> {
+        let mut outcomes = self.at_node(client, &documents, 0, json).await?.outcomes;
+        outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
+        outcomes.sort_by_key(Outcome::place);
+        documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
+        self.at_node(client, &documents, self.reasons, json).await
+    }
+
+    async fn at_node(
+        &mut self,
+        client: &Client,
+        documents: &[Document],
+        reasons: usize,
+        json: bool,
+    ) -> anyhow::Result<Scored> {
+        // Begins with the first response: until then the node may be loading, which has its own bar.
+        let (mut progress, start) =
+            (None, || Progress::new("Scoring", Some(documents.len()), !json));
+        let (mut batches, mut all) = (batches(documents).into_iter(), Scored::default());
+        let mut options = ScoreOptions {
+            model: self.model.clone(),
+            reasons: Some(reasons),
+            random_share: self.random_share,
+        };
+        let mut add = |Scored { outcomes, warnings }| {
+            progress.get_or_insert_with(start).add(outcomes.len());
+            all.outcomes.extend(outcomes);
+            all.warnings.retain(|known| warnings.iter().all(|it| it.code != known.code));
+            all.warnings.extend(warnings);
+        };
+        // The first response names the model for all others, even if a supervisor activates another one meanwhile.
+        for batch in batches.by_ref() {
+            let scored = send(client, batch, &options).await?;
+            let named = || scored.outcomes.iter().find_map(|it| it.model.clone());
+            options.model = options.model.or_else(named);
+            add(scored);
+            if options.model.is_some() {
+                break;
+            }
+        }
+        self.model.clone_from(&options.model);
+        let mut answers =
+            stream::iter(batches.map(|it| send(client, it, &options))).buffered(IN_FLIGHT);
+        while let Some(scored) = answers.next().await.transpose()? {
+            add(scored);
+        }
+        drop(answers);
+        Ok(all)
+    }
+}
+
+async fn send(
+    client: &Client,
+    batch: &[Document],
+    options: &ScoreOptions,
+) -> anyhow::Result<Scored> {
+    // A text that is not JSON cannot be part of a request.
+    let (fit, unfit): (Vec<_>, Vec<_>) = batch.iter().partition(|it| is_fit(&it.text));
+    let refuse =
+        |it: &Document| Some(Outcome::invalid(it, read_declaration(it.text.as_bytes()).err()?));
+    let mut scored =
+        Scored { outcomes: unfit.into_iter().filter_map(refuse).collect(), warnings: Vec::new() };
+    if !fit.is_empty() {
+        let texts = fit.iter().map(|it| RawValue::from_string(it.text.clone()));
+        let texts = texts.collect::<Result<Vec<_>, _>>()?;
+        let answer = match CONTROL_RESULTS
+            .when_loaded(client, || client.score_in_detail(&texts, options))
+            .await
+        {
+            // A large model explains fewer declarations at a time.
+            Err(error) if error.code() == Some("too-many-items") && batch.len() > 1 => {
+                let (first, second) = batch.split_at(batch.len() / 2);
+                let mut scored = Box::pin(send(client, first, options)).await?;
+                let model = scored.outcomes.iter().find_map(|it| it.model.clone());
+                let options = ScoreOptions { model: model.or(options.model.clone()), ..*options };
+                scored.outcomes.extend(Box::pin(send(client, second, &options)).await?.outcomes);
+                return Ok(scored);
+            }
+            answer => answer?,
+        };
+        let scores = fit.iter().zip(answer.scores);
+        scored
+            .outcomes
+            .extend(scores.map(|(it, score)| Outcome::new(it, Some(answer.model.clone()), score)));
+        scored.warnings = answer.warnings;
+    }
+    Ok(scored)
+}
+
+fn conclude(refused: usize) -> anyhow::Result<()> {
+    if refused == 0 {
+        return Ok(());
+    }
+    output::notice(format_args!("Invalid declarations that were not scored: {refused}"));
+    Err(Found.into())
+}

@@ -1,0 +1,236 @@
+//! The outcome for each declaration: its rank, its text, and its row in a table.
+
+use std::{collections::BTreeMap, path::Path};
+
+use anyhow::ensure;
+use precinto_client::types::{DetailedReason, DetailedScore, Fault, ThreatScore};
+use precinto_import::Place;
+use precinto_records::Problem;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::{
+    commands::record::documents::Document,
+    exit::Failure,
+    output::{
+        self,
+        table_writer::{Destination, TableWriter, is_xlsx},
+    },
+};
+
+/// The value of `--by` that ranks by the money at stake.
+pub(super) const AT_STAKE: &str = "at-stake";
+
+/// The outcome for one declaration.
+#[derive(Serialize)]
+pub(super) struct Outcome {
+    /// The line of the file on which the declaration begins.
+    input_line: u64,
+    /// Its position among the declarations, if they share a line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    input_position: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) model: Option<String>,
+    #[serde(flatten)]
+    pub(super) score: DetailedScore,
+    /// The reference, also of a refused declaration. In JSON, only a scored one has it.
+    #[serde(skip)]
+    reference: Option<String>,
+}
+
+impl Outcome {
+    pub(super) fn new(of: &Document, model: Option<String>, score: DetailedScore) -> Outcome {
+        let stated =
+            || Some(serde_json::from_str::<Value>(&of.text).ok()?["reference"].as_str()?.into());
+        let reference = score.reference.clone().or_else(stated);
+        Outcome { model, score, ..Outcome::refused(reference, of.place, Vec::new()) }
+    }
+
+    pub(super) fn refused(reference: Option<String>, place: Place, faults: Vec<Fault>) -> Outcome {
+        let mut score = DetailedScore::default();
+        score.faults = faults;
+        Outcome {
+            input_line: place.line,
+            input_position: place.position,
+            model: None,
+            score,
+            reference,
+        }
+    }
+
+    pub(super) fn invalid(of: &Document, problems: Vec<Problem>) -> Outcome {
+        let fault =
+            |it: Problem| Fault { pointer: it.pointer, code: it.code.code().into(), hint: it.hint };
+        let mut score = DetailedScore::default();
+        score.faults = problems.into_iter().map(fault).collect();
+        Outcome::new(of, None, score)
+    }
+
+    pub(super) fn place(&self) -> Place {
+        Place { line: self.input_line, position: self.input_position }
+    }
+
+    pub(super) fn is_refused(&self) -> bool {
+        self.score.score.is_none()
+    }
+
+    fn threat(&self, name: &str) -> Option<&ThreatScore> {
+        self.score.threats.iter().find(|it| it.threat == name)
+    }
+
+    /// Returns the number by which the declaration is ranked.
+    fn rank(&self, by: Option<&str>) -> Option<f64> {
+        match by {
+            None => self.score.score,
+            Some(AT_STAKE) => self.score.at_stake.as_ref()?.amount.parse().ok(),
+            Some(threat) => Some(self.threat(threat)?.score),
+        }
+    }
+
+    pub(super) fn print(&self) {
+        let (Outcome { model, score, .. }, place) = (self, self.place());
+        for Fault { pointer, code, hint } in &score.faults {
+            output::notice(format_args!("line {place}: {pointer:?} {hint} [{code}]"));
+        }
+        let (Some(reference), Some(value), Some(line)) =
+            (&score.reference, score.score, score.line)
+        else {
+            return;
+        };
+        let model = model.as_ref().map_or_else(String::new, |name| format!(" by {name}"));
+        let random = if score.random { ", selected for a random control" } else { "" };
+        output::line(format_args!("{reference}: score {value:.3}{model}, line {line}{random}"));
+        let print_reasons = |indent: &str, reasons: &[DetailedReason]| {
+            for DetailedReason { reason, .. } in reasons {
+                output::line(format_args!("{indent}{:+.2}  {}", reason.contribution, reason.text));
+            }
+        };
+        let print_list = |what: &str, items: &[String]| {
+            if !items.is_empty() {
+                output::line(format_args!("  {what}: {}", items.join(", ")));
+            }
+        };
+        print_reasons("  ", &score.reasons);
+        print_list("Absent or incomplete, although the model relies on it", &score.absent);
+        print_list(
+            "Not checked, for lack of an exchange rate or of earlier prices",
+            &score.unchecked,
+        );
+        for ThreatScore { threat, score, line, reasons, found_codes, .. } in &score.threats {
+            output::line(format_args!("  Threat {threat}: {score:.3}, line {line}"));
+            print_reasons("    ", reasons);
+            print_list("  Codes that controls found under the declared one", found_codes);
+        }
+        if let Some(it) = &score.at_stake {
+            output::line(format_args!(
+                "  At stake: {} {} of the declared {}",
+                it.amount, it.currency, it.basis
+            ));
+        }
+    }
+}
+
+/// Keeps the refused declarations, and then the `top` highest in descending order.
+pub(super) fn keep_top(
+    outcomes: &mut Vec<Outcome>,
+    top: usize,
+    by: Option<&str>,
+) -> anyhow::Result<()> {
+    let scored = outcomes.iter().filter(|it| !it.is_refused()).count();
+    if let Some(by) = by.filter(|_| scored > 0) {
+        let message = format!("cannot rank by {by}: no declaration has this score");
+        let hint = "`precinto model show` lists the model's threats; at-stake needs revenue and declared amounts";
+        ensure!(
+            outcomes.iter().any(|it| it.rank(Some(by)).is_some()),
+            Failure::failed("cannot-rank", message, hint)
+        );
+    }
+    if by == Some(AT_STAKE) {
+        let mut units: BTreeMap<String, Vec<Place>> = BTreeMap::new();
+        for (it, money) in outcomes.iter().filter_map(|it| Some((it, it.score.at_stake.as_ref()?)))
+        {
+            units
+                .entry(format!("{} in {}", money.basis, money.currency))
+                .or_default()
+                .push(it.place());
+        }
+        let describe = |(unit, places): (&String, &Vec<Place>)| {
+            format!("{unit} ({} declarations, the first on line {})", places.len(), places[0])
+        };
+        let kinds = units.iter().map(describe).collect::<Vec<_>>().join("; ");
+        let message = format!("cannot rank amounts of different kinds: {kinds}");
+        let hint = "publish an exchange rate for each currency, and state the taxes in all declarations or in none; \
+                    or write all scores with --output, and sort them there";
+        ensure!(units.len() <= 1, Failure::failed("cannot-rank", message, hint));
+    }
+    let rank =
+        |it: &Outcome| if it.is_refused() { f64::INFINITY } else { it.rank(by).unwrap_or(-1.0) };
+    outcomes.sort_by(|a, b| rank(b).total_cmp(&rank(a)));
+    outcomes.truncate(top.saturating_add(outcomes.len() - scored));
+    Ok(())
+}
+
+/// Writes a row for each declaration, including the refused ones.
+pub(super) fn write_table(outcomes: &[Outcome], file: &Path) -> anyhow::Result<()> {
+    let first = outcomes.iter().find(|it| !it.is_refused());
+    let threats: Vec<&str> =
+        first.iter().flat_map(|it| &it.score.threats).map(|it| &*it.threat).collect();
+    let explained: Vec<String> = threats.iter().map(|it| format!("{it}_reasons")).collect();
+    let numbers =
+        ["input_line", "score", "line"].into_iter().chain(threats.clone()).chain(["at_stake"]);
+    let texts = [
+        "currency",
+        "basis",
+        "model",
+        "random",
+        "absent",
+        "unchecked",
+        "later_results",
+        "faults",
+        "reasons",
+    ];
+    let texts = texts.into_iter().chain(explained.iter().map(String::as_str));
+    let columns = [("reference", false)].into_iter().chain(numbers.map(|it| (it, true)));
+    let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
+    let mut rows =
+        TableWriter::new(out, is_xlsx(file), columns.chain(texts.map(|it| (it, false))))?;
+    let sentences = |reasons: &[DetailedReason]| {
+        let sentence =
+            |it: &DetailedReason| format!("{} ({:+.2})", it.reason.text, it.reason.contribution);
+        reasons.iter().map(sentence).collect::<Vec<_>>().join(" ")
+    };
+    for outcome @ Outcome { input_line, model, score, reference, .. } in outcomes {
+        let number = |score: Option<f64>| score.map(|it| format!("{it:.6}"));
+        let faults = score.faults.iter().map(|it| format!("{} {}", it.pointer, it.hint));
+        let (money, of_threats) =
+            (score.at_stake.as_ref(), threats.iter().map(|it| outcome.threat(it)));
+        let cells = [
+            reference.clone(),
+            Some(input_line.to_string()),
+            number(score.score),
+            score.line.map(|it| it.to_string()),
+        ];
+        let cells =
+            cells.into_iter().chain(of_threats.clone().map(|it| number(Some(it?.score)))).chain([
+                money.map(|it| it.amount.clone()),
+                money.map(|it| it.currency.clone()),
+                money.map(|it| it.basis.clone()),
+                model.clone(),
+                score.score.map(|_| score.random.to_string()),
+                Some(score.absent.join(" ")),
+                Some(score.unchecked.join(" ")),
+                score.score.map(|_| score.later_results.to_string()),
+                Some(faults.collect::<Vec<_>>().join("; ")),
+                Some(sentences(&score.reasons)),
+            ]);
+        rows.row(
+            cells
+                .chain(of_threats.map(|it| Some(sentences(&it?.reasons))))
+                .map(Option::unwrap_or_default),
+        )?;
+    }
+    rows.finish()?;
+    destination.publish()?;
+    output::notice(format_args!("Wrote {} declarations to {}", outcomes.len(), file.display()));
+    Ok(())
+}

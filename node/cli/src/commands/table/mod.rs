@@ -1,0 +1,209 @@
+//! `precinto table`: which version of a reference table is in force on a day.
+
+mod correlate;
+mod diff;
+mod publish;
+mod published;
+
+use std::{fs, path::PathBuf};
+
+use anyhow::Context;
+use clap::Subcommand;
+use precinto_client::{Client, ProofOf, types::TableVersion};
+use precinto_import::tables::Layout;
+
+use super::tx::report;
+use crate::{
+    WAIT,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+    proof::ProofArgs,
+    target::Target,
+};
+
+/// Reference tables: nomenclatures, rates, codes and schemas. The ledger has the SHA-256 of each version; the files lie at the
+/// nodes of those who have them.
+#[derive(Debug, Subcommand)]
+pub enum TableCommand {
+    /// Publish a version of a table
+    Publish(publish::Publish),
+    /// List the tables of all members
+    List,
+    /// Show the version of a table that is in force on a date
+    Show {
+        /// Owner and name of the table
+        #[arg(value_name = "OWNER/NAME", value_parser = named)]
+        table: (String, String),
+        /// Date on which the version is in force, YYYY-MM-DD; default: today
+        #[arg(long, value_name = "DATE")]
+        day: Option<String>,
+        /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
+        #[arg(long, value_name = "TIME")]
+        known: Option<String>,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        proof: ProofArgs,
+    },
+    /// List all versions of a table by start date, latest first
+    Versions {
+        /// Owner and name of the table
+        #[arg(value_name = "OWNER/NAME", value_parser = named)]
+        table: (String, String),
+    },
+    /// Withdraw a version that was published by mistake; the previous version applies again
+    Withdraw {
+        /// Name of the table
+        name: String,
+        /// Version number, as shown by `table versions`
+        number: u64,
+        /// Reason for the withdrawal, as free text
+        #[arg(long)]
+        reason: String,
+        /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
+        #[arg(long)]
+        common: bool,
+    },
+    /// Compare the versions of a table that are in force on two dates
+    Diff(diff::Diff),
+    /// Download the file of the version that is in force on a date
+    Fetch {
+        /// Owner and name of the table
+        #[arg(value_name = "OWNER/NAME", value_parser = named)]
+        table: (String, String),
+        /// Date on which the version is in force, YYYY-MM-DD; default: today
+        #[arg(long, value_name = "DATE")]
+        day: Option<String>,
+        /// Output file
+        #[arg(long, value_name = "FILE")]
+        to: PathBuf,
+    },
+    /// Convert codes from one edition of the Harmonized System (HS) to another
+    Correlate(correlate::Correlate),
+}
+
+/// A table as it is written: a member's id, or `common`, and the name.
+fn named(text: &str) -> Result<(String, String), String> {
+    let parts = text.split_once('/').filter(|(owner, name)| !owner.is_empty() && !name.is_empty());
+    let (owner, name) = parts.ok_or("write owner and name, as in common/hs or uy-dna/tariff")?;
+    Ok((owner.into(), name.into()))
+}
+
+/// Does what was asked.
+pub async fn run(command: TableCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    // A dry run of `publish` needs no node.
+    let client = || target.client();
+    match command {
+        TableCommand::Publish(publish) => publish.run(target, json).await,
+        TableCommand::List => list(&client()?, json).await,
+        TableCommand::Show { table: (owner, name), day, known, proof } => {
+            let (client, day, known) = (client()?, day.as_deref(), known.as_deref());
+            let started_ms = proof.start(&client).await?;
+            let version = client.table_in_force(&owner, &name, day, known).received().await?;
+            if json {
+                output::json(&version);
+            } else {
+                print(&version);
+            }
+            proof
+                .write_at(
+                    &client,
+                    ProofOf::Table { owner: &owner, name: &name },
+                    started_ms,
+                    [day, known],
+                )
+                .await
+        }
+        TableCommand::Versions { table: (owner, name) } => {
+            versions(&client()?, &owner, &name, json).await
+        }
+        TableCommand::Withdraw { name, number, reason, common } => {
+            let done = client()?
+                .withdraw_table(&name, number, &reason, common, Some(WAIT))
+                .received()
+                .await?;
+            report(&done, json)
+        }
+        TableCommand::Diff(diff) => diff.run(&client()?, json).await,
+        TableCommand::Fetch { table: (owner, name), day, to } => {
+            let client = client()?;
+            let version =
+                client.table_in_force(&owner, &name, day.as_deref(), None).received().await?;
+            let file = client.table_file(&owner, &name, &version.digest).await?;
+            fs::write(&to, file).with_context(|| format!("cannot write {}", to.display()))?;
+            if json {
+                output::json(&version);
+            }
+            Ok(())
+        }
+        TableCommand::Correlate(correlate) => correlate.run(&client()?, json).await,
+    }
+}
+
+async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
+    let (mut all, mut cursor) = (Received::list(), None::<String>);
+    loop {
+        let page = client.tables(cursor.as_deref()).received().await?;
+        cursor = all.gather(page, "tables", |it| &mut it.tables).next;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    if json {
+        output::json(&serde_json::json!({ "tables": all }));
+        return Ok(());
+    }
+    let mut table = Table::new(["TABLE", "KIND", "CHANGED (UTC)"]);
+    for it in all.value {
+        table.row([format!("{}/{}", it.owner, it.name), it.kind, output::time(it.changed_ms)]);
+    }
+    output::table(&table);
+    Ok(())
+}
+
+async fn versions(client: &Client, owner: &str, name: &str, json: bool) -> anyhow::Result<()> {
+    let (mut all, mut cursor) = (Received::list(), None::<String>);
+    loop {
+        let page = client.table_versions(owner, name, cursor.as_deref()).received().await?;
+        cursor = all.gather(page, "versions", |it| &mut it.versions).next;
+        if cursor.is_none() {
+            break;
+        }
+    }
+    if json {
+        output::json(&serde_json::json!({ "versions": all }));
+        return Ok(());
+    }
+    let headings = ["NUMBER", "VERSION", "IN FORCE FROM", "ROWS", "PUBLISHED (UTC)", "WITHDRAWN"];
+    let mut table = Table::new(headings);
+    for version in all.value {
+        table.row([
+            version.number.to_string(),
+            version.label,
+            version.effective,
+            version.rows.to_string(),
+            output::time(version.published_ms),
+            version.withdrawn.unwrap_or_default(),
+        ]);
+    }
+    output::table(&table);
+    Ok(())
+}
+
+fn print(version: &TableVersion) {
+    let TableVersion { number, label, effective, digest, rows, source, .. } = version;
+    output::line(format_args!("version    {label}, in force from {effective} (number {number})"));
+    output::line(format_args!("published  {} UTC", output::time(version.published_ms)));
+    output::line(format_args!("file       {rows} rows, SHA-256 {digest}"));
+    let (source, layout) = Layout::split(source).unwrap_or((source, None));
+    if let Some(layout) = layout {
+        output::line(format_args!("layout     {layout}"));
+    }
+    if !source.is_empty() {
+        output::line(format_args!("source     {source}"));
+    }
+    if let Some(reason) = &version.withdrawn {
+        output::line(format_args!("withdrawn  later, reason: {reason}"));
+    }
+}

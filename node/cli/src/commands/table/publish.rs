@@ -1,0 +1,222 @@
+//! `table publish`: checks a table's file, stores it at the node, notarizes its digest and names its receivers.
+
+use std::{io::Cursor, path::PathBuf};
+
+use clap::Args;
+use precinto_client::types::{PublishRequest, TableReceivers};
+use precinto_import::{
+    Mapping, RowError,
+    tables::{self, Choices, List, Publication},
+};
+use precinto_protocol::{
+    aeo::Date,
+    hash::{Hash, sha256},
+    tables::TableKind,
+};
+
+use crate::{
+    WAIT,
+    commands::{record::upload, tx::report},
+    input::{self, day},
+    named::Named,
+    output::{self, received::Receive},
+    reading::{describe, failure},
+    target::Target,
+};
+
+/// A file is read whole; the largest tariffs have some ten megabytes.
+const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
+
+/// Number of codes, and of errors, that are printed.
+const MAX_SHOWN: usize = 10;
+
+/// `table publish`.
+#[derive(Debug, Args)]
+pub struct Publish {
+    /// Table file, as it was issued: CSV, XLSX, XLS, ODS or JSON
+    file: PathBuf,
+    /// Name of the table: lower-case letters, digits and hyphens
+    #[arg(long)]
+    name: String,
+    /// Kind of table; must be the same for all versions
+    #[arg(long, value_parser = Named(TableKind::ALL, TableKind::name))]
+    kind: TableKind,
+    /// Your label for this version; for the table `hs`, it must name the edition, such as 2022 or HS2022
+    #[arg(long)]
+    label: String,
+    /// First day in force (UTC), YYYY-MM-DD; the version stays in force until a later version starts
+    #[arg(long, value_name = "DATE", value_parser = day)]
+    from: Date,
+    /// Treat the table as common to all members; needs the role `supervisor` and the consent of another member
+    #[arg(long)]
+    common: bool,
+    /// Source and licence of the table
+    #[arg(long, default_value = "", hide_default_value = true)]
+    source: String,
+    /// Heading or number (from 1) of the column with the codes; for a correlation table, pass the column of the older
+    /// edition and then that of the newer [default: detected]
+    #[arg(long, value_name = "NAME")]
+    column: Vec<String>,
+    /// Sheet of a workbook that has several
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
+    /// Line that has the headings [default: detected]
+    #[arg(long, value_name = "LINE")]
+    heading_row: Option<u64>,
+    /// Character encoding, such as windows-1252 or euc-kr [default: detected]
+    #[arg(long, value_name = "NAME")]
+    encoding: Option<String>,
+    /// Separator between cells: one character, or tab [default: detected]
+    #[arg(long, value_name = "CHARACTER")]
+    separator: Option<String>,
+    /// Show how the file is understood, without uploading or publishing it
+    #[arg(long)]
+    dry_run: bool,
+}
+
+impl Publish {
+    /// Publishes the file, unless it has errors.
+    pub async fn run(self, target: &Target, json: bool) -> anyhow::Result<()> {
+        let bytes = input::whole(&self.file, MAX_FILE_BYTES)?;
+        let failed = |error| failure(&self.file, error);
+        let mapping = Mapping {
+            sheet: self.sheet.clone(),
+            heading_row: self.heading_row,
+            encoding: self.encoding.clone(),
+            separator: self.separator.clone(),
+            ..Mapping::default()
+        };
+        let choices =
+            Choices { options: mapping.options().map_err(failed)?, columns: self.column.clone() };
+        let publication = tables::prepare(&bytes, (self.kind, &self.name, &self.label), &choices)
+            .map_err(failed)?;
+        let table = &publication.table;
+        let digest = sha256(&[&bytes]);
+        if self.dry_run {
+            self.show(&publication, digest, json);
+        }
+        if !json {
+            print_problems(&publication);
+        }
+        if let Some(error) = table.refusal() {
+            return Err(failed(error));
+        }
+        let source = publication.source(&self.source).map_err(failed)?;
+        if self.dry_run {
+            return Ok(());
+        }
+        // The file goes first, so that the node can check records as soon as the version exists.
+        let client = target.client()?;
+        upload(&mut Cursor::new(bytes), &client, json).await?;
+        let request = PublishRequest {
+            name: self.name,
+            kind: self.kind.to_string(),
+            label: self.label,
+            effective: self.from.to_string(),
+            digest,
+            rows: table.rows,
+            source,
+            common: self.common,
+        };
+        let published = client.publish_table(&request, Some(WAIT)).received().await;
+        let is_repeated =
+            published.as_ref().is_err_and(|it| it.code() == Some("already-published"));
+        let names_receivers = !json && (published.is_ok() || is_repeated);
+        let reported = published.map_err(anyhow::Error::from).and_then(|it| report(&it, json));
+        // A node of an earlier release does not have this route.
+        if names_receivers
+            && let Ok(receivers) = client.table_receivers(&digest, request.common).await
+        {
+            print_receivers(&receivers);
+        }
+        reported
+    }
+
+    /// Prints the result of a dry run.
+    fn show(
+        &self,
+        Publication { table, layout, notices, .. }: &Publication,
+        digest: Hash,
+        json: bool,
+    ) {
+        let first = table.understood.iter().take(MAX_SHOWN);
+        if json {
+            let first = first
+                .map(|(place, codes)| serde_json::json!({ "line": place.line, "codes": codes }));
+            output::json(&serde_json::json!({
+                "dry_run": true,
+                "format": table.head.format.to_string(),
+                "encoding": table.head.encoding,
+                "sheet": table.head.sheet,
+                "heading_line": table.head.line,
+                "rows": table.rows,
+                "digest": digest.to_string(),
+                "checks": table.list.map(List::subject),
+                "edition": table.edition,
+                "effective": self.from.to_string(),
+                "columns": table.columns,
+                "layout": layout,
+                "notices": notices,
+                "understood": first.collect::<Vec<_>>(),
+                "skipped": table.skipped.iter().map(|it| it.line).collect::<Vec<_>>(),
+                "errors": table.errors,
+            }));
+            return;
+        }
+        let checks = match (table.list, &table.edition) {
+            (None, _) => "no records".to_owned(),
+            (_, Some(year)) => format!("HS codes in records of the edition {year}"),
+            (Some(List::Labels), _) => {
+                format!("annotation labels in records that name {} {}", self.name, self.label)
+            }
+            (Some(list), _) => format!("{} in records dated while it is in force", list.subject()),
+        };
+        output::line(format_args!("format     {}", describe(&table.head)));
+        output::line(format_args!("file       {} rows, SHA-256 {}", table.rows, digest.to_hex()));
+        output::line(format_args!("version    {}, in force from {} (UTC)", self.label, self.from));
+        output::line(format_args!("checks     {checks}"));
+        if let Some(layout) = layout.as_ref().filter(|_| table.errors.is_empty()) {
+            output::line(format_args!("layout     {layout}"));
+        }
+        if !table.understood.is_empty() {
+            let between = if table.columns.len() > 1 { " -> " } else { ", " };
+            output::line(format_args!("columns    {}", table.columns.join(between)));
+            let codes: Vec<String> = first.map(|(_, codes)| codes.join(between)).collect();
+            let more = if table.understood.len() > MAX_SHOWN { ", ..." } else { "" };
+            output::line(format_args!("codes      {}{more}", codes.join(", ")));
+        }
+        output::line(format_args!("Dry run: nothing was uploaded or published."));
+    }
+}
+
+fn print_receivers(receivers: &TableReceivers) {
+    let reason = match receivers.obstacle.as_deref() {
+        None if receivers.members.is_empty() => return,
+        None => {
+            return output::notice(format_args!("Shared with {}.", receivers.members.join(", ")));
+        }
+        Some("no-agreement") => {
+            "no agreement in force shares `reference-table` records with their files"
+        }
+        Some("awaits-approval") => {
+            "the table's record awaits approval; see `precinto record pending reference-table`"
+        }
+        Some("no-record") => "the table's record is not on the ledger yet; run this command again",
+        Some("record-withdrawn") => "the record that describes this file was withdrawn",
+        Some("private-file") => "the file belongs to a private record",
+        Some("no-contract") => "the network does not have the contract `table-details`",
+        Some(other) => other,
+    };
+    output::notice(format_args!("Not shared: {reason}."));
+}
+
+/// Prints the notices and the first errors.
+fn print_problems(Publication { table, notices, .. }: &Publication) {
+    for notice in notices {
+        output::notice(format_args!("note: {}", notice.detail));
+    }
+    for error @ RowError { field, value, reason, .. } in table.errors.iter().take(MAX_SHOWN) {
+        let cell = if field.is_empty() { String::new() } else { format!("{field} {value:?} ") };
+        output::notice(format_args!("line {}: {cell}{reason}", error.place()));
+    }
+}

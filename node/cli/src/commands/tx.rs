@@ -1,0 +1,211 @@
+//! `precinto tx`.
+
+pub mod receipt;
+
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use clap::Subcommand;
+use precinto_client::{
+    ProofOf,
+    types::{Status, TransactionAnswer},
+};
+use precinto_protocol::{
+    limits::MAX_STATEMENT_BYTES,
+    transaction::{Transaction, TransactionId},
+};
+
+use crate::{
+    WAIT,
+    exit::Failure,
+    input,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+    proof::ProofArgs,
+    target::Target,
+};
+
+/// What to do with transactions.
+#[derive(Debug, Subcommand)]
+pub enum TxCommand {
+    /// Show what the target node knows about a transaction
+    Show {
+        /// Id of the transaction: 64 hexadecimal characters
+        id: TransactionId,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        proof: ProofArgs,
+    },
+    /// Submit a signed transaction; submitting it again is safe (idempotent)
+    Submit {
+        /// File with the encoded transaction; - for standard input
+        file: PathBuf,
+        /// Do not wait until the transaction's status is final
+        #[arg(long)]
+        no_wait: bool,
+    },
+    /// Wait until a transaction's status is final
+    Wait {
+        /// Id of the transaction: 64 hexadecimal characters
+        id: TransactionId,
+        /// Maximum time to wait, in seconds
+        #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=30))]
+        timeout: u64,
+        /// Also wait until members have attested (signed) a history that contains the transaction
+        #[arg(long)]
+        attested: bool,
+    },
+    /// Collect receipts from all available nodes: proofs that a transaction is in the log, for use with standard tools
+    /// (COSE, RFC 9942)
+    Receipt {
+        /// Id of the transaction: 64 hexadecimal characters
+        id: TransactionId,
+        /// Output file; default: <id>.cose
+        #[arg(long)]
+        out: Option<PathBuf>,
+    },
+}
+
+/// Does what was asked.
+pub async fn run(command: TxCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    match command {
+        TxCommand::Show { id, proof } => {
+            let answer = client.transaction(id).received().await?;
+            print(&answer, json);
+            if let (Status::Unknown, Some(message)) = (answer.status, &answer.message) {
+                let hint = "repeat the command later, or at a node that has the whole history: see `precinto status`";
+                return Err(Failure::retry("history-not-held", message.clone(), hint).into());
+            }
+            proof
+                .write(&client, ProofOf::Transaction(&id.to_string()), answer.time_ms.unwrap_or(0))
+                .await
+        }
+        TxCommand::Submit { file, no_wait } => {
+            let transaction = read(&file)?;
+            let answer = client.submit(&transaction, (!no_wait).then_some(WAIT)).received().await?;
+            print(&answer, json);
+            if no_wait { Ok(()) } else { committed(&answer) }
+        }
+        TxCommand::Wait { id, timeout, attested } => {
+            let timeout = Duration::from_secs(timeout);
+            let answer = match attested {
+                true => client.wait_attested(id, timeout).received().await?,
+                false => client.wait(id, timeout).received().await?,
+            };
+            print(&answer, json);
+            committed(&answer)?;
+            if attested && answer.attested != Some(true) {
+                let message = format!("too few members have signed transaction {id} yet");
+                let hint = "try again, or run `precinto status` to see which nodes are signing";
+                return Err(Failure::retry("not-attested", message, hint).into());
+            }
+            Ok(())
+        }
+        TxCommand::Receipt { id, out } => receipt::collect(id, out, target, json).await,
+    }
+}
+
+/// A transaction with endorsements, several times over: more is no transaction.
+const MAX_FILE_BYTES: usize = 4 * MAX_STATEMENT_BYTES;
+
+fn read(file: &Path) -> anyhow::Result<Transaction> {
+    let (name, bytes) = (file.display(), input::read(file, MAX_FILE_BYTES)?);
+    let hint = "the file must contain a signed transaction in binary (docs/assurance/FORMATS.md), not in hexadecimal";
+    Transaction::decode(&bytes).map_err(|error| {
+        Failure::failed("malformed", format!("{name} is not a valid transaction: {error}"), hint)
+            .into()
+    })
+}
+
+/// Whether it is committed.
+///
+/// # Errors
+/// If it is not, or not yet.
+pub fn committed(answer: &TransactionAnswer) -> anyhow::Result<()> {
+    let (id, status) = (answer.id, answer.status);
+    match status {
+        Status::Committed => Ok(()),
+        Status::Rejected => {
+            let why = answer.code.as_deref().unwrap_or_default();
+            let message = answer.message.as_deref().unwrap_or_default();
+            let message = format!("transaction {id} was rejected with {why}: {message}");
+            Err(Failure::failed("rejected", message, "fix the cause, then sign a new transaction")
+                .into())
+        }
+        Status::Expired => {
+            let message = format!("transaction {id} expired before it was executed");
+            Err(Failure::failed("expired", message, "sign it again with a later expiry").into())
+        }
+        Status::Unknown | Status::Pending => Err(pending(id, status).into()),
+    }
+}
+
+/// Lets pass what is final; who has no more to say of it than that uses [`report`].
+///
+/// # Errors
+/// If it is not final in time.
+pub fn check_final(done: &TransactionAnswer) -> anyhow::Result<()> {
+    match done.height {
+        Some(_) => Ok(()),
+        None => Err(pending(done.id, done.status).into()),
+    }
+}
+
+/// Prints what became of a command that the node signed for an officer.
+///
+/// # Errors
+/// If it is not final in time.
+pub fn report(done: &Received<TransactionAnswer>, json: bool) -> anyhow::Result<()> {
+    if json {
+        output::json(done);
+    }
+    match done.height {
+        Some(_) if json => Ok(()),
+        Some(height) => {
+            let id = &done.id;
+            output::line(format_args!("{} at height {height}: transaction {id}", done.status));
+            Ok(())
+        }
+        None => Err(pending(done.id, done.status).into()),
+    }
+}
+
+/// A transaction that is not final in time.
+pub fn pending(id: TransactionId, status: Status) -> Failure {
+    let message = format!("transaction {id} is {status}");
+    Failure::retry("not-final", message, format!("to keep waiting, run: precinto tx wait {id}"))
+}
+
+/// Prints what is known of a transaction.
+fn print(answer: &Received<TransactionAnswer>, json: bool) {
+    if json {
+        return output::json(answer);
+    }
+    let mut table = Table::new(["TRANSACTION", &answer.id.to_string()]);
+    let mut row = |name: &str, value: Option<String>| {
+        if let Some(value) = value {
+            table.row([name.to_owned(), value]);
+        }
+    };
+    row("status", Some(answer.status.to_string()));
+    row("attested", answer.attested.map(|it| if it { "yes" } else { "not yet" }.to_owned()));
+    row("code", answer.code.clone());
+    row("message", answer.message.clone());
+    row("height", answer.height.map(|height| height.to_string()));
+    row("time (UTC)", answer.time_ms.map(output::time));
+    row("member", answer.member.clone());
+    row("author", answer.author.clone());
+    if let Some(call) = &answer.call {
+        row("call", Some(format!("{}.{}", call.contract, call.method)));
+        let officer = call.on_behalf.as_ref().map(|o| format!("{} {}", o.role, o.pseudonym));
+        row("on behalf of", officer);
+    }
+    row("log leaf", answer.leaf.map(|leaf| leaf.to_string()));
+    row("fuel", answer.fuel.map(|fuel| fuel.to_string()));
+    output::table(&table);
+}

@@ -1,0 +1,163 @@
+//! `precinto tx receipt`: one statement with the receipts of every node that gives one.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use precinto_api::codes::NOT_ATTESTED;
+use precinto_client::{Client, ClientError, types::Node};
+use precinto_protocol::{
+    checkpoint::Checkpoint,
+    keys::PublicKey,
+    receipt::{ReceiptError, SealedStatement, TransparentStatement},
+    registry::Signer,
+    transaction::TransactionId,
+};
+use serde::Serialize;
+use tokio::time::{Duration, Instant, sleep};
+
+use crate::{
+    commands::verify::current,
+    exit::Failure,
+    output::{self, Table},
+    target::Target,
+};
+
+/// How long a node may take to execute and sign what another one has committed already.
+const SIGNED_WITHIN: Duration = Duration::from_secs(5);
+
+/// Pause between two questions: a node signs a checkpoint a tenth of a second after a block.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// What was written.
+#[derive(Serialize)]
+struct Collected<'a> {
+    file: &'a Path,
+    receipts: Vec<Signed>,
+}
+
+/// Whose receipt, and over which log.
+#[derive(Serialize)]
+pub(crate) struct Signed {
+    node: u64,
+    member: String,
+    size: u64,
+    root: String,
+}
+
+impl Signed {
+    pub(crate) fn new(signer: &Signer, checkpoint: &Checkpoint) -> Signed {
+        let (size, root) = (checkpoint.size, checkpoint.root.to_hex());
+        Signed { node: signer.node, member: signer.member.clone(), size, root }
+    }
+}
+
+/// Collects receipts, checks each and writes them with the statement to `out`.
+pub async fn collect(
+    id: TransactionId,
+    out: Option<PathBuf>,
+    target: &Target,
+    json: bool,
+) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let nodes = client.nodes().await?.nodes;
+    let bad = |what: String| {
+        Failure::failed(
+            "bad-receipt",
+            what,
+            "the node that collected the receipts is faulty: try another node",
+        )
+    };
+    // A node of an earlier release has no current trust file.
+    let verifier = current::verifier(&client).await.ok();
+    let deadline = Instant::now() + SIGNED_WITHIN;
+    let (whole, refusal) = loop {
+        let whole =
+            SealedStatement::decode(&ask(&client, id).await?).map_err(|it| bad(it.to_string()))?;
+        let refusal = verifier.as_ref().and_then(|it| it.receipts(&whole).err());
+        if refusal.is_none() || Instant::now() >= deadline {
+            break (whole, refusal);
+        }
+        sleep(PAUSE).await;
+    };
+    let signers: Vec<Signer> = nodes.iter().filter_map(signer).collect();
+    let (signed, unknown) =
+        check(&whole.transparent, &signers).map_err(|it| bad(it.to_string()))?;
+    if whole.transparent.statement.id() != id || unknown > 0 {
+        return Err(bad(
+            "a receipt is for another transaction, or is signed by an unknown key".into()
+        )
+        .into());
+    }
+    let active = nodes.iter().filter(|node| node.retired_ms.is_none());
+    for node in active.filter(|node| signed.iter().all(|it| it.node != node.id)) {
+        output::notice(format_args!(
+            "no receipt from node {} of {}: the node is offline or behind",
+            node.id, node.member
+        ));
+    }
+    if let Some(error) = refusal {
+        let hint =
+            "try again; `precinto status` shows who does not sign, and whether a seal is stuck";
+        return Err(Failure::retry(
+            NOT_ATTESTED,
+            format!("no receipts were written: {error}"),
+            hint,
+        )
+        .into());
+    }
+    let file = out.unwrap_or_else(|| format!("{id}.cose").into());
+    let cannot = || format!("cannot write {}", file.display());
+    std::fs::write(&file, whole.encode()).with_context(cannot)?;
+    print(&Collected { file: &file, receipts: signed }, json);
+    Ok(())
+}
+
+/// Asks until the node has signed what covers the transaction, or will not.
+async fn ask(client: &Client, id: TransactionId) -> anyhow::Result<Vec<u8>> {
+    let deadline = Instant::now() + SIGNED_WITHIN;
+    loop {
+        match client.sealed_receipts(id).await {
+            Err(ClientError::Problem(problem))
+                if problem.retryable && Instant::now() < deadline =>
+            {
+                sleep(PAUSE).await;
+            }
+            answer => return Ok(answer?),
+        }
+    }
+}
+
+fn signer(node: &Node) -> Option<Signer> {
+    let key = hex::decode(&node.attestation_key).ok()?.try_into().ok()?;
+    Some(Signer { node: node.id, member: node.member.clone(), key })
+}
+
+/// Verifies every receipt by one of `signers`. Returns these, and the number of receipts by other keys.
+fn check(
+    file: &TransparentStatement,
+    signers: &[Signer],
+) -> Result<(Vec<Signed>, usize), ReceiptError> {
+    let (leaf, mut signed) = (file.statement.encode(), Vec::new());
+    for receipt in &file.receipts {
+        let mut keys =
+            signers.iter().filter_map(|it| Some((it, PublicKey::from_bytes(&it.key).ok()?)));
+        if let Some((signer, key)) = keys.find(|(_, key)| key.key_id() == receipt.key_id) {
+            signed.push(Signed::new(signer, &receipt.verify_inclusion(&leaf, &key)?));
+        }
+    }
+    let unknown = file.receipts.len() - signed.len();
+    Ok((signed, unknown))
+}
+
+fn print(collected: &Collected<'_>, json: bool) {
+    if json {
+        return output::json(collected);
+    }
+    let mut table = Table::new(["MEMBER", "NODE", "LEAVES", "ROOT"]);
+    for Signed { node, member, size, root } in &collected.receipts {
+        table.row([member.clone(), node.to_string(), size.to_string(), root.clone()]);
+    }
+    output::table(&table);
+    let (file, count) = (collected.file.display(), collected.receipts.len());
+    output::line(format_args!("Wrote {file}: the statement with {count} receipts"));
+}

@@ -1,0 +1,180 @@
+//! `precinto user`: the accounts of a node.
+
+use clap::{Args, Subcommand};
+use precinto_client::types::User;
+
+use super::login::{new_password, password};
+use crate::{
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+    target::Target,
+};
+
+/// What to do with accounts.
+#[derive(Debug, Subcommand)]
+pub enum UserCommand {
+    /// List all accounts
+    List,
+    /// Add an account
+    Add {
+        /// Name of the account: letters, digits, dots, hyphens and underscores
+        name: String,
+        /// Roles of the account, separated by commas: admin, officer, supervisor, inspector, annotator, analyst,
+        /// auditor
+        #[arg(long, value_delimiter = ',', required = true)]
+        roles: Vec<String>,
+        /// Create the account without a password, for use with tokens only
+        #[arg(long, conflicts_with = "password_stdin")]
+        no_password: bool,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        from: PasswordFrom,
+    },
+    /// Replace the roles of an account
+    SetRoles {
+        /// Name of the account
+        name: String,
+        /// Complete list of roles, separated by commas; all other roles are removed
+        #[arg(value_delimiter = ',', required = true)]
+        roles: Vec<String>,
+    },
+    /// Disable an account and end its sessions
+    Disable {
+        /// Name of the account
+        name: String,
+    },
+    /// Enable a disabled account
+    Enable {
+        /// Name of the account
+        name: String,
+    },
+    /// Set your own password or, as an admin, the password of another account
+    Passwd {
+        /// Name of the account; default: your own account
+        name: Option<String>,
+        #[command(flatten)]
+        #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
+        from: PasswordFrom,
+    },
+    /// Manage API tokens for applications
+    #[command(subcommand)]
+    Token(TokenCommand),
+}
+
+/// What to do with tokens.
+#[derive(Debug, Subcommand)]
+pub enum TokenCommand {
+    /// Create a token and print it; the token is shown only once
+    Add {
+        /// Name of the account
+        user: String,
+        /// Name of the token
+        name: String,
+        /// Roles of the token, separated by commas; must be among the account's roles
+        #[arg(long, value_delimiter = ',', required_unless_present = "restore")]
+        roles: Vec<String>,
+        /// Create a token for a partner's `node replace` and `node promote`, without roles or access to data
+        #[arg(long, conflicts_with = "roles")]
+        restore: bool,
+        /// Number of days for which the token is valid; default: no expiry, or 1 with --restore
+        #[arg(long)]
+        days: Option<u32>,
+    },
+    /// Revoke a token
+    Revoke {
+        /// Name of the account
+        user: String,
+        /// Name of the token
+        name: String,
+    },
+}
+
+/// Where a password comes from.
+#[derive(Debug, Args)]
+pub struct PasswordFrom {
+    /// Read passwords from standard input, one per line, instead of prompting for them
+    #[arg(long)]
+    password_stdin: bool,
+}
+
+/// Does what was asked.
+pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    let user = match command {
+        UserCommand::List => {
+            let answer = client.users().received().await?;
+            return show(&answer.part("users", |it| it.users.clone()), json);
+        }
+        UserCommand::Add { name, roles, no_password, from } => {
+            let password = match no_password {
+                true => None,
+                false => Some(new_password(&format!("Password for {name}"), from.password_stdin)?),
+            };
+            client.add_user(&name, &roles, password.as_ref().map(|p| p.as_str())).received().await?
+        }
+        UserCommand::SetRoles { name, roles } => {
+            client.set_user_roles(&name, &roles).received().await?
+        }
+        UserCommand::Disable { name } => client.set_user_disabled(&name, true).received().await?,
+        UserCommand::Enable { name } => client.set_user_disabled(&name, false).received().await?,
+        UserCommand::Passwd { name: Some(name), from } => {
+            let password = new_password(&format!("Password for {name}"), from.password_stdin)?;
+            client.reset_user_password(&name, &password).received().await?
+        }
+        UserCommand::Passwd { name: None, from } => {
+            let current = password("Current password", from.password_stdin)?;
+            let new = new_password("New password", from.password_stdin)?;
+            client.change_password(&current, &new).await?;
+            let text = format_args!("Password changed; your other sessions have ended");
+            output::result(json, &serde_json::json!({ "password_changed": true }), text);
+            return Ok(());
+        }
+        UserCommand::Token(TokenCommand::Add { user, name, roles, restore, days }) => {
+            let made = match restore {
+                true => {
+                    client.add_restore_token(&user, &name, days.unwrap_or(1)).received().await?
+                }
+                false => client.add_user_token(&user, &name, &roles, days).received().await?,
+            };
+            if json {
+                output::json(&made);
+            } else {
+                output::line(format_args!("{}", made.token));
+            }
+            return Ok(());
+        }
+        UserCommand::Token(TokenCommand::Revoke { user, name }) => {
+            client.revoke_user_token(&user, &name).received().await?
+        }
+    };
+    let mut users = Received::list();
+    users.push(user);
+    show(&users, json)
+}
+
+fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {
+    if json {
+        output::json(users);
+        return Ok(());
+    }
+    let mut table = Table::new(["NAME", "ROLES", "STATUS", "PASSWORD", "TOKENS"]);
+    for (at, user) in users.iter().enumerate() {
+        let tokens: Vec<_> = user.tokens.iter().map(|token| token.name.as_str()).collect();
+        table.row([
+            user.name.clone(),
+            user.roles.join(", "),
+            if user.disabled { "disabled" } else { "enabled" }.to_owned(),
+            match user.has_password {
+                true => "yes",
+                false if users.json[at]["sso"] == true => "sso",
+                false => "no",
+            }
+            .to_owned(),
+            tokens.join(", "),
+        ]);
+    }
+    output::table(&table);
+    Ok(())
+}

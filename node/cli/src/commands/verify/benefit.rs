@@ -1,0 +1,250 @@
+//! A proven arrangement, and the eligibility of the proof's operator under it.
+
+use clap::Args;
+use precinto_client::types::{self, Acceptance, Activation, Departure, NewMra};
+use precinto_protocol::{
+    aeo::{
+        AeoType, AsOf, BenefitReason, Mra, SupplyChainRole,
+        benefit::explain_with,
+        eligibility::{Eligibility, Question},
+        proven::ProvenOperators,
+    },
+    hash::Hash,
+    proof::Removals,
+};
+use serde::Serialize;
+
+use super::shown::Shown;
+use crate::{
+    commands::aeo::mra::print_mra,
+    exit::Failure,
+    named::Named,
+    output::{self, short},
+};
+
+/// The question about a benefit, which a proof does not contain.
+#[derive(Debug, Default, PartialEq, Args)]
+#[group(conflicts_with = "document")]
+pub(super) struct BenefitArgs {
+    /// Arrangement that the proof must be about
+    #[arg(long, value_name = "ID")]
+    mra: Option<String>,
+    /// Member that would grant the benefit; default: each party other than the issuer
+    #[arg(long, value_name = "MEMBER")]
+    party: Option<String>,
+    /// Member whose authorizations count for the benefit; default: any
+    #[arg(long, value_name = "MEMBER")]
+    issuer: Option<String>,
+    /// Role of the operator in the consignment; default: any
+    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    role: Option<SupplyChainRole>,
+    /// Authorization type that the benefit requires; default: any
+    #[arg(long = "type", value_name = "TYPE", value_parser = Named(AeoType::ALL, AeoType::name))]
+    aeo_type: Option<AeoType>,
+}
+
+/// An arrangement as it was known, or its absence.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownArrangement {
+    #[serde(skip)]
+    mra: Option<Mra>,
+    #[serde(flatten)]
+    terms: ShownTerms,
+    /// One decision for each identifier that the proof is about.
+    eligibility: Vec<ShownDecision>,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+enum ShownTerms {
+    Absent {
+        id: String,
+    },
+    Present {
+        #[serde(flatten)]
+        mra: Box<types::Mra>,
+        accepted: Vec<String>,
+    },
+}
+
+#[derive(Debug, Serialize)]
+struct ShownDecision {
+    tag: String,
+    due: bool,
+    reason: &'static str,
+    complete: bool,
+    results: Vec<ShownResult>,
+}
+
+#[derive(Debug, Serialize)]
+struct ShownResult {
+    party: String,
+    issuer: String,
+    number: Option<String>,
+    consent: Option<bool>,
+    due: bool,
+    reason: &'static str,
+    explanation: String,
+    since_ms: Option<u64>,
+    types: Vec<String>,
+    roles: Vec<String>,
+}
+
+impl BenefitArgs {
+    /// Fails if an option is specified. Call this for a file without a matching arrangement.
+    pub(super) fn refuse(&self) -> Result<(), Failure> {
+        if *self == BenefitArgs::default() {
+            return Ok(());
+        }
+        let what =
+            self.mra.as_ref().map_or("an arrangement".into(), |id| format!("arrangement {id}"));
+        let hint = "request a proof with `precinto aeo benefit --proof`";
+        Err(Failure::failed("another-arrangement", format!("the file is not about {what}"), hint))
+    }
+
+    /// Adds the eligibility of `tags` to each matching arrangement. Returns whether any is eligible, or
+    /// `None` if no arrangement matches.
+    pub(super) fn decide(
+        &self,
+        shown: &mut [Shown],
+        proven: &ProvenOperators,
+        tags: &[Hash],
+        as_of: AsOf,
+    ) -> Option<bool> {
+        let mut any_due = None;
+        for shown in shown {
+            let (Shown::Arrangement(it) | Shown::NoArrangement(it)) = shown else { continue };
+            if self.mra.as_ref().is_some_and(|id| id != it.id()) {
+                continue;
+            }
+            for tag in tags {
+                let mut question = Question::new(*tag, as_of);
+                (question.party, question.issuer) = (self.party.clone(), self.issuer.clone());
+                (question.role, question.aeo_type) = (self.role, self.aeo_type);
+                let decision = proven.decide(it.mra.as_ref(), &question);
+                it.eligibility.push(ShownDecision {
+                    tag: tag.to_hex(),
+                    due: decision.reason == BenefitReason::Due,
+                    reason: decision.reason.name(),
+                    complete: decision.complete,
+                    results: decision
+                        .results
+                        .into_iter()
+                        .map(|it| result(it, proven.removals()))
+                        .collect(),
+                });
+            }
+            any_due = any_due.max(Some(it.eligibility.iter().any(|it| it.due)));
+        }
+        any_due
+    }
+}
+
+fn names(all: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
+    all.into_iter().map(|it| it.to_string()).collect()
+}
+
+fn result(it: Eligibility, removals: &Removals) -> ShownResult {
+    let authorization = it.authorization.map(|it| it.authorization);
+    ShownResult {
+        explanation: explain_with(&it.query, &it.answer, removals),
+        party: it.query.member,
+        issuer: it.query.partner,
+        consent: authorization.as_ref().map(|it| it.terms.consent),
+        number: authorization.map(|it| it.number),
+        due: it.answer.is_due(),
+        reason: it.answer.reason.name(),
+        since_ms: it.answer.since_ms,
+        types: names(it.types),
+        roles: names(it.roles),
+    }
+}
+
+/// Describes the arrangement `id` with the acceptances and departures that were recorded by `as_of`.
+pub(super) fn shown(id: String, mra: Option<Mra>, as_of: AsOf) -> Shown {
+    let Some(Mra { terms, proposed_by, mut acceptances, mut departures, .. }) = mra.clone() else {
+        let terms = ShownTerms::Absent { id };
+        return Shown::NoArrangement(Box::new(ShownArrangement {
+            mra,
+            terms,
+            eligibility: vec![],
+        }));
+    };
+    acceptances.retain(|it| it.accepted_ms <= as_of.recorded_ms);
+    departures.retain(|it| it.recorded_ms <= as_of.recorded_ms);
+    let accepted = acceptances.iter().map(|it| it.member.clone()).collect();
+    let activations = terms.activations.into_iter();
+    let proposal = NewMra {
+        id,
+        parties: terms.parties,
+        types: names(terms.types),
+        roles: names(terms.roles),
+        needs_consent: terms.needs_consent,
+        valid_from: terms.valid_from.to_string(),
+        valid_until: terms.valid_until.map(|it| it.to_string()),
+        activations: activations
+            .map(|it| Activation { a: it.a, b: it.b, from: it.from.to_string() })
+            .collect(),
+        text: terms.text.map(|it| it.to_hex()),
+    };
+    let acceptances = acceptances
+        .into_iter()
+        .map(|it| Acceptance { member: it.member, accepted_ms: it.accepted_ms })
+        .collect();
+    let departures = departures
+        .into_iter()
+        .map(|it| Departure {
+            member: it.member,
+            effective_ms: it.effective_ms,
+            recorded_ms: it.recorded_ms,
+        })
+        .collect();
+    let known = Box::new(types::Mra { proposal, proposed_by, acceptances, departures });
+    let terms = ShownTerms::Present { mra: known, accepted };
+    Shown::Arrangement(Box::new(ShownArrangement { mra, terms, eligibility: vec![] }))
+}
+
+impl ShownArrangement {
+    fn id(&self) -> &str {
+        match &self.terms {
+            ShownTerms::Absent { id } => id,
+            ShownTerms::Present { mra, .. } => &mra.proposal.id,
+        }
+    }
+
+    /// Prints the terms and the decisions. `name` is the operator's identifier, if it was specified.
+    pub(super) fn print(&self, name: Option<&str>) {
+        let id = self.id();
+        match &self.terms {
+            ShownTerms::Absent { .. } => {
+                output::line(format_args!("Arrangement {id} does not exist"))
+            }
+            ShownTerms::Present { mra, .. } => print_mra(mra),
+        }
+        for ShownDecision { tag, due, reason, complete, results } in &self.eligibility {
+            let name = name.map_or_else(|| format!("operator {}", short(tag)), str::to_owned);
+            let verdict = if *due { "ELIGIBLE" } else { "NOT ELIGIBLE" };
+            output::line(format_args!("{verdict} under {id}: {name} [{reason}]"));
+            results.iter().for_each(ShownResult::print);
+            if !complete {
+                output::line(format_args!(
+                    "Not proven: that no other result is eligible. The proof omits an alias, a history or a membership."
+                ));
+            }
+        }
+    }
+}
+
+impl ShownResult {
+    fn print(&self) {
+        let ShownResult { party, issuer, explanation, reason, .. } = self;
+        output::line(format_args!("  At {party}: {explanation} [{reason}]"));
+        let Some(number) = &self.number else { return };
+        let consent = if self.consent == Some(true) { "consents" } else { "does not consent" };
+        let scope = match self.due {
+            true => format!("; eligible for {} as {}", self.types.join("+"), self.roles.join("+")),
+            false => String::new(),
+        };
+        output::line(format_args!("    {number} of {issuer}: the holder {consent}{scope}"));
+    }
+}

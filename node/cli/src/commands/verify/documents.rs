@@ -1,0 +1,183 @@
+//! The history of a document that is shown at a border, and the movements of a carnet.
+
+use precinto_client::types::CarnetMovement;
+use precinto_protocol::{
+    aeo::AsOf,
+    cbor,
+    documents::{
+        self, DocumentAnswer, DocumentChange, DocumentStanding, HISTORY, MOVEMENTS, NOTES,
+        title::ISSUER,
+    },
+    proof::{Listing, RecordValue, Removals},
+    state::RecordLogEntry,
+};
+use serde::Serialize;
+
+use super::shown::Shown;
+use crate::{commands::document::goods::describe, output};
+
+/// A document, and all that was recorded of it.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownDocument {
+    /// SHA-256 of its file.
+    pub(super) document: String,
+    /// How it stood; absent if it was not recorded by the time of `--known`.
+    #[serde(flatten)]
+    stood: Option<Stood>,
+    /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    later_status: Option<&'static str>,
+    /// By whom it was held, and what ended it, the oldest first; what came after the asked time, too.
+    changes: Vec<ShownChange>,
+}
+
+#[derive(Debug, Serialize)]
+struct Stood {
+    document_kind: &'static str,
+    issuer: String,
+    valid_from: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    valid_until: Option<String>,
+    standing: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issuer_left_ms: Option<u64>,
+}
+
+#[derive(Debug, Serialize)]
+struct ShownChange {
+    action: &'static str,
+    recorded_ms: u64,
+    transaction: String,
+    /// Public key of who held the title from then on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    holder: Option<String>,
+}
+
+/// All movements under a carnet.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownMovements {
+    /// SHA-256 of the carnet's file.
+    document: String,
+    movements: Vec<CarnetMovement>,
+}
+
+impl ShownMovements {
+    /// Prints the movements for people.
+    pub(super) fn print(&self) {
+        let none = if self.movements.is_empty() { " none" } else { "" };
+        output::line(format_args!(
+            "Movements under the carnet with SHA-256 {}:{none}",
+            self.document
+        ));
+        for movement in &self.movements {
+            output::line(format_args!("  {}", describe(movement)));
+        }
+    }
+}
+
+impl ShownDocument {
+    /// Whether it was in force.
+    pub(super) fn in_force(&self) -> bool {
+        self.stood.as_ref().is_some_and(|it| it.standing == DocumentStanding::Valid.name())
+    }
+}
+
+/// Interprets a listing; `None` if it is neither a document's history nor a carnet's movements.
+pub(super) fn shown(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> {
+    let parts: Vec<Vec<u8>> = listing.prefix.components().collect();
+    let [kind, digest] = parts.as_slice() else { return None };
+    match kind.as_slice() {
+        HISTORY => history(listing, digest, removals, as_of).map(Shown::Document),
+        MOVEMENTS => movements(listing, digest, as_of).map(Shown::Movements),
+        _ => None,
+    }
+}
+
+fn movements(listing: &Listing, digest: &[u8], as_of: AsOf) -> Option<ShownMovements> {
+    let (mut log, mut notes) = (&[][..], &[][..]);
+    for record in listing.records() {
+        let RecordValue::Log(entries) = &record.value else { return None };
+        match record.key.components().skip(2).collect::<Vec<_>>().as_slice() {
+            [] => log = entries.as_slice(),
+            [last] if last == NOTES => notes = entries.as_slice(),
+            _ => return None,
+        }
+    }
+    let all = documents::movements(log, notes, as_of.recorded_ms).ok()?;
+    let movements = all.into_iter().map(Into::into).collect();
+    Some(ShownMovements { document: hex::encode(digest), movements })
+}
+
+fn history(
+    listing: &Listing,
+    digest: &[u8],
+    removals: &Removals,
+    as_of: AsOf,
+) -> Option<ShownDocument> {
+    let entries: &[RecordLogEntry] = match listing.records().first().map(|it| &it.value) {
+        Some(RecordValue::Log(entries)) => entries,
+        Some(RecordValue::Plain(_)) => return None,
+        None => &[],
+    };
+    let change = |entry: &RecordLogEntry| cbor::decode::<DocumentChange>(&entry.payload).ok();
+    let changes: Vec<DocumentChange> = entries.iter().map(change).collect::<Option<_>>()?;
+    let then = documents::standing(entries, as_of).ok()?;
+    let statuses = then
+        .as_ref()
+        .zip(changes.last())
+        .map(|(then, last)| (then.document.status, last.document.status));
+    Some(ShownDocument {
+        document: hex::encode(digest),
+        stood: then.map(|it| stood(&it, removals, as_of)),
+        later_status: statuses.and_then(|(then, last)| (then != last).then(|| last.name())),
+        changes: entries
+            .iter()
+            .zip(changes)
+            .map(|(entry, change)| shown_change(entry, change))
+            .collect(),
+    })
+}
+
+fn stood(answer: &DocumentAnswer, removals: &Removals, as_of: AsOf) -> Stood {
+    let document = &answer.document;
+    Stood {
+        document_kind: document.kind.name(),
+        issuer: document.issuer.clone(),
+        valid_from: document.valid_from.to_string(),
+        valid_until: document.valid_until.map(|day| day.to_string()),
+        standing: removals.document(answer, as_of),
+        issuer_left_ms: removals.removed_ms(&document.issuer, as_of.recorded_ms),
+    }
+}
+
+fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
+    let holder = change.document.title.map(|title| title.holder).filter(|it| *it != ISSUER);
+    ShownChange {
+        action: change.action.name(),
+        recorded_ms: entry.time_ms,
+        transaction: entry.transaction.to_hex(),
+        holder: holder.map(hex::encode),
+    }
+}
+
+/// Prints it for people.
+pub(super) fn print(shown: &ShownDocument) {
+    let ShownDocument { document, stood, later_status, changes } = shown;
+    output::line(format_args!("Document with SHA-256 {document}:"));
+    match stood {
+        None => output::line(format_args!("  not issued by any member at that time")),
+        Some(Stood { document_kind, issuer, valid_from, valid_until, standing, .. }) => {
+            let until = valid_until.as_ref().map(|day| format!(" to {day}")).unwrap_or_default();
+            output::line(format_args!(
+                "  {document_kind} issued by {issuer}, valid from {valid_from}{until}; status: {standing}"
+            ));
+        }
+    }
+    if let Some(status) = later_status {
+        output::line(format_args!("  {} after that time", status.to_uppercase()));
+    }
+    for ShownChange { action, recorded_ms, holder, .. } in changes {
+        let holder = holder.as_ref().map(|key| format!(", held by {key}")).unwrap_or_default();
+        output::line(format_args!("  {} UTC: {action}{holder}", output::time(*recorded_ms)));
+    }
+}

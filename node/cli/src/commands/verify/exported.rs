@@ -1,0 +1,181 @@
+//! Verification of a file of `record export`: the document must be, field by field, what its owner notarized.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use base64ct::{Base64, Encoding};
+use precinto_protocol::{
+    commitment::{Disclosure, Field, Record, RecordType, Secret},
+    proof::{Claim, ProofBundle},
+};
+use precinto_server::keyfile;
+use serde::Serialize;
+
+use super::{record, refused, shown::Shown};
+use crate::{
+    commands::record::export::{ExportedRecord, FORMAT},
+    exit::Failure,
+    output,
+};
+
+/// Largest file, in bytes: a record at its limits, its disclosure and a proof.
+pub(super) const MAX_BYTES: usize = 64 * 1024 * 1024;
+
+/// Altered fields that are printed for people.
+const MAX_SHOWN: usize = 50;
+
+/// Result of comparing the document with the notarized version.
+#[derive(Debug, Serialize)]
+pub(super) struct ShownRecord {
+    #[serde(rename = "type")]
+    record_type: String,
+    member: String,
+    id: String,
+    number: u32,
+    /// Number of notarized fields.
+    fields: usize,
+    /// Whether this is the newest document of the record, and the record is not withdrawn.
+    pub(super) current: bool,
+    /// Empty if the document is the notarized one.
+    altered: Vec<Altered>,
+}
+
+/// A field that differs. An absent value means that the field is missing on that side.
+#[derive(Debug, Serialize)]
+struct Altered {
+    pointer: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    notarized: Option<serde_json::Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    found: Option<serde_json::Value>,
+}
+
+fn invalid(reason: impl std::fmt::Display) -> Failure {
+    let hint = "ask the record's owner for the file that `precinto record export` writes";
+    Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), hint)
+}
+
+fn base64(name: &str, text: &str) -> Result<Vec<u8>, Failure> {
+    Base64::decode_vec(text).map_err(|_| invalid(format!("the field {name} is not base64")))
+}
+
+/// Reads a JSON file as an exported record and its proof. Returns `None` for a file that is not JSON.
+pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>, Failure> {
+    let file = file.strip_prefix("\u{feff}".as_bytes()).unwrap_or(file);
+    if !file.trim_ascii_start().starts_with(b"{") {
+        return Ok(None);
+    }
+    let exported: ExportedRecord = serde_json::from_slice(file)
+        .map_err(|error| invalid(format!("the file is not a record with its proof ({error})")))?;
+    if exported.format != FORMAT {
+        return Err(invalid(format!(
+            "the format {:?} is unknown to this release",
+            exported.format
+        )));
+    }
+    let bundle = ProofBundle::decode(&base64("proof", &exported.proof)?);
+    Ok(Some((exported, bundle.map_err(|error| refused(&error))?)))
+}
+
+/// Compares the document with the version that the verified proof shows. `proven` explains the bundle's claims in their order,
+/// and `contracts` are ids by name.
+pub(super) fn compare(
+    exported: &ExportedRecord,
+    (bundle, proven): (&ProofBundle, &[Shown]),
+    contracts: &BTreeMap<String, u32>,
+) -> Result<ShownRecord, Failure> {
+    let ExportedRecord { member, id, version: number, .. } = exported;
+    let record_type: RecordType = exported.record_type.parse().map_err(invalid)?;
+    let disclosure =
+        Disclosure::decode(&base64("disclosure", &exported.disclosure)?).map_err(invalid)?;
+    let secret = Secret::new(*keyfile::parse(&exported.secret).map_err(invalid)?);
+    let fields = disclosure.fields.into_iter().map(|it| it.field).collect();
+    let notarized = Record::new(record_type, disclosure.schema, fields).map_err(invalid)?;
+    // The commitment of exactly these fields, not a disclosure's path, shows that none is left out.
+    let commitment = notarized.commit(&secret).to_hex();
+
+    // An owner could notarize the same commitment in another contract, and hide a withdrawal behind it.
+    let contract = precinto_records::contract(record_type)
+        .map(|name| super::trust::contract_id(contracts, name))
+        .transpose()?;
+    let versions = bundle.claims.iter().zip(proven).flat_map(|claim| match claim {
+        (Claim::Listing(listing), Shown::Versions { versions })
+            if contract == Some(listing.prefix.contract()) =>
+        {
+            &versions[..]
+        }
+        _ => &[],
+    });
+    let versions: Vec<_> = versions.filter(|it| (&it.member, &it.id) == (member, id)).collect();
+    let (Some(version), Some(newest)) = (
+        versions.iter().find(|it| it.number == *number),
+        versions.iter().max_by_key(|it| it.number),
+    ) else {
+        return Err(invalid(format!("the proof does not show version {number} of this record")));
+    };
+    if version.commitment != commitment {
+        return Err(invalid(
+            "the disclosure and the secret do not match the commitment of this version",
+        ));
+    }
+    let found = Record::read(record_type, disclosure.schema, exported.record.get())
+        .map_err(|error| Failure::failed("record-altered", format!("ALTERED: {error}"), HINT))?;
+    Ok(ShownRecord {
+        record_type: record_type.name().into(),
+        member: member.clone(),
+        id: id.clone(),
+        number: *number,
+        fields: notarized.fields().len(),
+        current: newest.commitment == commitment && newest.withdrawn.is_none(),
+        altered: differences(notarized.fields(), found.fields()),
+    })
+}
+
+const HINT: &str = "do not rely on this document; ask the record's owner for a new export";
+
+fn differences(notarized: &[Field], found: &[Field]) -> Vec<Altered> {
+    let [notarized, found]: [BTreeMap<_, _>; 2] =
+        [notarized, found].map(|all| all.iter().map(|it| (&it.pointer, &it.value)).collect());
+    let pointers: BTreeSet<_> = notarized.keys().chain(found.keys()).collect();
+    let altered = pointers.into_iter().filter(|it| notarized.get(**it) != found.get(**it));
+    let describe = |pointer: &&String| Altered {
+        pointer: (*pointer).clone(),
+        notarized: notarized.get(*pointer).map(|it| record::json(it)),
+        found: found.get(*pointer).map(|it| record::json(it)),
+    };
+    altered.map(describe).collect()
+}
+
+impl ShownRecord {
+    /// Fails if any field is altered.
+    pub(super) fn check(&self) -> Result<(), Failure> {
+        let Some(first) = self.altered.first() else { return Ok(()) };
+        let (count, first) = (self.altered.len(), &first.pointer);
+        let message = format!(
+            "ALTERED: the document differs from the notarized record (fields: {count}, first {first:?})"
+        );
+        Err(Failure::failed("record-altered", message, HINT))
+    }
+
+    pub(super) fn print(&self) {
+        let ShownRecord { record_type, member, number, fields, .. } = self;
+        if self.altered.is_empty() {
+            output::line(format_args!(
+                "GENUINE: the document is version {number} of this {record_type} as {member} notarized it, complete with \
+                 all {fields} fields"
+            ));
+        }
+        for Altered { pointer, notarized, found } in self.altered.iter().take(MAX_SHOWN) {
+            let [notarized, found] = [notarized, found]
+                .map(|it| it.as_ref().map_or("nothing".into(), ToString::to_string));
+            output::line(format_args!(
+                "ALTERED {pointer:?}: the file has {found}, {member} notarized {notarized}"
+            ));
+        }
+        if self.altered.len() > MAX_SHOWN {
+            output::line(format_args!("... and {} more", self.altered.len() - MAX_SHOWN));
+        }
+        if !self.current {
+            output::line(format_args!("NOT CURRENT: the record was corrected or withdrawn later"));
+        }
+    }
+}

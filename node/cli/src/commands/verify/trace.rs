@@ -1,0 +1,154 @@
+//! Verifying a proof of whether a control result or a scan is in a model's training set.
+
+use precinto_protocol::{
+    proof::{Claim, ProofBundle, ProofError, Proven, Verifier, trace::Trace},
+    records::model,
+};
+use serde::Serialize;
+
+use super::{
+    record::{self, ShownVersion},
+    refused,
+    signers::refused_by_chain,
+    trust::{self, TrustFile},
+};
+use crate::{
+    commands::model::trace::{DataKind, RESULTS, SCANS},
+    exit::Failure,
+    output::{self, Table},
+};
+
+/// The statement that a trace proves.
+#[derive(Serialize)]
+pub(super) struct Traced {
+    kind: &'static str,
+    /// Name of the model.
+    model: String,
+    /// The model's versions: its status history.
+    model_versions: Vec<ShownVersion>,
+    /// Type of the traced record.
+    record_type: &'static str,
+    #[serde(skip)]
+    data: DataKind,
+    /// Whether the model's manifest lists the record.
+    pub(super) included: bool,
+    /// The version that the manifest lists.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<u32>,
+    /// The record's versions.
+    record_versions: Vec<ShownVersion>,
+}
+
+/// Verifies both bundles and the path in the manifest, and that the three belong together.
+pub(super) fn verify(
+    trace: &Trace,
+    verifier: &Verifier,
+    trusted: &TrustFile,
+) -> anyhow::Result<(Traced, Proven)> {
+    verifier.bundle(&trace.record).map_err(refused_by_chain)?;
+    let proven = verifier.bundle(&trace.model).map_err(refused_by_chain)?;
+    trust::contract_id(&trusted.contracts, model::CONTRACT)?;
+    let data = data_kind(trace, trusted)?;
+    let check = || {
+        trace.verify_membership()?;
+        let card =
+            record::disclosed(&trace.model).ok_or(ProofError::Mismatch("no card is disclosed"))?;
+        let name = card.fields.get("/reference").and_then(|it| it.as_str());
+        let name = name.ok_or(ProofError::Mismatch("the model's name is not disclosed"))?;
+        let model_versions =
+            versions(&trace.model, trusted, model::CONTRACT, (&card.member, &card.id))?;
+        let disclosed = trace.model.disclosed()?.map(|it| it.commitment.to_hex());
+        if Some(&model_versions[0].commitment) != disclosed.as_ref() {
+            return Err(ProofError::Mismatch("the disclosed card is not the registered one"));
+        }
+        let (membership, id) = (&trace.membership, trace.membership.id.to_string());
+        let record_versions =
+            versions(&trace.record, trusted, data.contract, (&membership.owner, &id))?;
+        if let Some(leaf) = &membership.leaf {
+            let listed = (leaf.version, leaf.commitment.to_hex());
+            if !record_versions.iter().any(|it| (it.number, it.commitment.clone()) == listed) {
+                return Err(ProofError::Mismatch(
+                    "the manifest lists a version that is not on the ledger",
+                ));
+            }
+        }
+        let version = membership.leaf.as_ref().map(|leaf| leaf.version);
+        // The name is the trainer's text; a terminal must not interpret it.
+        let model = name.escape_debug().to_string();
+        let included = version.is_some();
+        Ok((
+            Traced {
+                kind: "training-set",
+                model,
+                model_versions,
+                record_type: data.record_type,
+                data,
+                included,
+                version,
+                record_versions,
+            },
+            proven,
+        ))
+    };
+    Ok(check().map_err(|error| refused(&error))?)
+}
+
+/// Returns the kind of the traced record, from the contract in which its bundle proves it.
+fn data_kind(trace: &Trace, trusted: &TrustFile) -> Result<DataKind, Failure> {
+    let (kinds, id) = ([RESULTS, SCANS], trace.membership.id.to_string());
+    let record = (trace.membership.owner.as_str(), id.as_str());
+    let is_proven = |it: &DataKind| versions(&trace.record, trusted, it.contract, record).is_ok();
+    kinds.into_iter().find(is_proven).ok_or_else(|| {
+        let contracts = kinds.into_iter().map(|it| it.contract);
+        let unlisted: Vec<&str> =
+            contracts.filter(|it| !trusted.contracts.contains_key(*it)).collect();
+        match trust::unnamed_contract(trusted, &trace.record) {
+            Some(_) if !unlisted.is_empty() => trust::unknown_contract(&unlisted.join(" or ")),
+            _ => refused(&ProofError::Mismatch("a record is not proven to exist")),
+        }
+    })
+}
+
+/// Returns the versions, at least one, that a bundle proves of a record in a contract.
+fn versions(
+    bundle: &ProofBundle,
+    trusted: &TrustFile,
+    contract: &str,
+    (member, id): (&str, &str),
+) -> Result<Vec<ShownVersion>, ProofError> {
+    let of_contract = bundle.claims.iter().filter_map(|claim| match claim {
+        Claim::Listing(it) if trusted.contracts.get(contract) == Some(&it.prefix.contract()) => {
+            record::versions(it, contract)
+        }
+        _ => None,
+    });
+    let all: Vec<_> =
+        of_contract.flatten().filter(|it| it.member == member && it.id == id).collect();
+    if all.is_empty() {
+        Err(ProofError::Mismatch("a record is not proven to exist"))
+    } else {
+        Ok(all)
+    }
+}
+
+impl Traced {
+    pub(super) fn print(&self, trace: &Trace) {
+        let (record, model) = (&trace.membership, &self.model);
+        let model = format!("model {model} of {}", self.model_versions[0].member);
+        let verdict = self.data.describe(&record.owner, &record.id, self.version, &model);
+        output::line(format_args!("{verdict}"));
+        let mut table = Table::new(["RECORD", "VERSION", "RECORDED (UTC)", "STATUS"]);
+        let kinds = [("model", &self.model_versions), (self.data.noun, &self.record_versions)];
+        for (kind, it) in
+            kinds.into_iter().flat_map(|(kind, all)| all.iter().map(move |it| (kind, it)))
+        {
+            let status = it.facts.get("status").map_or("filed", String::as_str).to_owned();
+            let status = it.withdrawn.map_or(status, |reason| format!("withdrawn ({reason})"));
+            table.row([kind.into(), it.number.to_string(), output::time(it.recorded_ms), status]);
+        }
+        output::table(&table);
+        output::line(format_args!(
+            "Not proven: that the trainer used only the records in the model's manifest."
+        ));
+    }
+}

@@ -1,0 +1,115 @@
+//! `precinto webhook`.
+
+use clap::Subcommand;
+use precinto_client::types::WebhookFilter;
+
+use crate::{
+    output::{self, Table, received::Receive},
+    target::Target,
+};
+
+/// Whom the node tells by itself what happens. Needs an account with the role `admin`.
+#[derive(Debug, Subcommand)]
+pub enum WebhookCommand {
+    /// Add a webhook to which the node posts events, and print the secret with which deliveries are signed
+    Add {
+        /// URL to which events are posted (https://host/path)
+        address: String,
+        /// Topic to deliver, such as aeo.suspended, or a prefix that ends with a dot, such as "aeo."; may be repeated;
+        /// default: all topics
+        #[arg(long = "topic")]
+        topics: Vec<String>,
+        /// Instead of ledger events, report other members' private records as the node receives them
+        #[arg(long)]
+        received: bool,
+        /// First event to deliver: a height or HEIGHT-INDEX; default: start at the next block
+        #[arg(long)]
+        from: Option<String>,
+    },
+    /// List all webhooks and their delivery status
+    List,
+    /// Replace the secret of a webhook, and print the new secret; no event is lost
+    Rotate {
+        /// Id of the webhook
+        id: String,
+        /// Hours for which the replaced secret also signs deliveries, 0 to 720; default: 24
+        #[arg(long, value_name = "HOURS")]
+        overlap_hours: Option<u32>,
+    },
+    /// Remove a webhook
+    Remove {
+        /// Id of the webhook
+        id: String,
+    },
+}
+
+/// Does what was asked.
+pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow::Result<()> {
+    let client = target.client()?;
+    match command {
+        WebhookCommand::Add { address, topics, received, from } => {
+            let filter = WebhookFilter { topics, received };
+            let added = client.add_webhook(&address, &filter, from.as_deref()).received().await?;
+            if json {
+                output::json(&added);
+                return Ok(());
+            }
+            output::line(format_args!(
+                "added webhook {}, starting at event {}",
+                added.id, added.cursor
+            ));
+            output::line(format_args!("secret: {}", added.secret));
+            output::notice(format_args!(
+                "The secret is shown only once. Configure it in the receiving application."
+            ));
+        }
+        WebhookCommand::List => {
+            let answer = client.webhooks().received().await?;
+            if json {
+                output::json(&answer);
+                return Ok(());
+            }
+            let mut table = Table::new([
+                "WEBHOOK",
+                "URL",
+                "TOPICS",
+                "NEXT EVENT",
+                "DELIVERED (UTC)",
+                "PROBLEM",
+            ]);
+            for webhook in answer.value.webhooks {
+                let problem = webhook.problem.map(|it| format!("{it} ({}x)", webhook.failures));
+                table.row([
+                    webhook.id,
+                    webhook.url,
+                    webhook.topics.join(" "),
+                    webhook.cursor,
+                    webhook.delivered_ms.map(output::time).unwrap_or_default(),
+                    problem.unwrap_or_default(),
+                ]);
+            }
+            output::table(&table);
+        }
+        WebhookCommand::Rotate { id, overlap_hours } => {
+            let rotated = client.rotate_webhook_secret(&id, overlap_hours).received().await?;
+            if json {
+                output::json(&rotated);
+                return Ok(());
+            }
+            output::line(format_args!("secret: {}", rotated.secret));
+            output::notice(format_args!(
+                "The secret is shown only once. Configure it in the receiving application: the replaced secret signs until {} UTC.",
+                output::time(rotated.previous_until_ms)
+            ));
+        }
+        WebhookCommand::Remove { id } => {
+            client.remove_webhook(&id).await?;
+            output::result(
+                json,
+                &serde_json::json!({ "removed": id }),
+                format_args!("removed webhook {id}"),
+            );
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,61 @@
+//! The file in which `--errors` lists the errors of an import.
+
+use std::{
+    fs::File,
+    io::{BufWriter, Write},
+    path::Path,
+};
+
+use anyhow::Context;
+use precinto_import::RowError;
+
+use crate::output::table_writer::{TableWriter, is_xlsx};
+
+const COLUMNS: [&str; 6] = ["line", "field", "value", "reason", "hint", "position"];
+
+pub(crate) enum ErrorFile {
+    JsonLines(BufWriter<File>),
+    /// A table with this many of [`COLUMNS`].
+    Table(TableWriter<File>, usize),
+}
+
+impl ErrorFile {
+    /// Creates JSON Lines if `is_json`, or else a table in the format of the file's name.
+    pub(crate) fn create(
+        path: &Path,
+        is_json: bool,
+        has_positions: bool,
+    ) -> anyhow::Result<ErrorFile> {
+        let file =
+            File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
+        if is_json {
+            return Ok(ErrorFile::JsonLines(BufWriter::new(file)));
+        }
+        let width = COLUMNS.len() - usize::from(!has_positions);
+        let columns =
+            COLUMNS.into_iter().take(width).map(|it| (it, matches!(it, "line" | "position")));
+        Ok(ErrorFile::Table(TableWriter::new(file, is_xlsx(path), columns)?, width))
+    }
+
+    pub(crate) fn add(&mut self, error: &RowError) -> anyhow::Result<()> {
+        let RowError { line, position, field, value, reason, hint, .. } = error;
+        let written = match self {
+            ErrorFile::JsonLines(out) => {
+                writeln!(out, "{}", serde_json::to_string(error)?).map_err(Into::into)
+            }
+            ErrorFile::Table(table, width) => {
+                let position = position.map(|it| it.to_string()).unwrap_or_default();
+                table.row(&[&line.to_string(), field, value, reason, hint, &position][..*width])
+            }
+        };
+        written.context("cannot write the errors")
+    }
+
+    pub(crate) fn finish(self) -> anyhow::Result<()> {
+        let finished = match self {
+            ErrorFile::JsonLines(mut out) => out.flush().map_err(Into::into),
+            ErrorFile::Table(table, _) => table.finish(),
+        };
+        finished.context("cannot write the errors")
+    }
+}

@@ -1,0 +1,153 @@
+//! Waiting, with a progress bar, for an index that the node is loading.
+
+use std::{
+    convert::Infallible,
+    io::{IsTerminal, stderr},
+    time::{Duration, Instant},
+};
+
+use precinto_client::{Client, ClientError};
+use tokio::time::sleep;
+
+use crate::output::{self, progress::Progress};
+
+/// Longest wait for an index.
+const PATIENCE: Duration = Duration::from_secs(30 * 60);
+
+/// Pause before a request is repeated, and between two readings of the progress.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// Wait after which a log gets a notice. A terminal shows its bar at once.
+const NOTICE_AFTER: Duration = Duration::from_secs(10);
+
+/// The indexes that a command needs: the node's name for each, and the label of its bar.
+#[derive(Clone, Copy)]
+pub(crate) struct Index(&'static [(&'static str, &'static str)]);
+
+pub(crate) const CONTROL_RESULTS: Index = Index(&[("control-results", "Loading control results")]);
+pub(crate) const DELIVERIES: Index = Index(&[("deliveries", "Loading deliveries")]);
+pub(crate) const OPERATORS: Index =
+    Index(&[("register", "Loading operators"), ("names", "Loading names")]);
+pub(crate) const SCANS: Index = Index(&[("scans", "Loading scans")]);
+
+impl Index {
+    /// Awaits `work`, and shows the progress meanwhile if the node is loading this index.
+    pub(crate) async fn shown<T>(self, client: &Client, work: impl Future<Output = T>) -> T {
+        tokio::select! {
+            outcome = work => outcome,
+            never = self.show(client) => match never {},
+        }
+    }
+
+    /// Repeats a query while it fails because the node is loading.
+    pub(crate) async fn when_loaded<T, F: Future<Output = Result<T, ClientError>>>(
+        self,
+        client: &Client,
+        request: impl Fn() -> F,
+    ) -> Result<T, ClientError> {
+        self.when_complete(client, request, |_| false).await
+    }
+
+    /// Also repeats a request while its response `is_partial`. Returns a partial response if the node is not loading, as when
+    /// it has no leader.
+    pub(crate) async fn when_complete<T, F: Future<Output = Result<T, ClientError>>>(
+        self,
+        client: &Client,
+        request: impl Fn() -> F,
+        is_partial: impl Fn(&T) -> bool,
+    ) -> Result<T, ClientError> {
+        let repeat = async {
+            // Loading may end between a response and the reading of the progress, which deserves one more request.
+            let (start, mut has_spare) = (Instant::now(), true);
+            loop {
+                let outcome = request().await;
+                let code = outcome.as_ref().err().and_then(ClientError::code);
+                let is_due = code == Some("rates-loading")
+                    || ((matches!(code, Some("overloaded" | "request-timeout"))
+                        || outcome.as_ref().is_ok_and(&is_partial))
+                        && (self.progress(client).await.is_some()
+                            || std::mem::take(&mut has_spare)));
+                if !is_due || start.elapsed() > PATIENCE {
+                    return outcome;
+                }
+                sleep(PAUSE).await;
+            }
+        };
+        self.shown(client, repeat).await
+    }
+
+    /// Returns the label, the examined records and their total. The request itself reports a node that does not respond.
+    async fn progress(self, client: &Client) -> Option<(&'static str, u64, u64)> {
+        let loading = client.loading().await.ok()?;
+        self.0.iter().find_map(|(name, label)| {
+            loading.iter().find(|it| it.index == *name).map(|it| (*label, it.done, it.total))
+        })
+    }
+
+    async fn show(self, client: &Client) -> Infallible {
+        let mut bar: Option<Progress> = None;
+        if !stderr().is_terminal() {
+            sleep(NOTICE_AFTER).await;
+        }
+        loop {
+            sleep(PAUSE).await;
+            let Some((label, done, total)) = self.progress(client).await else { continue };
+            if bar.is_none() && !stderr().is_terminal() {
+                output::notice(format_args!("{label} at the node ({done} of {total}); waiting"));
+            }
+            bar.get_or_insert_with(|| Progress::new(label, None, true)).set(label, done, total);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::RefCell;
+
+    use precinto_client::Problem;
+    use serde_json::json;
+    use tokio::{
+        io::{AsyncReadExt, AsyncWriteExt},
+        net::TcpListener,
+    };
+
+    use super::*;
+
+    /// Returns the client of a node whose status says that it is loading one index.
+    async fn loading(index: &str) -> Client {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let status = json!({ "loading": [{ "index": index, "done": 1, "total": 9 }] });
+        let response = format!("HTTP/1.1 200 OK\r\nconnection: close\r\n\r\n{status}");
+        tokio::spawn(async move {
+            while let Ok((mut stream, _)) = listener.accept().await {
+                if stream.read(&mut [0; 4096]).await.is_ok() {
+                    let _ = stream.write_all(response.as_bytes()).await;
+                }
+            }
+        });
+        Client::new(&url, "token").unwrap()
+    }
+
+    /// Returns the last of the responses that a command requests. Those that are not `Ok` are error codes.
+    async fn last(index: &str, responses: &[Result<&'static str, &str>]) -> String {
+        let (client, responses) = (loading(index).await, RefCell::new(responses.iter()));
+        let request = || {
+            std::future::ready(responses.borrow_mut().next().unwrap().map_err(|code| {
+                let problem =
+                    json!({ "title": "", "status": 503, "detail": "", "code": code, "hint": "" });
+                ClientError::from(Box::<Problem>::new(serde_json::from_value(problem).unwrap()))
+            }))
+        };
+        let outcome = OPERATORS.when_complete(&client, request, |it| it.starts_with("part")).await;
+        outcome.map_or_else(|error| error.code().unwrap().into(), String::from)
+    }
+
+    #[tokio::test]
+    async fn a_query_is_repeated_only_while_its_own_index_is_loading() {
+        let responses = [Ok("part 1"), Ok("part 2"), Err("request-timeout"), Ok("whole")];
+        assert_eq!(last("names", &responses).await, "whole");
+        assert_eq!(last("scans", &responses).await, "part 2");
+        assert_eq!(last("names", &[Err("role-required")]).await, "role-required");
+    }
+}

@@ -1,0 +1,141 @@
+//! Proofs on paper and screens: as text that QR codes hold densely, and scanners read without loss.
+
+use std::path::Path;
+
+use anyhow::Context;
+use precinto_protocol::proof::{ProofBundle, ProofError};
+use qrcode::{EcLevel, QrCode, QrResult, Version, bits::Bits, render::svg};
+
+use crate::{exit::Failure, output};
+
+/// What the text of a proof begins with.
+const PREFIX: &str = "PRECINTO:";
+
+/// Pixels of the image along a side, at least.
+const SIDE: u32 = 600;
+
+/// Largest proof that fits in a QR code, in bytes.
+const MAX_BYTES: usize = 2_858;
+
+/// Writes the whole proof as a QR code if it fits, and otherwise the short proof.
+///
+/// # Errors
+/// If the short proof is also too large.
+pub fn write_proof(bundle: ProofBundle, file: &Path) -> anyhow::Result<()> {
+    let whole = bundle.encode();
+    if whole.len() <= MAX_BYTES || bundle.seals.is_empty() {
+        return write(&whole, file);
+    }
+    let short = bundle.short().encode();
+    write(&short, file)?;
+    output::notice(format_args!(
+        "{} holds the short proof ({} bytes), because the whole proof does not fit. Its verifier needs a current \
+         trust file: precinto trust --to FILE",
+        file.display(),
+        short.len()
+    ));
+    Ok(())
+}
+
+/// Writes a proof as a QR code, an SVG image.
+///
+/// # Errors
+/// If it is too large for one.
+fn write(proof: &[u8], file: &Path) -> anyhow::Result<()> {
+    let text = format!("{PREFIX}{}", base45::encode(proof));
+    let code = (1..=40).find_map(|version| encode(&text, version).ok()).ok_or_else(|| {
+        let message = format!("a proof of {} bytes does not fit in a QR code", proof.len());
+        Failure::failed("too-large-for-qr", message, "send the proof file instead")
+    })?;
+    let image = code.render::<svg::Color<'_>>().min_dimensions(SIDE, SIDE).build();
+    std::fs::write(file, image).with_context(|| format!("cannot write {}", file.display()))
+}
+
+/// Encodes one alphanumeric segment. The library's own segmentation can need more space.
+fn encode(text: &str, version: i16) -> QrResult<QrCode> {
+    let mut bits = Bits::new(Version::Normal(version));
+    bits.push_alphanumeric_data(text.as_bytes())?;
+    bits.push_terminator(EcLevel::L)?;
+    QrCode::with_bits(bits, EcLevel::L)
+}
+
+/// The proof in a scanned text, if `bytes` are one. Line breaks separate the texts of several codes.
+pub fn read(bytes: &[u8]) -> Option<Vec<u8>> {
+    let text = std::str::from_utf8(bytes).ok()?.trim().strip_prefix(PREFIX)?;
+    base45::decode(text.replace(['\r', '\n'], "")).ok()
+}
+
+/// Returns the content of a scanned text, and any other file unchanged.
+///
+/// # Errors
+/// If a code is missing, repeated, misread or out of order.
+pub fn unscanned(file: Vec<u8>) -> Result<Vec<u8>, Failure> {
+    let text = file.trim_ascii();
+    let is_base45 = |byte: &u8| {
+        byte.is_ascii_digit() || byte.is_ascii_uppercase() || b" $%*+-./:\r\n".contains(byte)
+    };
+    // Only the first code has the prefix. Without that code, the alphabet identifies the text.
+    let is_scanned =
+        text.starts_with(PREFIX.as_bytes()) || (!text.is_empty() && text.iter().all(is_base45));
+    let is_broken = |content: &[u8]| {
+        matches!(ProofBundle::decode(content), Err(ProofError::Encoding(_) | ProofError::Damaged))
+    };
+    match read(&file) {
+        Some(content) if !is_broken(&content) => Ok(content),
+        None if !is_scanned => Ok(file),
+        _ => Err(Failure::failed(
+            "proof-refused",
+            "PROVES NOTHING: the scanned text is not a whole proof: a QR code is missing, repeated, misread or \
+             out of order",
+            "scan each code once, in the order of their numbers, and put each text on a new line",
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_proof_comes_back_from_its_text_and_nothing_else_does() {
+        let proof = b"\x83any bytes\0\xff";
+        let text = format!("{PREFIX}{}\n", base45::encode(proof));
+        assert_eq!(read(text.as_bytes()).as_deref(), Some(&proof[..]));
+        for other in [&b"PRECINTO:\xc3\xa9"[..], b"\x83", b"precinto:00", b""] {
+            assert_eq!(read(other), None);
+        }
+    }
+
+    #[test]
+    fn the_texts_of_several_codes_must_be_complete_and_in_order() {
+        use base64ct::{Base64, Encoding};
+
+        let vectors: serde_json::Value =
+            serde_json::from_str(include_str!("../../../../schemas/vectors/proof.json")).unwrap();
+        let proof = Base64::decode_vec(vectors["accepted"][0]["bundle"].as_str().unwrap()).unwrap();
+        let text = format!("{PREFIX}{}", base45::encode(&proof));
+        let parts: Vec<&[u8]> = text.as_bytes().chunks(text.len().div_ceil(3)).collect();
+        let scan = |order: &[usize]| {
+            unscanned(order.iter().map(|at| parts[*at]).collect::<Vec<_>>().join(&b"\r\n"[..]))
+        };
+        assert_eq!(scan(&[0, 1, 2]).unwrap(), proof);
+        assert_eq!(unscanned(proof.clone()).unwrap(), proof);
+        for order in [&[0][..], &[0, 1], &[0, 2], &[1, 2], &[0, 2, 1], &[1, 0, 2], &[0, 1, 2, 2]] {
+            assert!(
+                scan(order).unwrap_err().to_string().contains("a QR code is missing"),
+                "{order:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn what_fits_is_an_image_and_what_does_not_is_refused() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join("proof.svg");
+        // Zeros become runs of digits, which must not be split off as numeric segments.
+        let mixed = [0, 0, 0, 0, 0, 0, 255, 255].into_iter().cycle().take(MAX_BYTES);
+        write(&mixed.collect::<Vec<u8>>(), &file).unwrap();
+        assert!(std::fs::read_to_string(&file).unwrap().contains("<svg"));
+        assert!(write(&[7; MAX_BYTES + 1], &file).is_err());
+    }
+}

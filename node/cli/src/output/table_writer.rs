@@ -1,0 +1,224 @@
+//! Writes a table as CSV or XLSX, in constant memory and without formulas.
+
+use std::{
+    fs::{self, File},
+    io::{self, IsTerminal, Write},
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use precinto_server::temporary::Temporary;
+use rust_xlsxwriter::{Format, Workbook};
+
+use crate::{exit::Failure, output::csv_writer::CsvWriter};
+
+/// Rows of a sheet below the headings.
+const MAX_ROWS: u32 = 1_048_575;
+const MAX_COLUMNS: usize = 16_384;
+/// UTF-16 code units of a cell.
+const MAX_CELL: usize = 32_767;
+
+/// Whether a file has the name of a workbook.
+pub(crate) fn is_xlsx(file: &Path) -> bool {
+    file.extension().is_some_and(|it| it.eq_ignore_ascii_case("xlsx"))
+}
+
+/// The target of an export: standard output, or a file that appears only when it is complete.
+pub(crate) struct Destination(Option<(Temporary, PathBuf)>);
+
+impl Destination {
+    /// Returns the destination and the stream that leads to it.
+    pub(crate) fn open(
+        file: Option<&Path>,
+        xlsx: bool,
+    ) -> anyhow::Result<(Destination, Box<dyn Write + Send>)> {
+        let refuse = |message: String| {
+            Failure::usage("bad-file", message, "specify a file name with --output")
+        };
+        let Some(file) = file else {
+            ensure!(
+                !(xlsx && io::stdout().is_terminal()),
+                refuse("a terminal cannot show a workbook".into())
+            );
+            return Ok((Destination(None), Box::new(io::stdout())));
+        };
+        ensure!(
+            file.file_name().is_some(),
+            refuse(format!("{} is not a valid file name", file.display()))
+        );
+        let create = || {
+            let directory = Temporary::directory_beside(file)?;
+            let out = File::create(directory.path().join("table"))?;
+            if let Ok(replaced) = fs::metadata(file) {
+                out.set_permissions(replaced.permissions())?;
+            }
+            io::Result::Ok((directory, out))
+        };
+        let (directory, out) =
+            create().with_context(|| format!("cannot write {}", file.display()))?;
+        Ok((Destination(Some((directory, file.into()))), Box::new(out)))
+    }
+
+    /// Gives the complete file its name.
+    pub(crate) fn publish(self) -> anyhow::Result<()> {
+        let Some((directory, file)) = self.0 else { return Ok(()) };
+        let table = Temporary::adopt(directory.path().join("table"));
+        table.publish(&file).with_context(|| format!("cannot write {}", file.display()))
+    }
+}
+
+/// A table that is complete after [`TableWriter::finish`].
+pub(crate) enum TableWriter<W: Write> {
+    Csv(Box<CsvWriter<W>>),
+    Xlsx(Box<Sheet>, W),
+}
+
+impl<W: Write + Send> TableWriter<W> {
+    /// Starts a table. Each column has a heading, and says whether a workbook stores its cells as numbers.
+    pub(crate) fn new<'a>(
+        out: W,
+        xlsx: bool,
+        columns: impl IntoIterator<Item = (&'a str, bool)>,
+    ) -> anyhow::Result<TableWriter<W>> {
+        let columns: Vec<_> = columns.into_iter().map(|(name, it)| (name.to_owned(), it)).collect();
+        if xlsx {
+            return Ok(TableWriter::Xlsx(Box::new(Sheet::new(columns)?), out));
+        }
+        let mut table = TableWriter::Csv(Box::new(CsvWriter::new(out)));
+        table.row(columns.iter().map(|it| &it.0))?;
+        Ok(table)
+    }
+
+    pub(crate) fn row(
+        &mut self,
+        cells: impl IntoIterator<Item = impl AsRef<str>>,
+    ) -> anyhow::Result<()> {
+        match self {
+            // The I/O error itself lets the caller recognize a closed pipe.
+            TableWriter::Csv(csv) => csv.write_record(cells).map_err(|it| match it.into_kind() {
+                csv::ErrorKind::Io(error) => {
+                    anyhow::Error::new(error).context("cannot write the table")
+                }
+                other => anyhow::anyhow!("cannot write the table: {other:?}"),
+            }),
+            TableWriter::Xlsx(sheet, _) => sheet.row(cells),
+        }
+    }
+
+    pub(crate) fn finish(self) -> anyhow::Result<()> {
+        let flushed = match self {
+            TableWriter::Csv(mut csv) => csv.flush(),
+            TableWriter::Xlsx(mut sheet, mut out) => {
+                sheet.book.save_to_writer(&mut out).context("cannot write the workbook")?;
+                out.flush()
+            }
+        };
+        flushed.context("cannot write the table")
+    }
+}
+
+/// A workbook with one sheet. Its rows wait in a temporary file without a name, which ends with the process.
+pub(crate) struct Sheet {
+    book: Workbook,
+    columns: Vec<(String, bool)>,
+    text: Format,
+    rows: u32,
+}
+
+fn too_large(message: String) -> Failure {
+    Failure::failed("too-large", message, "export less, or use CSV")
+}
+
+impl Sheet {
+    fn new(columns: Vec<(String, bool)>) -> anyhow::Result<Sheet> {
+        ensure!(
+            columns.len() <= MAX_COLUMNS,
+            too_large(format!("a sheet holds at most {MAX_COLUMNS} columns"))
+        );
+        let (mut book, text) = (Workbook::new(), Format::new().set_num_format("@"));
+        let (sheet, bold) = (book.add_worksheet_with_constant_memory()?, text.clone().set_bold());
+        sheet.set_freeze_panes(1, 0)?;
+        for (at, (heading, is_number)) in (0..).zip(&columns) {
+            sheet.set_column_width(at, (heading.len() + 2).clamp(18, 60) as f64)?;
+            if !is_number {
+                // Codes that a user adds then keep their zeros too.
+                sheet.set_column_format(at, &text)?;
+            }
+            sheet.write_string_with_format(0, at, heading, &bold)?;
+        }
+        Ok(Sheet { book, columns, text, rows: 0 })
+    }
+
+    fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> anyhow::Result<()> {
+        ensure!(
+            self.rows < MAX_ROWS,
+            too_large(format!("a sheet holds at most {MAX_ROWS} rows below its headings"))
+        );
+        self.rows += 1;
+        let sheet = self.book.worksheet_from_index(0)?;
+        for ((at, (heading, is_number)), cell) in (0..).zip(&self.columns).zip(cells) {
+            let (cell, line) = (cell.as_ref(), self.rows + 1);
+            ensure!(
+                cell.len() <= MAX_CELL || cell.encode_utf16().count() <= MAX_CELL,
+                too_large(format!(
+                    "row {line}, {heading}: a cell holds at most {MAX_CELL} characters"
+                ))
+            );
+            match is_number {
+                _ if cell.is_empty() => continue,
+                true => sheet.write_number(self.rows, at, cell.parse::<f64>()?)?,
+                false => sheet.write_string_with_format(self.rows, at, cell, &self.text)?,
+            };
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_tabular::{Cell, Error, Options, read};
+
+    use super::*;
+
+    #[test]
+    fn text_stays_text_in_a_workbook() {
+        let texts = ["0077", "=1+1", "'=1", "1E5", "<r><t>a</t></r>", "_x000D_", "a\r\nb"];
+        let mut file = io::Cursor::new(Vec::new());
+        let mut table =
+            TableWriter::new(&mut file, true, [("code", false), ("mass", true)]).unwrap();
+        texts.iter().for_each(|it| table.row([it, "1.5"]).unwrap());
+        table.finish().unwrap();
+        let is_known = |it: &str| ["code", "mass"].contains(&it);
+        let rows = read::<_, Error>(
+            file,
+            &Options::default(),
+            is_known,
+            |_| Ok(Vec::new()),
+            |rows, row| {
+                rows.push(row.cells);
+                Ok(())
+            },
+        );
+        assert_eq!(
+            rows.unwrap(),
+            texts.map(|it| [Cell::Text(it.into()), Cell::Number("1.5".into())])
+        );
+    }
+
+    #[test]
+    fn a_workbook_is_never_truncated() {
+        let mut sheet = Sheet::new(vec![("note".into(), false)]).unwrap();
+        sheet.row(["é".repeat(MAX_CELL)]).unwrap();
+        let error = sheet.row(["\u{1f34c}".repeat(MAX_CELL / 2 + 1)]).unwrap_err();
+        assert!(error.to_string().contains("row 3, note"), "{error}");
+        sheet.rows = MAX_ROWS;
+        assert!(sheet.row(["a"]).unwrap_err().to_string().contains("1048575 rows"));
+    }
+
+    #[test]
+    fn an_unfinished_export_leaves_no_file() {
+        let directory = tempfile::tempdir().unwrap();
+        drop(Destination::open(Some(&directory.path().join("t.xlsx")), true).unwrap());
+        assert_eq!(fs::read_dir(&directory).unwrap().count(), 0);
+    }
+}
