@@ -1,8 +1,8 @@
 """Collects the licence texts of the third-party code in the binary: licences.py DIRECTORY
 
 Covers the crates of the node and the contracts, the C libraries that crates bundle, the Rust standard
-library, and the npm packages and fonts of the web pages, which must be installed. Fails if a package has
-no licence text.
+library, the country names of CLDR, and the npm packages and fonts of the web pages, which must be installed.
+Fails if a package has no licence text.
 """
 
 import json
@@ -96,6 +96,7 @@ def main(output: Path) -> None:
     packages = {
         *crates(ROOT, "--package precinto", run("rustc --print host-tuple")),
         *crates(ROOT / "contracts", "--workspace", "wasm32-unknown-unknown"),
+        Package("data Unicode CLDR v48", "Unicode-3.0", "Unicode, Inc.", ROOT / "node/import/data/cldr"),
         *npm_packages(ROOT / "explorer"),
         *npm_packages(ROOT / "sdk/typescript"),
     }

@@ -20,6 +20,7 @@ venv="$(scripts/python.sh --venv | tail -n 1)"
 for generator in generate_log_state generate_core; do
   "$venv/bin/python" -B "schemas/vectors/$generator.py" --check
 done
+"$venv/bin/python" -B scripts/labels.py --check
 
 # shellcheck source=scripts/npm.sh
 . scripts/npm.sh
