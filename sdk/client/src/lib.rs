@@ -31,6 +31,7 @@ mod files;
 mod governance;
 mod json;
 mod library;
+mod plans;
 mod proof;
 mod proxy;
 mod records;

@@ -11,6 +11,7 @@ mod documents;
 mod governance;
 mod library;
 mod losses;
+mod plans;
 mod records;
 mod register;
 mod scores;
@@ -58,6 +59,10 @@ pub use library::{
     ScanCover, ScanObject, ScanOutline, ScanPage, ScanQuery, ScanReview, UnsharedImages,
 };
 pub use losses::{CoverageReport, ExchangeReport, LostRecord, LostRecords, RecordRecovery};
+pub use plans::{
+    ImportOptions, PlannedChange, PlannedError, PlannedRefusal, PlannedRemedy, PlannedRow,
+    PlannedStatus,
+};
 pub use records::{
     Change, ComparedFiling, Comparison, Coverage, CoveredRecords, Delay, Deliveries,
     ExchangeAnswer, Fault, FileAnswer, FiledAnswer, Filing, FilingOptions, Holder, HoldersAnswer,
