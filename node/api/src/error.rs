@@ -6,6 +6,7 @@ use axum::{
     http::{HeaderValue, StatusCode, header},
     response::{IntoResponse, Response},
 };
+use precinto_import::Remedy;
 use precinto_protocol::{
     governance::{Objection, code::RECOVERY_PENDING},
     identity::Role,
@@ -31,7 +32,8 @@ pub(crate) const PROBLEM_JSON: &str = "application/problem+json";
 pub(crate) struct ApiError {
     code: String,
     detail: String,
-    hint: Option<String>,
+    hint: Option<Box<str>>,
+    remedy: Option<Box<Remedy>>,
     retryable: bool,
     /// What `Retry-After` says of a retryable one, seconds.
     retry_after_s: u32,
@@ -71,6 +73,7 @@ impl ApiError {
             code,
             detail: detail.into(),
             hint: None,
+            remedy: None,
             retry_after_s: 1,
             transaction: None,
             field: None,
@@ -103,7 +106,13 @@ impl ApiError {
 
     /// Replaces the default hint of the code.
     pub(crate) fn with_hint(self, hint: impl Into<String>) -> ApiError {
-        ApiError { hint: Some(hint.into()).filter(|it: &String| !it.is_empty()), ..self }
+        let hint: String = hint.into();
+        ApiError { hint: (!hint.is_empty()).then(|| hint.into()), ..self }
+    }
+
+    /// Sets the option that settles the error.
+    pub(crate) fn with_remedy(self, remedy: Option<Box<Remedy>>) -> ApiError {
+        ApiError { remedy, ..self }
     }
 
     /// The same, of the kind that passes.
@@ -157,6 +166,11 @@ impl ApiError {
         ApiError { detail, hint: Some(hint.into()), ..self }
     }
 
+    /// Whether the cause is the node's present condition, and not the request.
+    pub(crate) fn is_of_node(&self) -> bool {
+        self.retryable || self.status().is_server_error()
+    }
+
     fn status(&self) -> StatusCode {
         let status = codes::lookup(&self.code).status;
         StatusCode::from_u16(status).expect("the table of codes holds valid statuses")
@@ -171,7 +185,8 @@ impl ApiError {
             status: info.status,
             detail: self.detail.clone(),
             code: self.code.clone(),
-            hint: self.hint.clone().unwrap_or_else(|| info.hint.into()),
+            hint: self.hint.as_deref().unwrap_or(info.hint).into(),
+            remedy: self.remedy.clone().map(|it| Box::new(it.into())),
             retryable: self.retryable,
             transaction: self.transaction.as_deref().map(str::to_owned),
             field: self.field.as_deref().map(str::to_owned),
@@ -185,7 +200,7 @@ impl From<NodeError> for ApiError {
     fn from(error: NodeError) -> ApiError {
         let plain = ApiError::new(error.code, error.message);
         let retryable = error.retryable || plain.retryable;
-        ApiError { hint: error.hint, retryable, loading: error.loading, ..plain }
+        ApiError { hint: error.hint.map(Into::into), retryable, loading: error.loading, ..plain }
     }
 }
 
@@ -243,6 +258,24 @@ impl IntoResponse for ApiError {
     }
 }
 
+/// The option that settles an error of an import. Show it as the flag or the form field that your client has for it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+pub(crate) struct RemedyAnswer {
+    /// Key of the option in the mapping or in the request. `fields` and `defaults` ask for a source of the fields in `values`.
+    #[schema(example = "days")]
+    option: String,
+    /// The values to choose from; with `all`, the entries to add. Empty if the user supplies the value.
+    values: Vec<String>,
+    /// Whether the option is a list or a table that takes all `values`.
+    all: bool,
+}
+
+impl From<Box<Remedy>> for RemedyAnswer {
+    fn from(remedy: Box<Remedy>) -> RemedyAnswer {
+        RemedyAnswer { all: remedy.is_list(), option: remedy.option.into(), values: remedy.values }
+    }
+}
+
 /// A problem document (RFC 9457).
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub(crate) struct Problem {
@@ -260,6 +293,10 @@ pub(crate) struct Problem {
     pub(crate) code: String,
     /// Suggested action to resolve the problem.
     pub(crate) hint: String,
+    /// With `bad-file`: the reading option to which `hint` refers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<RemedyAnswer>)]
+    pub(crate) remedy: Option<Box<RemedyAnswer>>,
     /// Whether the same request may succeed later unchanged.
     pub(crate) retryable: bool,
     /// Id of the transaction, if the transaction was executed and refused, or expired.

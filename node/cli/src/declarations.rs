@@ -135,7 +135,8 @@ impl TableOptions {
 /// Describes an error of the declaration that begins at `first`. In a table, the column takes the place of the pointer.
 fn fault(first: Place, error: RowError) -> Fault {
     let row = (error.place() != first).then(|| format!("on line {}:", error.place()));
-    let RowError { field, value, reason, hint, .. } = error;
+    let RowError { field, value, reason, hint, remedy, .. } = error;
+    let hint = crate::remedy::with_flags(&hint, remedy.as_deref());
     // A validation error has no hint, and its reason describes the value.
     let value = (!value.is_empty() && !hint.is_empty()).then(|| format!("{value:?}"));
     let words = [row, value, Some(reason), (!hint.is_empty()).then(|| format!("({hint})"))];

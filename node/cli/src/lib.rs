@@ -10,6 +10,7 @@
 pub mod commands;
 pub mod coverage;
 mod declarations;
+pub mod draft;
 pub mod embedded;
 pub mod exit;
 pub mod input;
@@ -24,6 +25,7 @@ pub mod proof;
 pub mod reading;
 #[cfg(test)]
 mod reference;
+pub mod remedy;
 pub mod statement;
 pub mod suggest;
 pub mod target;

@@ -9,9 +9,9 @@ use std::{
 use anyhow::{Context, ensure};
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use precinto_import::{Decision, Error, Mapping, Notice};
-use precinto_tabular::{DayOrder, DecimalSign, Head, MAX_FILE_BYTES};
+use precinto_tabular::{DayOrder, DecimalSign, Head, MAX_FILE_BYTES, TypedDates, TypedNumbers};
 
-use crate::{exit::Failure, output};
+use crate::{exit::Failure, output, remedy::with_flags};
 
 /// Size of a mapping file, in bytes.
 const MAX_MAPPING_BYTES: u64 = 1024 * 1024;
@@ -29,7 +29,7 @@ pub struct Reading {
     /// Separator between cells: one character, or tab [default: detected]
     #[arg(long, value_name = "CHARACTER")]
     separator: Option<String>,
-    /// Sheet of a workbook that has several
+    /// The only sheet to read, of a workbook that has several
     #[arg(long, value_name = "NAME")]
     sheet: Option<String>,
     /// Line that has the headings [default: detected]
@@ -47,6 +47,12 @@ pub struct Reading {
     /// Decimal sign of numbers such as 24.000
     #[arg(long, value_name = "SIGN", value_parser = by_name::<DecimalSign>(&["point", "comma"]))]
     decimal: Option<DecimalSign>,
+    /// Keep the typed dates of a workbook, or swap day and month back where a spreadsheet converted only some dates
+    #[arg(long, value_name = "DECISION", value_parser = by_name::<TypedDates>(&["keep", "swap"]))]
+    typed_dates: Option<TypedDates>,
+    /// Keep the typed numbers of a workbook, or read 24.5 as 24500 where a spreadsheet converted only some numbers
+    #[arg(long, value_name = "DECISION", value_parser = by_name::<TypedNumbers>(&["keep", "thousands"]))]
+    typed_numbers: Option<TypedNumbers>,
     /// Read or skip the rows that the sheet hides [default: they are invalid]
     #[arg(long, value_name = "DECISION", value_parser = by_name::<Decision>(&["read", "skip"]))]
     hidden_rows: Option<Decision>,
@@ -62,6 +68,9 @@ pub struct Reading {
     /// Do not read this column, named by its heading or by a position such as '#7'; may be repeated
     #[arg(long, value_name = "NAME")]
     ignore_column: Vec<String>,
+    /// Declare that the title, note, subheading or comment with this text says nothing about the rows; may be repeated
+    #[arg(long, value_name = "TEXT", allow_hyphen_values = true)]
+    harmless: Vec<String>,
 }
 
 /// Parses a value as the mapping file writes it.
@@ -73,6 +82,11 @@ where
 }
 
 impl Reading {
+    /// Whether the user passed a mapping file.
+    pub fn has_mapping(&self) -> bool {
+        self.mapping.is_some()
+    }
+
     /// Returns the mapping file with the options applied.
     ///
     /// # Errors
@@ -80,6 +94,10 @@ impl Reading {
     pub fn mapping(&self) -> anyhow::Result<Mapping> {
         let file = self.mapping.as_deref().map(read_mapping).transpose()?.unwrap_or_default();
         Ok(Mapping {
+            draft: file.draft,
+            typed_dates: self.typed_dates.or(file.typed_dates),
+            typed_numbers: self.typed_numbers.or(file.typed_numbers),
+            harmless: [file.harmless, self.harmless.clone()].concat(),
             encoding: self.encoding.clone().or(file.encoding),
             separator: self.separator.clone().or(file.separator),
             sheet: self.sheet.clone().or(file.sheet),
@@ -140,12 +158,19 @@ pub fn open(file: &Path) -> anyhow::Result<BufReader<File>> {
 
 /// Returns the failure of a command whose file cannot be read.
 pub fn failure(file: &Path, error: Error) -> anyhow::Error {
-    Failure::failed(error.code, format!("{}: {error}", file.display()), error.hint).into()
+    Failure::failed(
+        error.code,
+        format!("{}: {error}", file.display()),
+        with_flags(&error.hint, error.remedy.as_deref()),
+    )
+    .into()
 }
 
 /// Prints what the user should check about the reading of a file.
 pub fn print_notices(file: &str, notices: &[Notice]) {
-    notices.iter().for_each(|it| output::notice(format_args!("{file}: {}", it.detail)));
+    notices.iter().for_each(|it| {
+        output::notice(format_args!("{file}: {}", with_flags(&it.detail, it.remedy.as_deref())))
+    });
 }
 
 /// Describes how a file was read.

@@ -1,8 +1,14 @@
 //! Matches the columns of one file to the fields of an import.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
 
-use precinto_tabular::{Cell, Error, Evidence, Head, Misread, Row, RowKind, Spelling};
+use precinto_tabular::{
+    Cell, Error, Evidence, Finding, Head, Misread, Mixture, Remedy, Row, RowKind, Spelling,
+    composed,
+};
 use serde_json::Value;
 
 use crate::{
@@ -18,6 +24,9 @@ const MAX_LISTED: usize = 20;
 /// Columns that one field joins.
 const MAX_JOINED: usize = 16;
 
+/// Most cells of a subheading or a note. An unquoted one is split at its commas.
+const MAX_REMARK_CELLS: usize = 3;
+
 /// The fields that a file and its mapping supply.
 #[derive(Debug)]
 pub struct Binding {
@@ -31,6 +40,8 @@ pub struct Binding {
     /// Whether text is taken as it is written, because the table is our own export.
     pub(crate) is_exact: bool,
     shares_lines: bool,
+    /// The text and the typed cells of each column of dates or numbers, with its name.
+    mixtures: BTreeMap<usize, (String, Class, Mixture)>,
 }
 
 /// A field with its source.
@@ -51,6 +62,8 @@ enum Origin {
     /// One column, or several that are joined.
     Columns(Vec<usize>),
     Constant(Cell),
+    /// A digest of these columns, which the reader of records appends to the row.
+    Digest(Vec<usize>),
 }
 
 impl Mapping {
@@ -66,9 +79,12 @@ impl Mapping {
         class: impl Fn(&str) -> Class,
     ) -> Result<Binding, Error> {
         let (binding, problems) = self.try_bind(head, field, class)?;
-        let hint =
-            "correct the headings or the mapping; of two columns, skip one with --ignore-column";
-        if problems.is_empty() { Ok(binding) } else { Err(bad_columns(head, problems, hint)) }
+        let hint = "correct the headings, or choose the columns in a mapping";
+        if problems.is_empty() {
+            Ok(binding)
+        } else {
+            Err(bad_columns(head, problems, hint).with(Remedy::open("fields")))
+        }
     }
 
     /// Binds the columns that fit, for a user who is still writing the mapping.
@@ -101,6 +117,9 @@ impl Mapping {
             if names.insert(name.clone(), fields.len()).is_some() {
                 problems.push(format!("the mapping names the field {name:?} twice"));
             }
+            if matches!(origin, Origin::Digest(_)) && name != "reference" {
+                problems.push(format!("only a reference can be a `digest`, and not {name:?}"));
+            }
             let column = match &origin {
                 Origin::Columns(all) => {
                     used.extend(all.iter().copied());
@@ -109,7 +128,7 @@ impl Mapping {
                         .collect::<Vec<_>>()
                         .join(" + ")
                 }
-                Origin::Constant(_) => name.clone(),
+                Origin::Constant(_) | Origin::Digest(_) => name.clone(),
             };
             conditions.extend(source.0.when.as_ref().map(|other| (fields.len(), other)));
             let steps = Steps::new(source.0.clone(), class(&name));
@@ -155,6 +174,15 @@ impl Mapping {
                     .push(format!("`when` must name a mapped field without `when`, not {other:?}"));
             }
         }
+        let mut mixtures = BTreeMap::new();
+        for field in fields.iter().filter(|it| it.steps.class.is_converted()) {
+            for &at in field.columns() {
+                mixtures.insert(
+                    at,
+                    (label(at, &head.headings[at]), field.steps.class, Mixture::default()),
+                );
+            }
+        }
         let (spelling, mapping) = (self.spelling(head.format)?, self.clone());
         Ok((
             Binding {
@@ -164,10 +192,18 @@ impl Mapping {
                 mapping,
                 is_exact: false,
                 shares_lines: head.shares_lines,
+                mixtures,
             },
             problems,
         ))
     }
+}
+
+/// Whether a row is a subheading or a note, or has so few values that it may be one.
+pub(crate) fn is_remark(row: &Row) -> bool {
+    let filled =
+        row.cells.iter().filter(|it| !it.is_empty()).count().saturating_sub(row.copies.len());
+    row.kind != RowKind::Data || filled <= MAX_REMARK_CELLS.min(row.cells.len() / 2)
 }
 
 fn twice(heading: &str, second: usize) -> String {
@@ -189,6 +225,14 @@ pub(crate) fn bad_columns(head: &Head, mut problems: Vec<String>, hint: &str) ->
 fn origin(rule: &Rule, key: &str, headings: &[String]) -> Result<Origin, String> {
     if rule.join.is_some() && rule.columns.is_empty() {
         return Err(format!("the mapping of {key:?} has `join` without `columns`"));
+    }
+    if !rule.digest.is_empty() {
+        if rule.column.is_some() || !rule.columns.is_empty() || rule.value.is_some() {
+            return Err(format!("the mapping of {key:?} has `digest` beside another source"));
+        }
+        return Ok(Origin::Digest(
+            rule.digest.iter().map(|it| find(it, headings)).collect::<Result<_, _>>()?,
+        ));
     }
     Ok(match (&rule.column, rule.columns.len(), &rule.value) {
         (Some(_), 0, None) | (None, 1..=MAX_JOINED, None) => {
@@ -228,12 +272,17 @@ fn find(column: &str, headings: &[String]) -> Result<usize, String> {
 }
 
 impl BoundField {
-    /// Returns the indexes of the field's columns; none for a constant.
+    /// Returns the indexes of the field's columns; none for a constant or a digest.
     pub(crate) fn columns(&self) -> &[usize] {
         match &self.origin {
             Origin::Columns(all) => all,
-            Origin::Constant(_) => &[],
+            Origin::Constant(_) | Origin::Digest(_) => &[],
         }
+    }
+
+    /// Returns the indexes of the columns from which the field is derived.
+    pub(crate) fn digested(&self) -> Option<&[usize]> {
+        if let Origin::Digest(all) = &self.origin { Some(all) } else { None }
     }
 
     /// Returns a rule that gives another field the same values.
@@ -246,8 +295,8 @@ impl BoundField {
 
     /// Whether the field was matched by a heading, and not named in the mapping.
     pub(crate) fn is_guessed(&self) -> bool {
-        let Rule { column, columns, value, .. } = &self.steps.rule;
-        column.is_none() && columns.is_empty() && value.is_none()
+        let Rule { column, columns, digest, value, .. } = &self.steps.rule;
+        column.is_none() && columns.is_empty() && digest.is_empty() && value.is_none()
     }
 }
 
@@ -257,15 +306,65 @@ impl Binding {
         Place { line: row.line, position: self.shares_lines.then_some(row.position as u32) }
     }
 
-    /// Whether the user chose to leave out a hidden or struck row.
+    /// Whether the user chose to leave out a hidden or struck row, or a remark.
     pub(crate) fn skips(&self, row: &Row) -> bool {
         (row.hidden && self.mapping.hidden_rows == Some(Decision::Skip))
             || (!row.struck.is_empty() && self.mapping.struck_rows == Some(Decision::Skip))
+            || self.is_harmless(row)
+    }
+
+    /// Whether a row is a remark that the user declared harmless.
+    pub(crate) fn is_harmless(&self, row: &Row) -> bool {
+        !self.mapping.harmless.is_empty() && is_remark(row) && self.mapping.is_harmless(&row.text())
+    }
+
+    /// Decides about the columns that a spreadsheet may have converted in part, after the first pass.
+    ///
+    /// # Errors
+    /// If the user must decide.
+    pub(crate) fn settle_typed(&mut self) -> Result<Vec<Finding>, Error> {
+        let columns = self.mixtures.values_mut();
+        let (dates, numbers): (Vec<_>, Vec<_>) = columns.partition(|it| it.1 == Class::Date);
+        let mut dates: Vec<_> =
+            dates.into_iter().map(|(name, _, it)| (name.as_str(), it)).collect();
+        let mut findings = Mixture::settle_dates(&mut dates, self.mapping.typed_dates)?;
+        for (name, _, column) in numbers {
+            findings.extend(column.settle_numbers(name, self.mapping.typed_numbers)?);
+        }
+        Ok(findings)
+    }
+
+    /// Returns a cell as it was before a spreadsheet converted it, if the user decided so.
+    fn original<'r>(&self, row: &'r Row, at: usize) -> Result<Cow<'r, Cell>, Misread> {
+        let original =
+            self.mixtures.get(&at).map(|it| it.2.original(&row.cells[at])).transpose()?;
+        Ok(original.flatten().map_or(Cow::Borrowed(&row.cells[at]), Cow::Owned))
+    }
+
+    /// Returns a cell in a form that does not depend on the file's format: dates and numbers as they are understood.
+    pub(crate) fn canonical(&self, row: &Row, at: usize) -> String {
+        let cell = self.original(row, at).unwrap_or(Cow::Borrowed(&row.cells[at]));
+        let understood = self.mixtures.get(&at).and_then(|it| match it.1 {
+            Class::Date => self.spelling.local_time(&cell),
+            _ => self.spelling.decimal(&cell).ok().map(|number| match number.contains('.') {
+                true => number.trim_end_matches('0').trim_end_matches('.').into(),
+                false => number,
+            }),
+        });
+        understood.unwrap_or_else(|| {
+            composed(cell.text()).split_whitespace().collect::<Vec<_>>().join(" ")
+        })
     }
 
     /// Takes note of a row in the first pass.
     pub(crate) fn observe(&mut self, row: &Row, evidence: &mut Evidence) {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
+        for (at, (_, class, mixture)) in &mut self.mixtures {
+            match class {
+                Class::Date => mixture.date(&row.cells[*at], row.line),
+                _ => mixture.number(&row.cells[*at], row.line),
+            }
+        }
         for BoundField { origin, steps, .. } in &mut self.fields {
             let Origin::Columns(all) = origin else { continue };
             for cell in all.iter().map(|at| &row.cells[*at]) {
@@ -302,18 +401,31 @@ impl Binding {
     /// Returns the cause if a whole row cannot be read.
     fn objection(&self, row: &Row) -> Option<Misread> {
         if row.kind == RowKind::Title {
-            let hint = "remove the row, and move what it says about the rows below into a column";
+            let hint =
+                "move what it says about the rows below into a column, or declare it harmless";
             let reason = format!("the row is a subheading: {:?}", shortened(&row.text()));
-            return Some(Misread::new(reason, hint).coded("subheading"));
+            return Some(
+                Misread::new(reason, hint)
+                    .coded("subheading")
+                    .with(Remedy::new("harmless", &[row.text()])),
+            );
         }
         if row.hidden && self.mapping.hidden_rows.is_none() {
-            let hint = "decide with --hidden-rows skip or --hidden-rows read";
-            return Some(Misread::new("the row is hidden", hint).coded("hidden-row"));
+            let hint = "skip or read such rows";
+            return Some(
+                Misread::new("the row is hidden", hint)
+                    .coded("hidden-row")
+                    .with(Decision::remedy("hidden_rows")),
+            );
         }
         if let Some(at) = row.struck.first().filter(|_| self.mapping.struck_rows.is_none()) {
-            let hint = "decide with --struck-rows skip or --struck-rows read";
+            let hint = "skip or read such rows";
             let reason = format!("the row is struck through in column {}", at + 1);
-            return Some(Misread::new(reason, hint).coded("struck-row"));
+            return Some(
+                Misread::new(reason, hint)
+                    .coded("struck-row")
+                    .with(Decision::remedy("struck_rows")),
+            );
         }
         let hint = "write one cell for each column, and put quotes around a cell that contains the separator";
         row.problem.clone().map(|problem| Misread::new(problem, hint).coded("malformed-row"))
@@ -327,11 +439,15 @@ impl Binding {
             Cell::Text(_) if self.is_exact => Ok(cell.clone()),
             _ => steps.apply(cell, &self.spelling).map_err(|it| error(cell.text(), it)),
         };
+        let original =
+            |at: &usize| self.original(row, *at).map_err(|it| error(row.cells[*at].text(), it));
         match origin {
             Origin::Constant(cell) => apply(cell),
-            Origin::Columns(all) if all.len() == 1 => apply(&row.cells[all[0]]),
+            Origin::Digest(_) => row.cells.last().map_or(Ok(Cell::Empty), apply),
+            Origin::Columns(all) if all.len() == 1 => apply(&*original(&all[0])?),
             Origin::Columns(all) => {
-                let cells: Vec<&Cell> = all.iter().map(|at| &row.cells[*at]).collect();
+                let cells = all.iter().map(original).collect::<Result<Vec<_>, _>>()?;
+                let cells: Vec<&Cell> = cells.iter().map(|it| &**it).collect();
                 let texts = || cells.iter().map(|it| it.text()).collect::<Vec<_>>().join(" + ");
                 apply(&steps.join(&cells).map_err(|it| error(&texts(), it))?)
             }

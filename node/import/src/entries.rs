@@ -5,13 +5,14 @@
 
 use std::io::Cursor;
 
-use precinto_tabular::{Cell, Error, Format, Head, Options, ascii, fold};
+use precinto_tabular::{Cell, Error, Format, Head, Options, Remedy, ascii, fold};
 use serde::{Deserialize, Serialize};
 
 use crate::{
     Notice, aeo,
     mapping::{is_same, label},
     problem::{Examples, shortened},
+    sheets,
 };
 
 /// Most entries of a file.
@@ -75,7 +76,7 @@ pub fn read(file: &[u8], column: Option<&str>) -> Result<Entries, Error> {
 
 /// What a heading says about its column, from the best source of entries to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Content {
+pub(crate) enum Content {
     Identifier,
     Number,
     Name,
@@ -84,7 +85,7 @@ enum Content {
 }
 
 /// Returns the content of a column, if all words of its heading are known.
-fn content(heading: &str) -> Option<Content> {
+pub(crate) fn content(heading: &str) -> Option<Content> {
     let is_in = |list: &str, word: &str| list.split(' ').any(|it| it == word);
     let whole = fold(heading);
     if is_in(IDENTIFIERS, &whole) {
@@ -298,6 +299,7 @@ impl Sheet {
             "the encoding {encoding} is a guess; save the file as UTF-8 if this value looks wrong"
         );
         let notices = [
+            sheets::notice(&self.head),
             titles.notice("titles", "skipped the lines above the headings"),
             decoded.notice("guessed-encoding", &guess),
         ];
@@ -339,7 +341,8 @@ impl Sheet {
         };
         let choices: Vec<String> = used.iter().take(MAX_NAMED).map(choice).collect();
         let message = format!("{cause}; the columns are {}", choices.join(", "));
-        Err(Error::new("bad-columns", message, "choose a column by its heading or its position"))
+        Err(Error::new("bad-columns", message, "choose a column by its heading or its position")
+            .with(Remedy::open("column")))
     }
 }
 

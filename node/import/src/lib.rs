@@ -5,12 +5,13 @@
 //! an import, and reports all problems with columns once. [`aeo`], [`records`] and [`tables`] then give each cell
 //! the meaning of its field. Lists and records are read twice: the first pass decides what only a whole column or file
 //! can show, such as the decimal sign. [`entries`] reads lists of operators to check, which need no mapping.
+//! [`draft`] proposes a mapping for an unknown file.
 //!
 //! # Invariants
 //! * A value with two possible readings is refused, with the option that settles it.
 //! * No row is dropped silently: each row is part of a result, a [`RowError`] or a [`Notice`].
 //! * A [`Place`] identifies a row. A line alone does not.
-//! * Hints name the CLI's flags. Other clients get them through [`without_flags`].
+//! * No hint names a flag. A [`Remedy`] names the option, and each client shows it in its own way.
 //! * Time is linear in the size of the file.
 //!
 //! # What this crate must never depend on
@@ -24,22 +25,23 @@
 pub mod aeo;
 mod binding;
 mod currency;
+pub mod draft;
 pub mod entries;
 mod mapping;
 mod placeholder;
 mod problem;
 pub mod records;
+mod sheets;
 mod steps;
 mod survey;
 pub mod tables;
 mod template;
-mod wording;
+
 mod zeros;
 
 pub use binding::{Binding, BoundField};
 pub use mapping::{Decision, Mapping, Rule, Source};
-pub use precinto_tabular::Error;
+pub use precinto_tabular::{Error, Remedy};
 pub use problem::{Notice, Place, RowError};
 pub use records::declarations;
 pub use template::Template;
-pub use wording::without_flags;

@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use precinto_tabular::{DayOrder, DecimalSign, Error, Format, Options, Spelling, ascii, fold};
+use precinto_tabular::{
+    DayOrder, DecimalSign, Error, Format, Options, Remedy, Spelling, TypedDates, TypedNumbers,
+    ascii, fold,
+};
 use serde::{
     Deserialize, Deserializer, Serialize,
     de::{self, MapAccess, Visitor, value::MapAccessDeserializer},
@@ -13,33 +16,59 @@ use serde_json::Value;
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Mapping {
+    /// Whether the mapping is a draft that the user has not confirmed. No import takes such a mapping.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub draft: bool,
     /// Character encoding of a text file.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub encoding: Option<String>,
     /// Separator between cells: one character, or `tab`.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub separator: Option<String>,
     /// Name of a workbook's sheet.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub sheet: Option<String>,
     /// Line of the headings, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub heading_row: Option<u64>,
     /// Order of day and month.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub days: Option<DayOrder>,
     /// A `strftime` pattern for dates and times.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub date_format: Option<String>,
     /// Time zone of times that have no offset.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub zone: Option<String>,
     /// Decimal sign of numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub decimal: Option<DecimalSign>,
+    /// What to do with typed dates in which a spreadsheet may have swapped day and month.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub typed_dates: Option<TypedDates>,
+    /// What to do with typed numbers whose decimal sign may have separated thousands.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub typed_numbers: Option<TypedNumbers>,
     /// What to do with the rows that a sheet hides.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub hidden_rows: Option<Decision>,
     /// What to do with the rows in which a value is struck through.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub struck_rows: Option<Decision>,
     /// What to do with a row that repeats an amount of its record.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub equal_rows: Option<Decision>,
     /// Texts that stand for an empty cell, such as `NULL`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub empty: Vec<String>,
     /// Columns that are not read.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ignore: Vec<String>,
+    /// Texts of the titles, notes, subheadings and comments that say nothing about the rows.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub harmless: Vec<String>,
     /// The source of each field.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub fields: BTreeMap<String, Source>,
 }
 
@@ -53,6 +82,13 @@ pub enum Decision {
     Skip,
 }
 
+impl Decision {
+    /// Returns the remedy for an option that takes a decision.
+    pub(crate) fn remedy(option: &'static str) -> Box<Remedy> {
+        Remedy::new(option, &["read", "skip"])
+    }
+}
+
 /// The source of a field: a [`Rule`], which may be abbreviated to a heading.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(transparent)]
@@ -63,24 +99,37 @@ pub struct Source(pub Rule);
 #[serde(default, deny_unknown_fields)]
 pub struct Rule {
     /// Heading of the column, or its position, such as `#7`.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub column: Option<String>,
     /// Columns whose values are joined, in place of one column.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub columns: Vec<String>,
     /// Text between the joined values; a space by default.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub join: Option<String>,
+    /// Columns from whose values a reference is derived, for a table that has none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub digest: Vec<String>,
     /// A constant in place of a column.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub value: Option<Value>,
     /// Translations of the column's values.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub codes: BTreeMap<String, String>,
     /// Number of digits up to which leading zeros are restored.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub pad: Option<u8>,
     /// Number of leading letters and digits to keep.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub take: Option<u8>,
     /// Number of decimals to round to.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub round: Option<u8>,
     /// Text to put before the value.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
     /// Another field; this field is empty in the rows in which that field is empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub when: Option<String>,
 }
 
@@ -111,8 +160,12 @@ impl Mapping {
     /// Returns the options for the table reader.
     ///
     /// # Errors
-    /// If the separator is not one character.
+    /// If the separator is not one character, or the mapping is a draft.
     pub fn options(&self) -> Result<Options, Error> {
+        if self.draft {
+            let hint = "check its proposals and complete it; then remove `draft = true`";
+            return Err(Error::new("bad-mapping", "the mapping is a draft", hint));
+        }
         let separator = |text: &str| match text.as_bytes() {
             b"tab" | b"\\t" => Ok(b'\t'),
             [byte] if !b"\"\r\n".contains(byte) => Ok(*byte),
@@ -122,11 +175,11 @@ impl Mapping {
             }
         };
         Ok(Options {
-            as_stored: false,
             encoding: self.encoding.clone(),
             separator: self.separator.as_deref().map(separator).transpose()?,
             sheet: self.sheet.clone(),
             heading_row: self.heading_row,
+            ..Options::default()
         })
     }
 
@@ -145,6 +198,11 @@ impl Mapping {
             position(it, headings).map_or_else(|| is_same(it, &headings[at]), |it| it == at)
         };
         self.ignore.iter().any(names)
+    }
+
+    /// Whether the user declared a remark harmless. Case, spaces, accents and punctuation do not count.
+    pub(crate) fn is_harmless(&self, remark: &str) -> bool {
+        self.harmless.iter().any(|it| is_same(it, remark))
     }
 
     /// Whether the mapping names a heading, or `field` finds a field for it.

@@ -3,7 +3,7 @@
 use std::{borrow::Cow, fmt};
 
 use precinto_records::Problem;
-use precinto_tabular::{Finding, Misread};
+use precinto_tabular::{Finding, Misread, Remedy};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -52,22 +52,30 @@ pub struct Notice {
     /// For `spelling`: the line of the value.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line: Option<u64>,
+    /// The option with which the user can change the reading.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<Box<Remedy>>,
 }
 
 impl Notice {
     pub(crate) fn new(code: &'static str, detail: String) -> Notice {
-        Notice { code, detail, cause: None, value: None, line: None }
+        Notice { code, detail, cause: None, value: None, line: None, remedy: None }
+    }
+
+    pub(crate) fn with(self, remedy: Box<Remedy>) -> Notice {
+        Notice { remedy: Some(remedy), ..self }
     }
 }
 
 impl From<Finding> for Notice {
-    fn from(Finding { cause, value, line, detail }: Finding) -> Notice {
+    fn from(Finding { cause, value, line, detail, remedy }: Finding) -> Notice {
         Notice {
             code: "spelling",
             detail,
             cause: Some(cause),
             value: Some(value),
             line: Some(line),
+            remedy,
         }
     }
 }
@@ -116,6 +124,9 @@ pub struct RowError {
     pub hint: String,
     /// Stable name of the cause. docs/using/IMPORT.md lists the codes.
     pub code: Cow<'static, str>,
+    /// The option to which the hint refers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<Box<Remedy>>,
 }
 
 impl RowError {
@@ -135,9 +146,10 @@ impl RowError {
         value: &str,
         misread: Misread,
     ) -> RowError {
-        let (Place { line, position }, Misread { code, reason, hint }) = (place.into(), misread);
+        let (Place { line, position }, Misread { code, reason, hint, remedy }) =
+            (place.into(), misread);
         let (field, value) = (column.into(), shortened(value));
-        RowError { line, position, field, value, reason, hint, code: code.into() }
+        RowError { line, position, field, value, reason, hint, code: code.into(), remedy }
     }
 
     /// Returns the error for a validation error of `document`, at the row and the column of its value.
@@ -158,6 +170,12 @@ impl RowError {
     #[must_use]
     pub fn coded(self, code: &'static str) -> RowError {
         RowError { code: code.into(), ..self }
+    }
+
+    /// Sets the remedy.
+    #[must_use]
+    pub fn with(self, remedy: Box<Remedy>) -> RowError {
+        RowError { remedy: Some(remedy), ..self }
     }
 
     /// Returns the place of the row.

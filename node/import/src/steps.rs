@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_tabular::{Cell, Misread, Spelling, ascii};
+use precinto_tabular::{Cell, Misread, Remedy, Spelling, ascii};
 
 use crate::{
     Rule,
@@ -49,6 +49,13 @@ pub(crate) enum Class {
     Share,
     /// A date or a time.
     Date,
+}
+
+impl Class {
+    /// Whether a spreadsheet converts such values by the conventions of its locale.
+    pub(crate) fn is_converted(self) -> bool {
+        matches!(self, Class::Date | Class::Number | Class::Percentage | Class::Share)
+    }
 }
 
 /// A [`Rule`] that is ready to apply.
@@ -144,7 +151,7 @@ impl Steps {
             (Cell::Text(text), _) => is_placeholder(text),
             _ => false,
         };
-        if is_void { Err(placeholder()) } else { Ok(()) }
+        if is_void { Err(placeholder(cell)) } else { Ok(()) }
     }
 
     fn checked(&self, cell: &Cell) -> Result<Cell, Misread> {
@@ -152,7 +159,7 @@ impl Steps {
         if matches!(self.class, Class::Key | Class::Identifier)
             && cell.text().eq_ignore_ascii_case("NA")
         {
-            return Err(placeholder());
+            return Err(placeholder(cell));
         }
         let is_padded = matches!(cell, Cell::Shown(it) if it.padded);
         if !is_padded && self.lengths.as_ref().is_some_and(|it| it.suspects(&digits(cell))) {
@@ -212,7 +219,7 @@ impl Steps {
             Some(ANY) => Ok(None),
             Some("") => Ok(Some(Cell::Empty)),
             // A default for all other values must not give a missing value a meaning.
-            Some(_) if listed.is_none() && is_marker(cell.text()) => Err(placeholder()),
+            Some(_) if listed.is_none() && is_marker(cell.text()) => Err(placeholder(cell)),
             Some(code) => Ok(Some(Cell::Text(code.into()))),
             None => Err(misread("has no translation", "add the value to `codes` in the mapping")
                 .coded("no-translation")),
@@ -220,12 +227,10 @@ impl Steps {
     }
 }
 
-fn placeholder() -> Misread {
-    misread(
-        "is a placeholder, not a value",
-        "write the value, or read this text as an empty cell with --empty TEXT",
-    )
-    .coded("placeholder")
+fn placeholder(cell: &Cell) -> Misread {
+    misread("is a placeholder, not a value", "write the value, or read this text as an empty cell")
+        .coded("placeholder")
+        .with(Remedy::new("empty", &[cell.text()]))
 }
 
 /// Returns the letters and digits of a code.

@@ -5,11 +5,12 @@ use std::{
     io::{Read, Seek},
 };
 
-use precinto_tabular::{Cell, Error, Evidence, Head, Row, RowKind};
+use precinto_tabular::{Cell, Error, Evidence, Head, Options, Remedy, Row, RowKind};
 
 use crate::{
     Binding, Mapping, Notice,
     problem::{Examples, shortened},
+    sheets,
 };
 
 /// Values that show how a guessed encoding reads.
@@ -32,6 +33,7 @@ impl<R: Read + Seek> Table<'_, R> {
     ) -> Result<(Head, C, Vec<Notice>), Error> {
         let mut seen = Seen::default();
         let (head, mut columns, evidence) = self.pass::<_, Error>(
+            self.mapping.options()?,
             |head| {
                 let mut columns = bind(&head)?;
                 let evidence = Evidence::new(columns.as_mut().spelling.clone());
@@ -39,10 +41,11 @@ impl<R: Read + Seek> Table<'_, R> {
             },
             |(head, columns, evidence), row| {
                 let binding = columns.as_mut();
-                if binding.skips(&row) {
-                    seen.skipped.add(row.line);
-                } else if row.kind == RowKind::Note {
+                if binding.is_harmless(&row) || (row.kind == RowKind::Note && !binding.skips(&row))
+                {
                     seen.notes.add(format_args!("line {} {:?}", row.line, shortened(&row.text())));
+                } else if binding.skips(&row) {
+                    seen.skipped.add(row.line);
                 } else if row.problem.is_none() {
                     binding.observe(&row, evidence);
                     if head.encoding_guessed {
@@ -55,7 +58,8 @@ impl<R: Read + Seek> Table<'_, R> {
         let (binding, (spelling, reasons)) = (columns.as_mut(), evidence.decide());
         binding.spelling = spelling;
         let mut notices = seen.notices(&head, binding);
-        notices.extend(reasons.into_iter().map(Notice::from));
+        let typed = if head.format.is_workbook() { binding.settle_typed()? } else { Vec::new() };
+        notices.extend(reasons.into_iter().chain(typed).map(Notice::from));
         Ok((head, columns, notices))
     }
 
@@ -72,11 +76,14 @@ impl<R: Read + Seek> Table<'_, R> {
                     .into())
             }
         };
-        self.pass(start, |(), row| see(row))
+        let width = Some(head.headings.len());
+        let options = Options { width, ignores_sheets: true, ..self.mapping.options()? };
+        self.pass(options, start, |(), row| see(row))
     }
 
     fn pass<S, E: From<Error>>(
         &mut self,
+        options: Options,
         start: impl FnOnce(Head) -> Result<S, E>,
         mut see: impl FnMut(&mut S, Row) -> Result<(), E>,
     ) -> Result<S, E> {
@@ -93,7 +100,7 @@ impl<R: Read + Seek> Table<'_, R> {
             see(state, row)
         };
         let Some((head, rows)) = *parsed else {
-            return precinto_tabular::read(input, &mapping.options()?, is_known, start, visit);
+            return precinto_tabular::read(input, &options, is_known, start, visit);
         };
         let mut state = start(head.clone())?;
         rows.iter().try_for_each(|row| visit(&mut state, row.clone()))?;
@@ -133,13 +140,14 @@ impl Seen {
         }
         let encoding = head.encoding.unwrap_or_default();
         let guess = format!(
-            "the encoding {encoding} is a guess; pass --encoding if these values look wrong"
+            "the encoding {encoding} is a guess, which is right if these values look right"
         );
         let notices = [
-            decoded.notice("guessed-encoding", &guess),
+            sheets::notice(head),
+            decoded.notice("guessed-encoding", &guess).map(|it| it.with(Remedy::open("encoding"))),
             hidden.notice("hidden-columns", "hidden columns are read"),
             self.skipped.notice("skipped-rows", "skipped hidden or struck lines"),
-            self.notes.notice("notes", "skipped notes below the table"),
+            self.notes.notice("notes", "skipped notes"),
         ];
         notices.into_iter().flatten().collect()
     }

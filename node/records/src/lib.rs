@@ -56,6 +56,7 @@ pub use nearest::nearest;
 pub use notarized::{FILED, Facts, NOTARIZED, Stated, contract, decode_version, encode_version};
 pub use precinto_protocol::commitment::RecordType;
 pub use problem::{Fault, Problem};
+pub use reading::first_invisible;
 pub use schema::Schema;
 pub use tables::{ALWAYS, Tables};
 pub use terms::{MAX_TERMS, Terms, equivalent as equivalent_identifier, plain as without_accent};

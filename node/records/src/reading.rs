@@ -164,7 +164,8 @@ impl<'de> Visitor<'de> for Reader<'_> {
     }
 }
 
-fn first_invisible(text: &str) -> Option<char> {
+/// Returns the first character that no record may have, because readers cannot see it.
+pub fn first_invisible(text: &str) -> Option<char> {
     let is_printable_ascii = text.bytes().all(|it| (b' '..=b'~').contains(&it));
     if is_printable_ascii { None } else { text.chars().find(|it| is_invisible(*it)) }
 }

@@ -53,7 +53,8 @@ fn check_separator(options: &Options) -> Result<(), Error> {
     }
     let message =
         "the separator must be an ASCII character other than a letter, digit, quote or line end";
-    Err(Error::new("bad-option", message, "pass a separator such as `;` with --separator"))
+    Err(Error::new("bad-option", message, "name another separator")
+        .with(crate::Remedy::new("separator", &[";", ",", "tab"])))
 }
 
 /// Chooses the separator that gives the most known headings, and then the most regular table.

@@ -2,7 +2,7 @@
 
 use std::{fmt, io};
 
-use crate::MAX_COLUMNS;
+use crate::{MAX_COLUMNS, Remedy};
 
 /// A reason why a file cannot be read.
 #[derive(Debug)]
@@ -15,12 +15,20 @@ pub struct Error {
     pub message: String,
     /// Advice for the user.
     pub hint: String,
+    /// The option to which the hint refers.
+    pub remedy: Option<Box<Remedy>>,
 }
 
 impl Error {
     /// Creates an error without a line.
     pub fn new(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Error {
-        Error { code, line: None, message: message.into(), hint: hint.into() }
+        Error { code, line: None, message: message.into(), hint: hint.into(), remedy: None }
+    }
+
+    /// Sets the remedy.
+    #[must_use]
+    pub fn with(self, remedy: Box<Remedy>) -> Error {
+        Error { remedy: Some(remedy), ..self }
     }
 
     /// Sets the line.

@@ -11,9 +11,10 @@
 //! refuses a value.
 //!
 //! # Invariants
-//! * An ambiguous value or an undecodable byte is refused, with the option that settles it.
+//! * An ambiguous value or an undecodable byte is refused, with the [`Remedy`] that settles it.
 //! * Every row below the headings reaches the caller, except empty rows and exact copies of the heading rows.
 //!   Hidden rows, struck values, titles and notes are marked, and the caller decides about them.
+//! * The other visible sheets of a workbook are named in its [`Head`].
 //! * Line numbers are those that an editor or a spreadsheet shows.
 //! * Time is linear in the size of the input. The `MAX_` constants bound memory, and no input causes a panic.
 //! * An [`Error`] can follow rows that the caller has already received, so a caller reads to the end before it acts.
@@ -29,6 +30,7 @@ mod formula;
 mod grid;
 mod json;
 mod kind;
+mod remedy;
 mod table;
 mod text;
 mod values;
@@ -40,10 +42,12 @@ use std::io::{Cursor, Read, Seek, SeekFrom};
 pub use error::Error;
 pub use formula::harmless;
 use kind::{Kind, unsupported, unsupported_xml};
-pub use table::{Cell, Format, Head, Options, Row, RowKind, Shown};
+pub use remedy::Remedy;
+pub use table::{Cell, Format, Head, Options, OtherSheet, Row, RowKind, Shown};
 use text::Source;
 pub use values::{
-    DayOrder, DecimalSign, Evidence, Finding, Misread, Spelling, ascii, composed, fold,
+    DayOrder, DecimalSign, Evidence, Finding, Misread, Mixture, Spelling, TypedDates, TypedNumbers,
+    ascii, composed, fold,
 };
 pub use xml::{Element, xml_elements};
 
@@ -230,7 +234,7 @@ pub fn json_documents(bytes: &[u8]) -> Result<Vec<(u64, String)>, Error> {
     };
     // The commands that read documents have no --encoding.
     let (encoding, _) = encoding::choose(&mut input, marked, &Options::default())
-        .map_err(|error| Error { hint: "save the file as UTF-8".into(), ..error })?;
+        .map_err(|error| Error { hint: "save the file as UTF-8".into(), remedy: None, ..error })?;
     let mut source = Source { input: &mut input, encoding };
     if source.text()?.next_visible()?.is_none() {
         return Ok(Vec::new());

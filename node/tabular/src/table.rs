@@ -16,6 +16,10 @@ pub struct Options {
     /// Whether to read only the stored values, as earlier releases did: no display formats, merged cells, marks, notes
     /// or second heading row, and no guess of a Mac or DOS encoding. Tables that those releases published need this.
     pub as_stored: bool,
+    /// Whether to leave [`Head::other_sheets`] empty, which spares reading them.
+    pub ignores_sheets: bool,
+    /// Number of headings that an earlier pass over the same sheet found, which spares the search for its last column.
+    pub width: Option<usize>,
 }
 
 /// Format of a file.
@@ -36,6 +40,13 @@ pub enum Format {
     JsonLines,
     /// An XML document, from whose elements the caller of [`xml_elements`](crate::xml_elements) built the table.
     Xml,
+}
+
+impl Format {
+    /// Whether the format is that of a spreadsheet, which converts the values that it opens.
+    pub fn is_workbook(self) -> bool {
+        matches!(self, Format::Xlsx | Format::Xls | Format::Ods)
+    }
 }
 
 impl fmt::Display for Format {
@@ -141,7 +152,7 @@ pub struct Head {
     pub sheet: Option<String>,
     /// Line of the headings, or of their lowest row. In JSON, line of the first object.
     pub line: u64,
-    /// Trimmed headings, up to the last one that is not empty.
+    /// Trimmed headings, up to the last one that is not empty. In a sheet, up to the last column that has a value.
     pub headings: Vec<String>,
     /// The heading above each heading, or an empty text. The list is empty if the headings take one row.
     pub groups: Vec<String>,
@@ -153,6 +164,19 @@ pub struct Head {
     pub hidden_columns: Vec<usize>,
     /// Whether several rows start on one line, as in compact JSON.
     pub shares_lines: bool,
+    /// The other visible sheets of the workbook that have values.
+    pub other_sheets: Vec<OtherSheet>,
+}
+
+/// A visible sheet with values that was not read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OtherSheet {
+    /// Name of the sheet.
+    pub name: String,
+    /// Number of lines with a value. For a sheet that is damaged or exceeds a limit, the lines before the fault.
+    pub rows: u64,
+    /// The lines of a sheet that holds only a few sentences; `None` if the sheet may hold rows of a table.
+    pub prose: Option<Vec<String>>,
 }
 
 /// The part that a row plays in its table.
@@ -163,7 +187,8 @@ pub enum RowKind {
     Data,
     /// One text that is merged across columns. It may qualify the rows below it.
     Title,
-    /// A note or a total below the last row of data. A caller that skips it reports it.
+    /// A note or a total below the last row of data, or a line with values only to the right of the headings.
+    /// A caller that skips it reports it.
     Note,
 }
 

@@ -7,7 +7,11 @@ use encoding_rs::{Decoder, DecoderResult};
 use crate::{Error, encoding::Charset};
 
 pub(crate) const CHUNK_BYTES: u64 = 64 << 10;
-pub(crate) const ENCODING_HINT: &str = "save the file as UTF-8, or name its encoding with --encoding, such as windows-1252, macroman, cp850 or euc-kr";
+/// Returns an error that another encoding may settle.
+pub(crate) fn encoding_error(code: &'static str, message: impl Into<String>) -> Error {
+    let hint = "save the file as UTF-8, or name its encoding, such as windows-1252, macroman, cp850 or euc-kr";
+    Error::new(code, message, hint).with(crate::Remedy::open("encoding"))
+}
 
 pub(crate) trait Input: Read + Seek {}
 impl<T: Read + Seek> Input for T {}
@@ -100,7 +104,7 @@ impl Text<'_> {
                 Rest::Ended => break,
                 Rest::Malformed => {
                     let message = format!("the text is not valid {}", self.encoding.name());
-                    return Err(Error::new("bad-encoding", message, ENCODING_HINT).at(self.line()));
+                    return Err(encoding_error("bad-encoding", message).at(self.line()));
                 }
             }
         }

@@ -14,7 +14,7 @@ use crate::{
     encoding::{self, Charset},
     kind::{Kind, unsupported_xml},
     table::trim,
-    text::{ENCODING_HINT, Input, Source, Text},
+    text::{Input, Source, Text, encoding_error},
 };
 
 /// Deepest nesting of elements.
@@ -174,7 +174,7 @@ fn choose(
     let (charset, _) = encoding::choose(input, None, &named)?;
     if matches!(charset, Charset::Web(it) if it.is_single_byte()) && has_utf8(input)? {
         let message = format!("the document declares the encoding {label}, but its text is UTF-8");
-        return Err(Error::new("bad-encoding", message, ENCODING_HINT));
+        return Err(encoding_error("bad-encoding", message));
     }
     Ok(charset)
 }

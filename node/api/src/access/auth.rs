@@ -47,6 +47,11 @@ impl Caller {
         Ok(officer)
     }
 
+    /// The caller as the author of calls that are only simulated. The account need not have the role.
+    pub(crate) fn simulating(&self, role: Role, channel: &Hash) -> OnBehalf {
+        self.0.account.on_behalf(role, channel)
+    }
+
     /// The caller acting in the first of these roles that the account has.
     ///
     /// # Errors

@@ -60,6 +60,14 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
+    /// Runs calls as the next block would, each against the present state, and returns one result for each. The calls are
+    /// never submitted, and never leave the node.
+    fn simulate_as(
+        &self,
+        officer: OnBehalf,
+        calls: Vec<OfficerCall>,
+    ) -> BoxFuture<'_, Vec<Result<(), NodeError>>>;
+
     /// What the node knows of a transaction; [`Status::Unknown`] if nothing.
     fn transaction(&self, id: TransactionId) -> PortFuture<'_, TransactionView>;
 

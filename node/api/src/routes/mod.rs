@@ -129,6 +129,7 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::history::of_number))
         .routes(routes!(aeo::versions::list))
         .routes(routes!(aeo::pending::list))
+        .routes(routes!(imports::planning::plan))
         .routes(routes!(aeo::benefit::benefit))
         .routes(routes!(aeo::eligibility::eligibility))
         .routes(routes!(register::check::check))

@@ -285,6 +285,22 @@ impl NodePort for FakeNode {
         ready(calls.into_iter().map(|call| self.call(officer, call)).collect())
     }
 
+    fn simulate_as(
+        &self,
+        _: OnBehalf,
+        calls: Vec<OfficerCall>,
+    ) -> BoxFuture<'_, Vec<Result<(), NodeError>>> {
+        let simulate = |call: OfficerCall| match cbor::decode::<Certify>(&call.args)
+            .map(|it| it.number)
+            .as_deref()
+        {
+            Ok(DUPLICATE) => Err(NodeError::new("number-taken", "the number is taken")),
+            Ok(QUEUE_FULL) => Err(NodeError::new("queue-full", "the queue is full").retryable()),
+            _ => Ok(()),
+        };
+        ready(calls.into_iter().map(simulate).collect())
+    }
+
     fn transaction(&self, id: TransactionId) -> PortFuture<'_, TransactionView> {
         ready(Ok(self.view(id)))
     }

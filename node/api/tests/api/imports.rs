@@ -26,7 +26,7 @@ use tower::ServiceExt;
 use crate::{
     aeo_changes, aeo_queries,
     audit::trail,
-    fake::TIME_MS,
+    fake::{DUPLICATE, QUEUE_FULL, TIME_MS},
     support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, api, request},
 };
 
@@ -98,7 +98,10 @@ async fn every_bad_record_is_marked_and_the_others_can_be_filed() {
         json!([error["code"], error["field"], error["value"]]),
         json!(["ambiguous-number", "lines/0/net_mass", "24.000"])
     );
-    assert!(error["hint"].as_str().unwrap().contains("the option `decimal = comma`"), "{error}");
+    assert_eq!(
+        error["remedy"],
+        json!({ "option": "decimal", "values": ["point", "comma"], "all": false })
+    );
     let faults = rows[4]["errors"].as_array().unwrap();
     assert!(faults.iter().all(|it| it["line"] == 7 && it["code"].is_string()), "{faults:?}");
     assert!(faults.iter().any(|it| it["value"] == "2999-03-14T09:30:00Z"), "{faults:?}");
@@ -321,10 +324,33 @@ async fn common_errors_and_notices_have_codes_and_name_no_flag() {
         json!(["day-first", "04/05/2026", 2])
     );
     let unfit = preview(&api, "declarations", form("a,b\n1,2\n")).await.json();
-    assert!(
-        unfit["problem"]["hint"].as_str().unwrap().ends_with("the option `defaults`"),
-        "{unfit}"
+    assert_eq!(unfit["problem"]["remedy"]["values"], unfit["missing"], "{unfit}");
+}
+
+#[tokio::test]
+async fn any_account_gets_the_plan_of_rows_with_the_contracts_answer() {
+    let api = api();
+    without_authorizations(&api);
+    let row = |number: &str| {
+        json!({ "line": 2, "scheme": "uy-rut", "identifier": "21 403302 0011", "number": number, "types": ["AEOC"],
+            "roles": ["importer"], "valid_from": "2026-01-01", "name": "Lanas" })
+    };
+    let plan = async |rows: Value| {
+        api.post_as(AUDITOR, "/v1/aeo/authorizations/plan", json!({ "rows": rows })).await
+    };
+    let rows = &plan(json!([row("uy 1"), row(DUPLICATE)])).await.json()["rows"];
+    assert_eq!(
+        json!([rows[0]["request"]["number"], rows[0]["name_refusal"]["code"]]),
+        json!(["UY-1", "role-required"])
     );
+    let error = &rows[1]["errors"][0];
+    assert_eq!(
+        json!([error["code"], error["cause"], rows[1]["request"]]),
+        json!(["number-taken", "rejected", null])
+    );
+    assert!(api.node.seen().calls.is_empty());
+    plan(json!([row(QUEUE_FULL)])).await.problem(503, "queue-full");
+    plan(json!([row("UY-1"), row("uy-1")])).await.problem(400, "invalid-field");
 }
 
 #[tokio::test]

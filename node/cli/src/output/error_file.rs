@@ -38,7 +38,8 @@ impl ErrorFile {
     }
 
     pub(crate) fn add(&mut self, error: &RowError) -> anyhow::Result<()> {
-        let RowError { line, position, field, value, reason, hint, .. } = error;
+        let RowError { line, position, field, value, reason, hint, remedy, .. } = error;
+        let hint = &crate::remedy::with_flags(hint, remedy.as_deref());
         let written = match self {
             ErrorFile::JsonLines(out) => {
                 writeln!(out, "{}", serde_json::to_string(error)?).map_err(Into::into)

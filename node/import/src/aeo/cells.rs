@@ -9,8 +9,8 @@ use precinto_protocol::{
     },
     hash::Hash,
 };
-use precinto_records::parse_time;
-use precinto_tabular::{Cell, Misread, fold};
+use precinto_records::{first_invisible, parse_time};
+use precinto_tabular::{Cell, Misread, Remedy, fold};
 
 use super::{
     columns::{Columns, OPERATOR, suggestion},
@@ -28,6 +28,9 @@ const AS_TEXT: &str =
 
 /// Code of such a value.
 const CHANGED: &str = "changed-by-spreadsheet";
+
+/// Hint for a Mexican RFC whose check digit does not fit.
+pub(super) const IRREGULAR_RFC: &str = "check the RFC, and accept it if it was issued like this";
 
 /// Digits that a spreadsheet stores exactly.
 const MAX_EXACT_DIGITS: usize = 15;
@@ -165,8 +168,11 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns a text with single spaces between its words.
-    fn words(&self, field: &str) -> Option<String> {
-        Some(plain(self.get(field)?.text()))
+    fn words(&mut self, field: &str) -> Option<String> {
+        let text = plain(self.get(field)?.text());
+        let Some(character) = first_invisible(&text) else { return Some(text) };
+        let reason = format!("contains the invisible character {character:?}");
+        self.wrong(field, "invisible", &reason, "retype the value")
     }
 
     /// Returns the text of a code, unless a spreadsheet turned the code into a date or a rounded number.
@@ -187,10 +193,9 @@ impl<'a> Fields<'a> {
             return None;
         }
         let Some(listed) = Listed::read(text) else {
-            let hint = format!(
-                "write valid, suspended, expired or revoked; if the column is not a status, use --ignore-column {column:?}"
-            );
-            return self.wrong("status", "unknown-value", "is not a known status", &hint);
+            let hint = "write valid, suspended, expired or revoked, or ignore the column if it is not a status";
+            let misread = Misread::new("is not a known status", hint).coded("unknown-value");
+            return self.wrong_part("status", text, misread.with(Remedy::new("ignore", &[column])));
         };
         Some(Status { column: column.into(), text: text.into(), listed })
     }
@@ -252,15 +257,21 @@ impl<'a> Fields<'a> {
             Err(error @ IdentifierError::CheckDigit { .. }) => ("check-digit", error.to_string()),
             Err(error) => ("bad-identifier", error.to_string()),
         };
-        let hint = if scheme.normalize_lenient(&whole).is_ok() {
-            "check the RFC; if it was issued like this, use --accept-irregular-rfc"
+        let is_irregular = scheme.normalize_lenient(&whole).is_ok();
+        let hint = if is_irregular {
+            IRREGULAR_RFC
         } else if is_number || written.contains("E+") || written.contains("e+") {
             AS_TEXT
         } else {
             "correct the identifier; the import never guesses one"
         };
         let reason = error.strip_prefix(&format!("{whole:?} ")).unwrap_or(&error);
-        self.wrong_part("identifier", &whole, Misread::new(reason, hint).coded(code))
+        let remedy = is_irregular.then(|| Remedy::open("accept_irregular_rfc"));
+        self.wrong_part(
+            "identifier",
+            &whole,
+            Misread { remedy, ..Misread::new(reason, hint).coded(code) },
+        )
     }
 
     /// Returns the identifier with the check digit that a separate column holds.
@@ -286,8 +297,14 @@ impl<'a> Fields<'a> {
         };
         let width: usize = if scheme == Scheme::BrCnpj { 2 } else { 1 };
         if digit.len() > width || !digit.bytes().all(|it| it.is_ascii_alphanumeric()) {
-            let hint = "write the check digit alone; if the column holds something else, use --ignore-column";
-            return self.wrong(FIELD, "wrong-form", "is not a check digit", hint);
+            let hint =
+                "write the check digit alone, or ignore the column if it holds something else";
+            let misread = Misread::new("is not a check digit", hint).coded("wrong-form");
+            return self.wrong_part(
+                FIELD,
+                digit,
+                misread.with(Remedy::new("ignore", &[self.heading(FIELD)?])),
+            );
         }
         let digit = format!("{digit:0>width$}");
         match suffix.filter(|it| it.len() == width) {

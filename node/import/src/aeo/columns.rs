@@ -3,16 +3,14 @@
 use std::collections::BTreeSet;
 
 use precinto_records::nearest;
-use precinto_tabular::{Format, Head, Row, fold};
+use precinto_tabular::{Format, Head, Remedy, Row, fold};
 
 use super::{
-    labels,
-    remarks::check_titles,
-    status,
+    labels, status,
     unread::{Watch, is_adverse, status_error},
     vocabulary::words,
 };
-use crate::{Binding, Error, Mapping, RowError, steps::Class};
+use crate::{Binding, Error, Mapping, RowError, sheets, steps::Class};
 
 /// Columns that every list has, in the order of an export.
 pub const COLUMNS: [&str; 9] = [
@@ -171,6 +169,7 @@ fn class(field: &str) -> Class {
 impl Columns {
     /// Binds the columns, and reports all missing ones in one error.
     pub(super) fn bind(head: &Head, mapping: &Mapping) -> Result<Columns, Error> {
+        sheets::check(head, mapping.sheet.is_some(), is_adverse)?;
         let read = head
             .headings
             .iter()
@@ -206,16 +205,7 @@ impl Columns {
         let is_message = head.format == Format::Xml;
         let columns = Columns { binding, unread, is_json, is_message, watched };
         columns.check().map_err(|error| error.at(head.line))?;
-        if let Some(sheet) = head.sheet.as_ref().filter(|it| is_adverse(it))
-            && columns.places("status").next().is_none()
-        {
-            let message = format!("the name of the sheet {sheet:?} looks like a status");
-            let hint = "choose another sheet with --sheet, or give the rows a status in a column or a mapping";
-            return Err(Error::new("bad-columns", message, hint));
-        }
-        if columns.places("status").next().is_none() {
-            check_titles(head)?;
-        }
+
         Ok(columns)
     }
 
@@ -235,8 +225,9 @@ impl Columns {
                 misspelt
                     .map(|it| format!("column {it:?} is unknown: {}", suggestion(it, &missing))),
             );
-            let hint = "add or rename the columns, or assign columns and constants to the fields with --mapping";
-            return Err(Error::new("bad-columns", problems.join("; "), hint));
+            let hint = "add or rename the columns, or assign columns and constants to the fields in a mapping";
+            return Err(Error::new("bad-columns", problems.join("; "), hint)
+                .with(Remedy::new("fields", &missing)));
         }
         self.check_rivals(&NAME_RIVALS)?;
         let mut marks = others.filter(|it| status::is_heading(it) || status::is_mark(it));
@@ -271,9 +262,8 @@ impl Columns {
         let Some((column, (_, rival))) = column.zip(rival) else { return Ok(()) };
         let message =
             format!("beside {rival:?}, the column {column:?} may not be the field {field}");
-        let hint =
-            "choose the field's column in a mapping, or skip one of the two with --ignore-column";
-        Err(Error::new("bad-columns", message, hint))
+        let hint = "choose the field's column in a mapping, or ignore the other column";
+        Err(Error::new("bad-columns", message, hint).with(Remedy::new("ignore", &[rival])))
     }
 
     /// Refuses the unknown fields of a JSON object: a misspelt `valid_until` would otherwise grant an authorization
@@ -286,9 +276,10 @@ impl Columns {
         };
         let error = |(_, heading): &(usize, String)| {
             let known = suggestion(heading, &FIELDS.map(|(name, _)| name));
-            let hint = format!("correct the name, or use --ignore-column {heading:?}; {known}");
+            let hint = format!("correct the name ({known}), or ignore the field");
             let error = RowError::of_row(self.binding.place(row), "is an unknown field", hint)
-                .coded("unknown-field");
+                .coded("unknown-field")
+                .with(Remedy::new("ignore", &[heading]));
             RowError { field: heading.clone(), ..error }
         };
         let errors: Vec<_> = self.binding.unread.iter().filter(is_unknown).map(error).collect();

@@ -1,7 +1,5 @@
 //! What a list says that the ledger does not.
 
-use std::collections::BTreeSet;
-
 use precinto_protocol::{
     aeo::{Date, Scheme, Standing, StandingAuthorization, Terms},
     hash::Hash,
@@ -10,6 +8,7 @@ use serde::Serialize;
 
 use super::{
     Ledger,
+    cells::IRREGULAR_RFC,
     row::{ListedTerms, Row},
     status::Listed,
 };
@@ -57,13 +56,6 @@ impl From<&StandingAuthorization> for Recorded {
             record: terms.record.map(|it| it.to_string()),
             standing: standing.standing,
         }
-    }
-}
-
-impl Recorded {
-    /// Records the terms of `last`, the same authorization as of [`Date::LAST`], if they differ from today's.
-    pub fn expect(&mut self, last: &Recorded) {
-        self.later = (last.terms != self.terms).then(|| last.terms.clone());
     }
 }
 
@@ -122,7 +114,7 @@ impl Verdict {
                 let reason = format!(
                     "the operator has the number {twin}, which differs only by leading zeros or a prefix"
                 );
-                let hint = "write the number as the ledger has it, as text; grant a second authorization with `aeo certify`";
+                let hint = "write the number as the ledger has it, as text; grant a second authorization separately";
                 return Verdict::conflict("similar-number", reason, hint);
             }
             if let Some((scheme, identifier)) = &row.identifier {
@@ -131,8 +123,7 @@ impl Verdict {
                     && !row.accepts_irregular_rfc
                     && scheme.normalize(identifier).is_err()
                 {
-                    let hint =
-                        "check the RFC; if it was issued like this, use --accept-irregular-rfc";
+                    let hint = IRREGULAR_RFC;
                     return Verdict::conflict(
                         "irregular-rfc",
                         "the RFC has a wrong check digit",
@@ -199,7 +190,7 @@ impl Verdict {
             }
             // From now on an amendment would count in its place: a renewal would be lost.
             _ if recorded.later.is_some() => {
-                let hint = "see `aeo history`; correct the file, or use `aeo amend`";
+                let hint = "see the authorization's history; correct the file, or amend the authorization separately";
                 Verdict::conflict(
                     "later-amendment",
                     "an amendment with different terms takes effect later",
@@ -211,7 +202,7 @@ impl Verdict {
                     "the row has earlier terms, and would undo an amendment of {}",
                     fields(&undone)
                 );
-                let hint = "correct the file; to return to these terms, amend the authorization or use --restore";
+                let hint = "correct the file; to return to these terms, amend the authorization, or restore them";
                 Verdict::conflict("earlier-terms", reason, hint)
             }
             _ => Verdict::Amend(changes),
@@ -245,18 +236,6 @@ pub(super) fn texts(terms: &ListedTerms) -> [(&'static str, String); 5] {
 
 fn joined<T: ToString>(names: &[T]) -> String {
     names.iter().map(ToString::to_string).collect::<Vec<_>>().join("+")
-}
-
-/// Numbers of authorizations that go on, and that the list does not have.
-pub fn missing<'a>(rows: &[Row], ledger: &'a Ledger) -> Vec<&'a str> {
-    let listed: BTreeSet<&str> = rows.iter().map(|row| row.number.as_str()).collect();
-    let goes_on = |recorded: &Recorded| {
-        matches!(recorded.standing, Standing::NotYetValid | Standing::Valid | Standing::Suspended)
-    };
-    let missing = ledger
-        .iter()
-        .filter(|(number, recorded)| goes_on(recorded) && !listed.contains(number.as_str()));
-    missing.map(|(number, _)| number.as_str()).collect()
 }
 
 #[cfg(test)]
@@ -375,16 +354,5 @@ mod tests {
         assert!(matches!(Verdict::of(&row, None, &Ledger::new()), Verdict::Conflict { .. }));
         Arc::make_mut(&mut row.terms).consent = false;
         assert!(matches!(Verdict::of(&row, None, &ledger), Verdict::Conflict { .. }));
-    }
-
-    #[test]
-    fn only_what_goes_on_is_missed() {
-        let row = row();
-        let ledger = Ledger::from_iter([
-            ("A".to_owned(), recorded(&row, Standing::Valid)),
-            ("B".to_owned(), recorded(&row, Standing::Revoked)),
-            (row.number.clone(), recorded(&row, Standing::Valid)),
-        ]);
-        assert_eq!(missing(&[row], &ledger), ["A"]);
     }
 }

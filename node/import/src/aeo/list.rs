@@ -5,19 +5,21 @@ use std::{
     io::{Read, Seek},
 };
 
-use precinto_tabular::{Head, RowKind};
+use precinto_tabular::{Cell, Head, RowKind};
 
 use super::{
     Listed,
     cells::Checker,
     columns::{Columns, NUMBER_RIVALS, field},
     ledger::without_zeros,
-    remarks::{check_remark, refusal},
+    remarks::Remarks,
     row::Row,
     unread::{UnknownColumn, is_adverse},
     wco::Message,
 };
-use crate::{Error, Mapping, Notice, RowError, problem::Examples, survey::Table};
+use crate::{
+    Error, Mapping, Notice, RowError, binding::is_remark, problem::Examples, survey::Table,
+};
 
 /// Number of errors after which a file is refused as a whole; bounds the memory that errors take.
 const MAX_ERRORS: usize = 500_000;
@@ -53,6 +55,16 @@ impl List {
         mapping: &Mapping,
         accept_irregular_rfc: bool,
     ) -> Result<List, Error> {
+        List::read_as(&mut input, mapping, accept_irregular_rfc, false)
+    }
+
+    /// Reads a file. A trial for a draft also examines the unread columns of invalid rows, which a later run may grant.
+    pub(super) fn read_as(
+        mut input: impl Read + Seek,
+        mapping: &Mapping,
+        accept_irregular_rfc: bool,
+        is_trial: bool,
+    ) -> Result<List, Error> {
         let (mut rows, mut errors) = (Vec::new(), Vec::<RowError>::new());
         let message = Message::read(&mut input, mapping)?;
         let mapping = message.as_ref().map_or(mapping, |it| &it.mapping);
@@ -63,9 +75,11 @@ impl List {
             errors.extend_from_slice(&message.errors);
             notices.extend_from_slice(&message.notices);
         }
+        let mut remarks = Remarks::new(&head, mapping, columns.places("status").next().is_some());
         let mut checker = Checker::new(columns, accept_irregular_rfc);
         let adverse = head.comments.iter().filter(|it| it.0 > head.line && is_adverse(&it.1));
-        let mut comments: BTreeMap<u64, &str> = adverse.map(|it| (it.0, &*it.1)).collect();
+        let mut comments = BTreeMap::<u64, Vec<&str>>::new();
+        adverse.for_each(|it| comments.entry(it.0).or_default().push(&it.1));
         table.rows(&head, |row| {
             let (columns, place) = (&checker.columns, checker.columns.binding.place(&row));
             if columns.binding.skips(&row) {
@@ -73,8 +87,13 @@ impl List {
                 return Ok(());
             }
             if row.kind == RowKind::Note {
-                return check_remark(&row);
+                remarks.add_row(&row);
+                return Ok(());
             }
+            let mut own = comments.remove(&row.line).unwrap_or_default();
+            let number = own
+                .first()
+                .and_then(|_| columns.binding.cell(&row, columns.places("number").next()?).ok());
             let cells =
                 columns.binding.cells(&row).and_then(|it| columns.check_keys(&row).map(|()| it));
             match cells.and_then(|cells| checker.check(place, &cells)) {
@@ -83,22 +102,28 @@ impl List {
                     if checked.status.as_ref().is_none_or(|it| it.listed == Listed::Valid) {
                         checker.columns.check_unread(&row)?;
                     } else {
-                        comments.remove(&row.line);
+                        own.clear();
                     }
                     rows.push(checked);
                 }
                 Err(found) => {
                     if !checker.columns.is_json && !checker.columns.is_message {
-                        check_remark(&row)?;
+                        remarks.add_row(&row);
+                    }
+                    if is_trial && !is_remark(&row) && row.problem.is_none() {
+                        checker.columns.check_unread(&row)?;
                     }
                     errors.extend(found);
                 }
             }
+            let number = number.as_ref().map(Cell::text).filter(|it| !it.is_empty());
+            own.iter().for_each(|text| remarks.add("comment", Some(row.line), text, number));
             check_count(&errors)
         })?;
-        if let Some((line, text)) = comments.pop_first() {
-            return Err(refusal("comment", text, line));
+        for (line, texts) in comments {
+            texts.iter().for_each(|text| remarks.add("comment", Some(line), text, None));
         }
+        notices.extend(remarks.finish()?);
         if rows.is_empty() && errors.is_empty() {
             let hint = "write one row for each authorization below the headings";
             return Err(Error::new("no-rows", "the file has no rows", hint));
@@ -120,8 +145,12 @@ impl List {
                 columns.extract_if(.., |(field, _)| field == "city" || field == "country");
             unread.extend(address.map(|(_, heading)| heading));
         }
-        let unknown =
-            watched.into_iter().map(|it| it.column).filter(|it| !it.samples.is_empty()).collect();
+        let watched = watched.into_iter().filter(|it| !it.column.samples.is_empty());
+        let mut unknown = Vec::new();
+        for watch in watched {
+            unread.extend(head.headings[watch.at].is_empty().then(|| watch.column.heading.clone()));
+            unknown.push(watch.column);
+        }
         let mut lines = Examples::default();
         unaddressed.iter().for_each(|line| lines.add(format_args!("line {line}")));
         let ignored = "ignored addresses, because an address needs a city and a two-letter country code, such as UY";

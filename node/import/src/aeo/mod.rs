@@ -1,8 +1,7 @@
 //! Lists of authorizations: their columns, the checks of each row, and the comparison with the ledger.
 //!
-//! [`List::read`] checks a whole file and retains only the checked [`Row`]s. The caller supplies the member's
-//! authorizations as a [`Ledger`]; [`Verdict::of`] and [`disagreement`] then say what each row means for the ledger.
-//! If the user asks for it, [`Statuses::decide`] turns a disagreement into a change of status.
+//! [`List::read`] checks a whole file and retains only the checked [`Row`]s. [`Plan::of`] then decides
+//! what each row does, from the [`Facts`] that the node supplies. Clients only show plans and send their requests.
 
 mod cells;
 mod columns;
@@ -12,6 +11,8 @@ mod labels;
 mod ledger;
 mod list;
 mod naming;
+mod plan;
+mod proposing;
 mod remarks;
 mod row;
 mod status;
@@ -27,11 +28,14 @@ pub use columns::{
     COLUMNS, DETAIL_COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH, field, fields, likely_field,
 };
 pub use details::{Address, Holder};
-pub use difference::{Change, Recorded, Verdict, missing};
+pub use difference::{Change, Recorded, Verdict};
 pub use ledger::Ledger;
 pub use list::List;
 pub use naming::{NameRefusal, NamedRecord, Naming};
+pub use plan::{Facts, Plan, PlanOptions, Refusal};
+pub(crate) use proposing::Lists;
 pub use row::{ListedTerms, Omissions, Row};
 pub use status::{Listed, Since, Status, disagreement};
 pub use transition::{StatusChange, Statuses, Timeline};
 pub use unread::UnknownColumn;
+pub use wire::ListedRow;

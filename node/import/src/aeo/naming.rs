@@ -41,6 +41,8 @@ pub enum Naming {
 /// The reason why a name is not filed. The row's authorization is imported nevertheless.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NameRefusal {
+    /// Name of the cause, which is the same for all rows that it concerns.
+    pub code: String,
     /// The cause.
     pub reason: String,
     /// The remedy.
@@ -55,12 +57,15 @@ impl Naming {
     pub fn of(row: &Row, record: NamedRecord<'_>) -> Result<Naming, NameRefusal> {
         let Some(name) = &row.name else { return Ok(Naming::Unchanged) };
         let may_be_cut = row.omissions.end_of_name;
-        let refuse = |reason: &str, hint| Err(NameRefusal { reason: reason.into(), hint });
+        let refuse = |code: &str, reason: &str, hint| {
+            Err(NameRefusal { code: code.into(), reason: reason.into(), hint })
+        };
         match (record, row.details()) {
             (NamedRecord::Proposed(it), _) if renamed(it, name, may_be_cut).is_none() => {
                 Ok(Naming::Proposed)
             }
             (NamedRecord::Proposed(_) | NamedRecord::Withdrawing, _) => refuse(
+                "pending-change",
                 "another change of the operator's record awaits approval",
                 "approve or decline that change, then import the file again",
             ),
@@ -71,13 +76,16 @@ impl Naming {
             }
             // The missing record may be this operator's. It must not be overwritten, and needs no identifier.
             (NamedRecord::Absent { is_behind: true }, _) => refuse(
+                "not-caught-up",
                 "this node does not have all of your administration's aeo records",
                 "import the file again later, or at another node",
             ),
             (NamedRecord::Absent { .. }, Some(document)) => Ok(Naming::New(document)),
-            (NamedRecord::Absent { .. }, None) => {
-                refuse("a new record needs the operator's identifier", "add scheme and identifier")
-            }
+            (NamedRecord::Absent { .. }, None) => refuse(
+                "no-identifier",
+                "a new record needs the operator's identifier",
+                "add scheme and identifier",
+            ),
         }
     }
 }
@@ -93,6 +101,6 @@ impl NameRefusal {
             ),
             _ => (format!("{pointer}: {hint}"), "correct the file and import it again"),
         };
-        NameRefusal { reason, hint }
+        NameRefusal { code: format!("invalid{pointer}"), reason, hint }
     }
 }

@@ -1,48 +1,90 @@
 //! Statuses outside the columns: in titles, notes, subheadings, comments, names and numbers.
 
-use precinto_tabular::{Head, Row, RowKind};
+use precinto_tabular::{Head, Remedy, Row, RowKind};
 
 use super::{
     Listed,
     unread::is_adverse,
     vocabulary::{ADVERSE, DOUBTFUL, FILLERS, LEGAL_FORMS, SINCE, words},
 };
-use crate::{Error, problem::shortened};
+use crate::{
+    Error, Mapping, Notice,
+    binding::is_remark,
+    problem::{Examples, shortened},
+};
 
-/// Most cells of a subheading or a note. An unquoted one is split at its commas.
-const MAX_REMARK_CELLS: usize = 3;
+/// Most remarks that one refusal names.
+const MAX_NAMED: usize = 50;
 
-/// Refuses a list without statuses if a text above its rows may give all of them one.
-pub(super) fn check_titles(head: &Head) -> Result<(), Error> {
-    let comments = head.comments.iter().filter(|it| it.0 <= head.line);
-    let mut texts =
-        head.titles.iter().map(|it| ("title", it)).chain(comments.map(|it| ("comment", it)));
-    let Some((kind, (line, text))) = texts.find(|(_, it)| is_adverse(&it.1)) else { return Ok(()) };
-    let hint = format!(
-        "give the rows a status in a column or a mapping; if all are valid, you can remove the {kind}"
-    );
-    Err(Error { hint, ..refusal(kind, text, *line) })
+/// The remarks of a list that may state a status. Each stops the import until the user declares it harmless.
+pub(super) struct Remarks<'a> {
+    mapping: &'a Mapping,
+    /// The cause of the refusal, with its line.
+    first: Option<(String, Option<u64>)>,
+    /// The texts with which the user can declare the open remarks harmless.
+    open: Vec<String>,
+    harmless: Examples,
 }
 
-/// Refuses the list if a note or an invalid row may give other rows a status. Skipping it would grant those rows.
-pub(super) fn check_remark(row: &Row) -> Result<(), Error> {
-    let filled =
-        row.cells.iter().filter(|it| !it.is_empty()).count().saturating_sub(row.copies.len());
-    let is_remark =
-        row.kind != RowKind::Data || filled <= MAX_REMARK_CELLS.min(row.cells.len() / 2);
-    if is_remark && row.cells.iter().any(|it| is_adverse(it.text())) {
-        let kind = if row.kind == RowKind::Note { "note" } else { "subheading" };
-        return Err(refusal(kind, &row.text(), row.line));
+impl<'a> Remarks<'a> {
+    /// Starts with the texts above the rows, which may give all rows of a list without statuses one.
+    pub(super) fn new(head: &Head, mapping: &'a Mapping, has_statuses: bool) -> Remarks<'a> {
+        let mut remarks =
+            Remarks { mapping, first: None, open: Vec::new(), harmless: Examples::default() };
+        if !has_statuses {
+            let sheet = head.sheet.iter().map(|it| ("name of the sheet", None, it));
+            let titles = head.titles.iter().map(|it| ("title", Some(it.0), &it.1));
+            let comments = head.comments.iter().filter(|it| it.0 <= head.line);
+            let all = sheet.chain(titles).chain(comments.map(|it| ("comment", Some(it.0), &it.1)));
+            for (kind, line, text) in all.filter(|it| is_adverse(it.2)) {
+                remarks.add(kind, line, text, None);
+            }
+        }
+        remarks
     }
-    Ok(())
-}
 
-pub(super) fn refusal(kind: &str, text: &str, line: u64) -> Error {
-    let message = format!("the {kind} {:?} may state a status", shortened(text.trim()));
-    let hint = format!(
-        "write the status of the rows that it concerns in a column named status, and remove the {kind}"
-    );
-    Error::new("bad-columns", message, hint).at(line)
+    /// Examines a note or an invalid row. If it gives other rows a status, skipping it would grant those rows.
+    pub(super) fn add_row(&mut self, row: &Row) {
+        if is_remark(row) && row.cells.iter().any(|it| is_adverse(it.text())) {
+            let kind = if row.kind == RowKind::Note { "note" } else { "subheading" };
+            self.add(kind, Some(row.line), &row.text(), None);
+        }
+    }
+
+    /// Adds a remark. A comment is named with the `number` of its row, because it may return on another row.
+    pub(super) fn add(&mut self, kind: &str, line: Option<u64>, text: &str, number: Option<&str>) {
+        let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let name = number.map_or(text.clone(), |it| format!("{it}: {text}"));
+        if self.mapping.is_harmless(&name) || self.mapping.is_harmless(&text) {
+            return self.harmless.add(format_args!("{:?}", shortened(&name)));
+        }
+        self.first.get_or_insert_with(|| {
+            (format!("the {kind} {:?} may state a status", shortened(&text)), line)
+        });
+        if self.open.len() < MAX_NAMED && !self.open.contains(&name) {
+            self.open.push(name);
+        }
+    }
+
+    /// Returns the notice about the harmless remarks.
+    ///
+    /// # Errors
+    /// If a remark is not declared harmless.
+    pub(super) fn finish(self) -> Result<Option<Notice>, Error> {
+        let Some((mut message, line)) = self.first else {
+            return Ok(self
+                .harmless
+                .notice("harmless-remarks", "remarks that are declared harmless"));
+        };
+        if self.open.len() > 1 {
+            message += ", and so may other remarks";
+        }
+        let hint = "if a remark concerns rows of the list, give them a status and remove it; otherwise declare it harmless";
+        Err(Error {
+            line,
+            ..Error::new("bad-columns", message, hint).with(Remedy::new("harmless", &self.open))
+        })
+    }
 }
 
 /// Whether an authorization number includes a status. `BAJA-7` may be a region's number.

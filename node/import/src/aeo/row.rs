@@ -13,7 +13,7 @@ use super::{
     details::Address,
     difference::{Recorded, texts},
     status::{Since, Status},
-    wire::Wire,
+    wire::ListedRow,
 };
 use crate::Place;
 
@@ -45,7 +45,7 @@ pub struct Omissions {
 
 /// A valid row. Rows share equal terms, statuses and addresses, because a list may have a million rows.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[serde(into = "Wire", try_from = "Wire")]
+#[serde(into = "ListedRow", try_from = "ListedRow")]
 pub struct Row {
     /// Place of the row in its file.
     pub place: Place,

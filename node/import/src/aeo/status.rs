@@ -2,6 +2,7 @@
 //! apply statuses.
 
 use precinto_protocol::aeo::{Date, Standing};
+use precinto_tabular::Remedy;
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -103,21 +104,26 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
             "correct the status, or grant an authorization with a new number"
         }
         (Listed::Expired, _) => "write the last day of validity in valid_until",
-        (Listed::Valid, _) => "correct the status, or reinstate it with --statuses REASON",
+        (Listed::Valid, _) => {
+            "correct the status, or have the import reinstate it by applying statuses"
+        }
         (Listed::Suspended, None) => {
-            "remove the row, or grant and suspend it with --statuses REASON"
+            "remove the row, or have the import grant and suspend it by applying statuses"
         }
-        (Listed::Suspended, _) => "suspend it, or have the import do so with --statuses REASON",
-        (Listed::Ended, None) => {
-            "remove the row, or have the import skip it with --statuses REASON"
+        (Listed::Suspended, _) => "suspend it, or have the import do so by applying statuses",
+        (Listed::Ended, None) => "remove the row, or have the import skip it by applying statuses",
+        (Listed::Ended, _) => {
+            "end it, or have the import propose its revocation by applying statuses"
         }
-        (Listed::Ended, _) => "end it, or propose its revocation with --statuses REASON",
     };
     let reason = match standing {
         Some(standing) => format!("disagrees with the ledger, where {} is {standing}", row.number),
         None => format!("cannot be imported: {} would become valid", row.number),
     };
-    Some(status_error(row, "status-differs", reason, hint))
+    let is_settled =
+        listed != Listed::Expired && !matches!(standing, Some(Revoked | Withdrawn | Annulled));
+    let remedy = is_settled.then(|| Remedy::open("statuses"));
+    Some(RowError { remedy, ..status_error(row, "status-differs", reason, hint) })
 }
 
 /// Returns an error of a row's status.

@@ -79,7 +79,7 @@ fn every_spelling_of_a_row_gives_the_same_values() {
 #[test]
 fn the_order_of_day_and_month_is_never_guessed() {
     let text = csv("", &GOOD.replace("2026-01-01", "04/05/2026"));
-    assert!(read(&text).unwrap().errors[0].hint.contains("--days"));
+    assert_eq!(read(&text).unwrap().errors[0].remedy.as_ref().unwrap().option, "days");
     let mapping = Mapping { days: Some(DayOrder::DayFirst), ..Mapping::default() };
     assert_eq!(read_with(&text, &mapping).unwrap().rows[0].valid_from.to_string(), "2026-05-04");
 }
@@ -130,7 +130,10 @@ fn a_number_never_becomes_another_identifier() {
 fn an_irregular_rfc_needs_the_option_or_its_lookup_tag() {
     let written = "mx-rfc,SAT970701NN4,MX-1,AEOS,carrier,2026-01-01,,yes,yes";
     let text = csv("", written);
-    assert!(read(&text).unwrap().errors[0].hint.contains("--accept-irregular-rfc"));
+    assert_eq!(
+        read(&text).unwrap().errors[0].remedy.as_ref().unwrap().option,
+        "accept_irregular_rfc"
+    );
     let list = List::read(Cursor::new(text), &Mapping::default(), true).unwrap();
     let request = list.rows[0].request(None);
     assert_eq!(request["identifier"], "SAT970701NN4");

@@ -1,6 +1,6 @@
 //! The columns of a list that no field reads. They must not hide a status.
 
-use precinto_tabular::{Cell, Head, Spelling, fold};
+use precinto_tabular::{Cell, Head, Remedy, Spelling, fold};
 
 use super::{
     Listed, status,
@@ -115,8 +115,7 @@ fn is_only(list: &Phrases, words: impl Iterator<Item = String>) -> bool {
 }
 
 pub(super) fn status_error(heading: &str, problem: &str) -> Error {
-    let hint = format!(
-        "write all statuses in one column named status, or use --ignore-column {heading:?}"
-    );
+    let hint = "write all statuses in one column named status, or ignore the column";
     Error::new("bad-columns", format!("the column {heading:?} {problem}"), hint)
+        .with(Remedy::new("ignore", &[heading]))
 }

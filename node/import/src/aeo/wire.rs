@@ -1,89 +1,175 @@
-//! The form in which a row passes from a decoder process to the node. The protocol's types do not implement serde.
+//! The form in which a checked row reaches the node's planner: from a client, or from a decoder process.
 
-use std::{str::FromStr, sync::Arc};
+use std::{fmt::Display, str::FromStr, sync::Arc};
 
-use precinto_protocol::aeo::Date;
+use precinto_protocol::aeo::{Date, Scheme, normalize_number};
 use serde::{Deserialize, Serialize};
 
 use super::{
     details::Address,
     row::{ListedTerms, Omissions, Row},
-    status::{Since, Status},
+    status::{Listed, Since, Status},
 };
 use crate::Place;
 
+/// A row of a list, with normalized values. `schemas/openapi.json` describes the fields, as `PlanRow`.
 #[derive(Serialize, Deserialize)]
-pub(super) struct Wire {
-    place: Place,
-    identifier: Option<(String, String)>,
-    irregular: bool,
+#[serde(deny_unknown_fields)]
+pub struct ListedRow {
+    line: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    position: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scheme: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    identifier: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    accept_irregular_rfc: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
     operator: Option<String>,
     number: String,
-    from: u32,
-    until: Option<u32>,
     types: Vec<String>,
     roles: Vec<String>,
-    consent: bool,
-    publish: bool,
-    status: Option<Status>,
-    since: Since,
-    omissions: Omissions,
+    valid_from: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    valid_until: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    consent: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    publish: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    status: Option<ListedStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    name_may_be_cut: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
     address: Option<Address>,
 }
 
-impl From<Row> for Wire {
-    fn from(row: Row) -> Wire {
-        Wire {
-            place: row.place,
-            identifier: row.identifier.map(|(scheme, it)| (scheme.to_string(), it)),
-            irregular: row.accepts_irregular_rfc,
+#[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct ListedStatus {
+    value: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    since_ms: Option<u64>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    since_unreadable: bool,
+    column: Option<String>,
+    text: Option<String>,
+}
+
+impl From<Row> for ListedRow {
+    fn from(row: Row) -> ListedRow {
+        let (scheme, identifier) =
+            row.identifier.map(|(scheme, it)| (scheme.to_string(), it)).unzip();
+        let status = |Status { column, text, listed }| ListedStatus {
+            value: listed.name().into(),
+            since_ms: if let Since::NoLaterThan(time_ms) = row.since {
+                Some(time_ms)
+            } else {
+                None
+            },
+            since_unreadable: row.since == Since::Unreadable,
+            column: Some(column),
+            text: Some(text),
+        };
+        ListedRow {
+            line: row.place.line,
+            position: row.place.position,
+            scheme,
+            identifier,
+            accept_irregular_rfc: row.accepts_irregular_rfc,
             operator: row.operator.map(|it| it.to_hex()),
             number: row.number,
-            from: row.valid_from.0,
-            until: row.terms.valid_until.map(|it| it.0),
             types: row.terms.types.iter().map(ToString::to_string).collect(),
             roles: row.terms.roles.iter().map(ToString::to_string).collect(),
-            consent: row.terms.consent,
-            publish: row.terms.publish,
-            status: row.status.map(Arc::unwrap_or_clone),
-            since: row.since,
-            omissions: row.omissions,
+            valid_from: row.valid_from.to_string(),
+            valid_until: row.terms.valid_until.map(|it| it.to_string()),
+            consent: (!row.omissions.consent).then_some(row.terms.consent),
+            publish: (!row.omissions.publish).then_some(row.terms.publish),
+            status: row.status.map(Arc::unwrap_or_clone).map(status),
             name: row.name,
+            name_may_be_cut: row.omissions.end_of_name,
             address: row.address.map(Arc::unwrap_or_clone),
         }
     }
 }
 
-impl TryFrom<Wire> for Row {
+impl TryFrom<ListedRow> for Row {
     type Error = String;
 
-    fn try_from(wire: Wire) -> Result<Row, String> {
-        let identifier =
-            wire.identifier.map(|(scheme, it)| parse(scheme).map(|scheme| (scheme, it)));
+    fn try_from(row: ListedRow) -> Result<Row, String> {
+        let identifier = match (row.scheme, row.identifier) {
+            (Some(scheme), Some(written)) => {
+                let scheme: Scheme = parse("scheme", &scheme)?;
+                Some((
+                    scheme,
+                    scheme.normalize_lenient(&written).map_err(|it| format!("identifier: {it}"))?,
+                ))
+            }
+            (None, None) if row.operator.is_some() => None,
+            _ => return Err("a row needs `scheme` and `identifier`, or `operator`".into()),
+        };
+        let date = |field: &str, text: &str| Date::parse(text).ok_or_else(|| invalid(field, text));
+        let since = match &row.status {
+            Some(ListedStatus { since_unreadable: true, .. }) => Since::Unreadable,
+            Some(ListedStatus { since_ms: Some(time_ms), .. }) => {
+                Since::NoLaterThan((*time_ms).min(Date::LAST.end_ms() - 1))
+            }
+            _ => Since::Unstated,
+        };
+        let status = |ListedStatus { value, column, text, .. }| {
+            let all = [Listed::Valid, Listed::Suspended, Listed::Expired, Listed::Ended];
+            let listed = all
+                .into_iter()
+                .find(|it| it.name() == value)
+                .ok_or_else(|| invalid("status", &value))?;
+            Ok::<_, String>(Status {
+                column: column.unwrap_or("status".into()),
+                text: text.unwrap_or(value),
+                listed,
+            })
+        };
         Ok(Row {
-            place: wire.place,
-            identifier: identifier.transpose()?,
-            accepts_irregular_rfc: wire.irregular,
-            operator: wire.operator.map(parse).transpose()?,
-            number: wire.number,
-            valid_from: Date(wire.from),
+            place: Place { line: row.line, position: row.position },
+            identifier,
+            accepts_irregular_rfc: row.accept_irregular_rfc,
+            operator: row.operator.map(|it| parse("operator", &it)).transpose()?,
+            number: normalize_number(&row.number).ok_or_else(|| invalid("number", &row.number))?,
+            valid_from: date("valid_from", &row.valid_from)?,
             terms: Arc::new(ListedTerms {
-                types: wire.types.into_iter().map(parse).collect::<Result<_, _>>()?,
-                roles: wire.roles.into_iter().map(parse).collect::<Result<_, _>>()?,
-                valid_until: wire.until.map(Date),
-                consent: wire.consent,
-                publish: wire.publish,
+                types: set("types", &row.types)?,
+                roles: set("roles", &row.roles)?,
+                valid_until: row.valid_until.map(|it| date("valid_until", &it)).transpose()?,
+                consent: row.consent.unwrap_or(false),
+                publish: row.publish.unwrap_or(false),
             }),
-            status: wire.status.map(Arc::new),
-            since: wire.since,
-            omissions: wire.omissions,
-            name: wire.name,
-            address: wire.address.map(Arc::new),
+            status: row.status.map(status).transpose()?.map(Arc::new),
+            since,
+            omissions: Omissions {
+                consent: row.consent.is_none(),
+                publish: row.publish.is_none(),
+                end_of_name: row.name_may_be_cut,
+            },
+            name: row.name,
+            address: row.address.map(Arc::new),
         })
     }
 }
 
-fn parse<T: FromStr>(text: String) -> Result<T, String> {
-    text.parse().map_err(|_| format!("{text:?} is invalid"))
+fn invalid(field: &str, text: impl Display) -> String {
+    format!("{field}: {:?} is invalid", crate::problem::shortened(&text.to_string()))
+}
+
+fn parse<T: FromStr>(field: &str, text: &str) -> Result<T, String> {
+    text.parse().map_err(|_| invalid(field, text))
+}
+
+/// Returns the named values, sorted and each once.
+fn set<T: FromStr + Ord>(field: &str, names: &[String]) -> Result<Vec<T>, String> {
+    let mut set = names.iter().map(|it| parse(field, it)).collect::<Result<Vec<T>, _>>()?;
+    set.sort_unstable();
+    set.dedup();
+    if set.is_empty() { Err(format!("{field}: is empty")) } else { Ok(set) }
 }

@@ -1,7 +1,7 @@
 //! The columns of one table of records.
 
 use precinto_records::{RecordType, nearest};
-use precinto_tabular::{Cell, Error, Head, Misread, Row};
+use precinto_tabular::{Cell, Error, Head, Misread, Remedy, Row};
 use serde_json::Value;
 
 use super::{
@@ -12,7 +12,7 @@ use super::{
     value::Kind,
 };
 use crate::{
-    Binding, Mapping, RowError, binding::bad_columns, mapping::label, problem::misread,
+    Binding, Mapping, RowError, binding::bad_columns, mapping::label, problem::misread, sheets,
     steps::Class,
 };
 
@@ -100,6 +100,7 @@ impl Layout {
         mapping: &Mapping,
         head: &Head,
     ) -> Result<Layout, Error> {
+        sheets::check(head, mapping.sheet.is_some(), |_| false)?;
         let key = key_of(record_type);
         let class = |name: &str| class(shape, key, name);
         let mut binding =
@@ -133,12 +134,12 @@ impl Layout {
             _ if exported::is_for_analysis(head) => {
                 let problem =
                     "the table is an export for analysis, which lacks fields of the records";
-                let hint = "write whole records with `python -m precinto.records export --records` or `precinto record find --export --output`";
+                let hint = "import an export of whole records instead";
                 Err(bad_columns(head, vec![problem.into()], hint))
             }
             _ => {
-                let hint = "rename the columns, describe them in a mapping file (--mapping), or skip one with --ignore-column";
-                Err(bad_columns(head, problems, hint))
+                let hint = "rename the columns, or assign or ignore them in a mapping";
+                Err(bad_columns(head, problems, hint).with(Remedy::new("fields", &missing)))
             }
         }
     }
@@ -203,7 +204,9 @@ impl Layout {
         let nameless = self.binding.unread.iter().filter(|(_, heading)| heading.is_empty());
         for (at, _) in nameless.filter(|(at, _)| !row.cells[*at].is_empty()) {
             let reason = format!("column {} has a value but no heading", at + 1);
-            errors.push(RowError::of_row(place, reason, "give the column a heading, or remove it"));
+            let error = RowError::of_row(place, reason, "give the column a heading, or ignore it")
+                .coded("no-heading");
+            errors.push(error.with(Remedy::new("ignore", &[label(*at, "")])));
         }
         if errors.is_empty() { Ok(tree) } else { Err(errors) }
     }

@@ -80,8 +80,12 @@ impl Group {
             if is_equal && merge.has_dropped && equal_rows.is_none() {
                 let reason =
                     format!("the row repeats an amount of the record on line {}", self.place);
-                let hint = "count every row with --equal-rows read, or only the first with --equal-rows skip";
-                self.errors.push(RowError::of_row(place, reason, hint).coded("equal-row"));
+                let hint = "read such rows to count each, or skip them to count only the first";
+                self.errors.push(
+                    RowError::of_row(place, reason, hint)
+                        .coded("equal-row")
+                        .with(Decision::remedy("equal_rows")),
+                );
             } else if is_equal || merge.has_dropped {
                 repeated.once.add(place);
             }
@@ -114,6 +118,7 @@ impl Group {
             place: self.place,
             lines: self.lines,
             document,
+            owner: None,
             tree,
             columns: columns.clone(),
         })
@@ -170,9 +175,11 @@ impl Group {
                             let reason = format!(
                                 "the row repeats an amount of the declaration line on line {place}"
                             );
-                            let hint = "number the lines in a column, or count the line again with --equal-rows read, or once with --equal-rows skip";
+                            let hint = "number the lines in a column, read such rows to count the line again, or skip them to count it once";
                             self.errors.push(
-                                RowError::of_row(origin.place, reason, hint).coded("equal-row"),
+                                RowError::of_row(origin.place, reason, hint)
+                                    .coded("equal-row")
+                                    .with(Decision::remedy("equal_rows")),
                             );
                         }
                         None => further.add(origin.place),

@@ -1,9 +1,12 @@
 //! Tables whose rows are records: one column for each field, named by its place in the document.
 
 pub mod declarations;
+mod derived;
 mod exported;
 mod layout;
+mod listing;
 mod merging;
+mod proposing;
 mod rivals;
 mod shape;
 #[cfg(test)]
@@ -27,6 +30,7 @@ use serde_json::Value;
 
 use self::{
     declarations::strays::Strays,
+    derived::Derived,
     layout::Layout,
     merging::{Group, Repeats},
     shape::Shape,
@@ -34,13 +38,15 @@ use self::{
 };
 pub use self::{
     exported::{Export, ExportedRow},
+    listing::Listed,
     rivals::rivals,
 };
 use crate::{
-    Mapping, Notice, Place, RowError,
+    Decision, Mapping, Notice, Place, RowError,
     problem::{Examples, misread},
     survey::Table,
 };
+pub(crate) use proposing::Records;
 
 /// A document that was built from one row or from several. It has not been checked against its schema.
 #[derive(Debug)]
@@ -51,11 +57,23 @@ pub struct Record {
     pub lines: Vec<u64>,
     /// The document, possibly without the fields that the node fills in.
     pub document: Value,
+    /// The member that filed the record, if the file is an export that says so.
+    owner: Option<String>,
     tree: Tree,
     columns: Arc<[String]>,
 }
 
 impl Record {
+    /// Returns the record, unless an export says that it is not this member's.
+    ///
+    /// # Errors
+    /// If the record belongs to another member.
+    pub fn of_member(self, member: &str) -> Result<Record, Refused> {
+        let checked =
+            self.owner.as_ref().map_or(Ok(()), |it| listing::check_owner(self.place, it, member));
+        checked.map(|()| self).map_err(Refused::of)
+    }
+
     /// Returns the cells from which the document's values come.
     pub fn origins(&self) -> Origins {
         let mut cells = Vec::new();
@@ -110,6 +128,17 @@ pub struct Refused {
     pub errors: Vec<RowError>,
 }
 
+impl Refused {
+    fn of(error: RowError) -> Refused {
+        Refused {
+            reference: None,
+            place: error.place(),
+            lines: vec![error.line],
+            errors: vec![error],
+        }
+    }
+}
+
 /// The result of reading a whole table.
 #[derive(Debug)]
 pub struct Summary {
@@ -135,16 +164,23 @@ pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
     shape.names().into_iter().map(|name| (name.clone(), required.contains(&name))).collect()
 }
 
-/// Passes each record of a table to `see`. Adjacent rows with one reference are one record.
+/// Passes each record of a table to `see`. Adjacent rows with one reference are one record. The caller applies
+/// [`Record::of_member`] before it files a record.
 ///
 /// # Errors
 /// If the file cannot be read, its columns do not fit, or it has no rows; and any error of `see`.
 pub fn read<E: From<Error>>(
-    input: impl Read + Seek,
+    mut input: impl Read + Seek,
     record_type: RecordType,
     mapping: &Mapping,
     see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
 ) -> Result<Summary, E> {
+    mapping.options()?;
+    if mapping.fields.is_empty()
+        && let Some(lines) = listing::documents(&mut input)?
+    {
+        return listing::read(&lines, record_type, see);
+    }
     let shape = Shape::of(record_type);
     let field = |it: &str| shape.find(it).map(|it| shape::name(&it.0));
     let table = Table { input, mapping, field: &field, parsed: None };
@@ -158,18 +194,21 @@ fn read_rows<E: From<Error>>(
 ) -> Result<Summary, E> {
     let (head, layout, notices) = table.survey(bind)?;
     let mut reader = Reader::new(layout, head.clone(), notices);
-    table.rows(&head, |row| reader.add(&row).map_or(Ok(()), &mut see))?;
+    table.rows(&head, |row| reader.add(row).map_or(Ok(()), &mut see))?;
     let Some(last) = reader.group.take() else {
         return Err(
             Error::new("no-rows", "the table has no rows", "add rows below the headings").into()
         );
     };
     see(reader.finish(last))?;
-    let repeated = "these lines repeat values of their record, which count once (see --equal-rows)";
-    reader.summary.notices.extend(reader.repeated.once.notice("equal-rows", repeated));
-    let further =
-        "these lines repeat a declaration line, and count as a further one (see --equal-rows)";
-    reader.summary.notices.extend(reader.repeated.further.notice("equal-lines", further));
+    let repeated = "these lines repeat values of their record, which count once ";
+    let decide = |it: Notice| it.with(Decision::remedy("equal_rows"));
+    reader.summary.notices.extend(reader.repeated.once.notice("equal-rows", repeated).map(decide));
+    let further = "these lines repeat a declaration line, and count as a further one ";
+    reader
+        .summary
+        .notices
+        .extend(reader.repeated.further.notice("equal-lines", further).map(decide));
     let formatted = "references are read as shown; a record that an earlier release filed under the stored number \
                      would be filed a second time";
     if !reader.layout.has_declarations {
@@ -188,6 +227,7 @@ struct Reader {
     /// References whose display format adds to the stored number.
     formatted: Examples,
     strays: Option<Strays>,
+    derived: Option<Derived>,
     summary: Summary,
 }
 
@@ -204,6 +244,7 @@ impl Reader {
         };
         let columns = fields.iter().map(|it| it.column.clone()).collect();
         Reader {
+            derived: fields[layout.key].digested().map(Derived::new),
             strays: layout.has_declarations.then(|| Strays::new(&layout)),
             layout,
             columns,
@@ -216,10 +257,14 @@ impl Reader {
     }
 
     /// Adds a row. Returns the previous record if this row starts another.
-    fn add(&mut self, row: &Row) -> Option<Result<Record, Refused>> {
-        if row.kind == RowKind::Note || self.layout.binding.skips(row) {
+    fn add(&mut self, mut row: Row) -> Option<Result<Record, Refused>> {
+        if row.kind == RowKind::Note || self.layout.binding.skips(&row) {
             return None;
         }
+        if let Some(derived) = self.derived.as_mut() {
+            derived.append(&self.layout.binding, &mut row);
+        }
+        let row = &row;
         self.summary.rows += 1;
         let place = self.layout.binding.place(row);
         for at in self.layout.binding.fields[self.layout.key].columns() {

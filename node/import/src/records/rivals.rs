@@ -1,4 +1,4 @@
-//! Different documents of one file that have the same reference.
+//! Different documents of one file or request that have the same reference.
 
 use std::collections::BTreeMap;
 
@@ -7,11 +7,10 @@ use precinto_records::{RecordType, with_normal_number};
 use serde_json::Value;
 
 use super::layout::key_of;
-use crate::Place;
 
-/// Returns the place of each JSON document that has a rival, with the place of one rival. A file is sent in concurrent
-/// requests, so no node sees both documents together, and chance would decide which one stays on record.
-pub fn rivals<'a>(
+/// Returns the place of each JSON document that has a rival, with the place of one rival. Chance would decide which of
+/// them stays on record. The node compares the documents of one request, and a client those of a whole file.
+pub fn rivals<'a, Place: Copy + Ord>(
     record_type: RecordType,
     documents: impl Iterator<Item = (Place, &'a str)>,
 ) -> BTreeMap<Place, Place> {

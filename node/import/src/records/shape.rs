@@ -79,7 +79,9 @@ impl Shape {
             ("hs", _) => Kind::Hs,
             ("national_code", _) => Kind::TariffLine,
             ("hs_edition", _) => Kind::Edition,
-            ("country" | "currency" | "place" | "unit", _) => Kind::Capitals,
+            ("country" | "currency" | "place" | "unit", _) => {
+                Kind::Capitals(base["x-codes"].as_str().unwrap_or_default().into())
+            }
             ("pseudonym" | "sha256", _) => Kind::Hex,
             ("authorization_number", _) => Kind::Number,
             _ => choices(place, base).map_or(Kind::Text(Class::Text), Kind::Choice),

@@ -21,6 +21,12 @@ const SYMBOLS: [(&str, &str); 13] = [
     ("ILS", "₪ nis"),
 ];
 
+/// Returns the code of a unit or a currency that has this symbol, in any letter case.
+pub(super) fn code(symbol: &str) -> Option<&'static str> {
+    let lower = symbol.to_lowercase();
+    SYMBOLS.iter().find(|it| it.1.split(' ').any(|it| it == lower)).map(|it| it.0)
+}
+
 /// Refuses an amount that is shown in another unit than the record would have. `text` returns a field of the same row.
 pub(super) fn check(
     field: &str,
@@ -38,9 +44,7 @@ pub(super) fn check(
         && symbol.len() == 3
         && symbol.bytes().all(|it| it.is_ascii_uppercase())
         && symbol != "CFA";
-    let lower = symbol.to_lowercase();
-    let known = SYMBOLS.iter().find(|it| it.1.split(' ').any(|it| it == lower));
-    let code = known.map(|it| it.0).or(is_code.then_some(symbol));
+    let code = code(symbol).or(is_code.then_some(symbol));
     let filed =
         currency.or_else(|| beside("unit")).or(field.ends_with("mass").then(|| "KGM".into()));
     match code.zip(filed) {

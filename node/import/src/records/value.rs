@@ -34,8 +34,8 @@ pub(super) enum Kind {
     TariffLine,
     /// The year of an edition of the Harmonized System.
     Edition,
-    /// A code of a country, place, currency or unit.
-    Capitals,
+    /// A code of a country, place, currency or unit, with the name of its list.
+    Capitals(String),
     Hex,
     /// An authorization number.
     Number,
@@ -54,7 +54,7 @@ impl Kind {
             Kind::LeadingHs => Class::CutCommodity,
             Kind::Number => Class::Key,
             Kind::Boolean | Kind::Choice(_) => Class::Choice,
-            Kind::Edition | Kind::Capitals | Kind::Hex => Class::Code,
+            Kind::Edition | Kind::Capitals(_) | Kind::Hex => Class::Code,
         }
     }
 
@@ -77,7 +77,7 @@ impl Kind {
             Kind::LeadingHs => subheading(commodity_code(cell)?.chars().take(6).collect())?,
             Kind::TariffLine => commodity_code(cell)?,
             Kind::Edition => fold(text.trim_end_matches(".0")).trim_start_matches("hs").into(),
-            Kind::Capitals => text.replace(char::is_whitespace, "").to_uppercase(),
+            Kind::Capitals(_) => text.replace(char::is_whitespace, "").to_uppercase(),
             Kind::Hex => text.to_ascii_lowercase(),
             Kind::Number => normalize_number(text).unwrap_or_else(|| text.into()),
             Kind::Choice(codes) => {

@@ -4,7 +4,10 @@ use precinto_protocol::tables::TableKind;
 use precinto_tabular::{Cell, Error, Head, RowKind};
 use serde::{Deserialize, Serialize};
 
-use super::{Layout, List, ROW_HINT, correlation, is_remark, layout::scan};
+use super::{
+    Layout, List, ROW_HINT, correlation, is_remark,
+    layout::{is_accepted, scan},
+};
 
 /// The headings and rows of a version, in a form that is cheap to retain and to page through.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -13,7 +16,7 @@ pub struct Contents {
     pub headings: Vec<String>,
     /// Positions of the code columns, from 0. A correlation table has the older edition first.
     pub code_columns: Vec<usize>,
-    /// Positions of the rows that are subtitles or notes, in ascending order.
+    /// Positions of the rows that are subtitles, notes or accepted bad rows, in ascending order.
     pub remarks: Vec<usize>,
     /// The cells, row by row.
     text: String,
@@ -51,7 +54,7 @@ impl Contents {
             let is_last_code = row.kind == RowKind::Note
                 && row.problem.is_none()
                 && contents.code_columns.iter().any(is_code);
-            if is_remark(&row) && !is_last_code {
+            if (is_remark(&row) && !is_last_code) || is_accepted(layout.as_ref(), &row) {
                 contents.remarks.push(contents.row_count());
             } else if let Some(problem) = row.problem {
                 return Err(Error::new("bad-rows", problem, ROW_HINT).at(row.line));

@@ -45,7 +45,10 @@ impl Correlation {
                 became.entry(from).or_default().extend(Some(to).filter(|code| !code.is_empty()));
             }
         }
-        let mut unread: Vec<u64> = table.errors.iter().map(|error| error.line).collect();
+        // An accepted bad row may have been about any code that is not listed.
+        let accepted = table.accepted.iter().map(|it| it.line);
+        let mut unread: Vec<u64> =
+            table.errors.iter().map(|error| error.line).chain(accepted).collect();
         unread.dedup();
         Ok(Correlation {
             is_whole: editions.is_some() && became.len() >= WHOLE_EDITION,
@@ -82,7 +85,7 @@ impl Correlation {
         if !self.unread.is_empty() {
             let lines = name_lines(self.unread.iter().copied());
             let message = format!("{code} may have changed: cannot read {lines} of the table");
-            let hint = "publish a corrected version; `table publish --dry-run` shows the errors";
+            let hint = "publish a corrected version; its dry run shows the errors";
             return Err(Error::new("bad-codes", message, hint));
         }
         if self.is_whole {
@@ -138,6 +141,9 @@ pub(super) fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error
     let is_none = |text: &str| text.is_empty() || (layout.is_some() && text == "n/a");
     let cell = |text: &str| Ok(vec![if is_none(text) { String::new() } else { code(text)? }]);
     let table = scan(bytes, None, layout, start, |table, row| {
+        if table.accepts(layout, &row) {
+            return Ok(());
+        }
         let pair = table.add(&row, cell).and_then(|codes| <[String; 2]>::try_from(codes).ok());
         if pair.is_some() && table.positions.iter().any(|at| row.cells[*at].is_empty()) {
             table.unpaired.push(table.place(&row));

@@ -8,7 +8,7 @@ use std::{fmt, io::Cursor};
 use precinto_tabular::{Error, Format, Head, Options, Row, fold};
 use serde::{Deserialize, Serialize};
 
-use super::{List, list::HEADINGS};
+use super::{List, list::HEADINGS, name_lines};
 
 const MARKER: &str = "layout={";
 
@@ -30,6 +30,9 @@ pub struct Layout {
     /// Numbers of the code columns, from 1. A correlation table has the older edition first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     columns: Vec<usize>,
+    /// Lines of the bad rows that the publisher accepted, in ascending order. They have no codes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) skip: Vec<u64>,
 }
 
 impl Layout {
@@ -53,6 +56,7 @@ impl Layout {
             separator: if let Format::Delimited(it) = head.format { Some(it.into()) } else { None },
             heading_row: (!is_json).then_some(head.line),
             columns: positions.iter().map(|at| at + 1).collect(),
+            skip: Vec::new(),
         }
     }
 
@@ -63,7 +67,9 @@ impl Layout {
         if source.len() > MAX_SOURCE_BYTES {
             let message =
                 format!("the source and the table's layout exceed {MAX_SOURCE_BYTES} bytes");
-            let hint = format!("shorten the source by {} bytes", source.len() - MAX_SOURCE_BYTES);
+            let or = if self.skip.is_empty() { "" } else { ", or accept fewer rows" };
+            let hint =
+                format!("shorten the source by {} bytes{or}", source.len() - MAX_SOURCE_BYTES);
             return Err(Error::new("bad-argument", message, hint));
         }
         Ok(source)
@@ -87,6 +93,7 @@ impl Layout {
             separator: self.separator.map(|it| it as u8),
             sheet: self.sheet.clone(),
             heading_row: self.heading_row,
+            ignores_sheets: true,
             ..Options::default()
         })
     }
@@ -101,6 +108,9 @@ impl fmt::Display for Layout {
             self.separator.map(|it| format!("separator {it:?}")),
             self.heading_row.map(|it| format!("headings on line {it}")),
             (!columns.is_empty()).then(|| format!("codes in {}", columns.join(" and "))),
+            (!self.skip.is_empty()).then(|| {
+                format!("accepted without codes: {}", name_lines(self.skip.iter().copied()))
+            }),
         ];
         f.write_str(&parts.into_iter().flatten().collect::<Vec<_>>().join(", "))
     }
@@ -109,6 +119,11 @@ impl fmt::Display for Layout {
 fn invalid(cause: impl fmt::Display) -> Error {
     let message = format!("cannot use the layout in the version's source: {cause}");
     Error::new("bad-layout", message, "upgrade Precinto, or publish the file again")
+}
+
+/// Whether the publisher accepted a row as bad.
+pub(super) fn is_accepted(layout: Option<&Layout>, row: &Row) -> bool {
+    layout.is_some_and(|it| it.skip.contains(&row.line))
 }
 
 /// Whether the default reading knows a heading. Published versions depend on these names, so they never change.

@@ -27,11 +27,11 @@ pub use description::describe;
 use groups::Groups;
 pub use hs::edition;
 pub use layout::Layout;
-use layout::scan;
+use layout::{is_accepted, scan};
 pub use list::List;
 pub use loading::{Loaded, load};
 use precinto_protocol::tables::TableKind;
-use precinto_tabular::{Cell, Error, Format, Head, Misread, Row, RowKind, fold};
+use precinto_tabular::{Cell, Error, Format, Head, Misread, Remedy, Row, RowKind, fold};
 pub use publishing::{Choices, Publication, prepare};
 pub use rates::ExchangeRates;
 use serde::de::IgnoredAny;
@@ -43,6 +43,9 @@ const MAX_UNDERSTOOD: usize = 100;
 
 /// Maximum number of errors in [`Table::errors`].
 const MAX_ERRORS: usize = 1000;
+
+/// Maximum number of bad rows that a publisher can accept. The layout lists them, within the 200 bytes of the source.
+const MAX_ACCEPTED: usize = 20;
 
 /// Maximum number of lines that a message names.
 const MAX_NAMED: usize = 10;
@@ -72,6 +75,10 @@ pub struct Table {
     pub codes: BTreeSet<String>,
     /// Lines that have no code and are ignored, such as subtitles and totals.
     pub skipped: Vec<Place>,
+    /// Lines of the bad rows that the publisher accepted.
+    pub accepted: Vec<Place>,
+    /// Lines with a value in a column that has no heading.
+    margins: Vec<Place>,
     /// Positions of `columns`.
     positions: Vec<usize>,
     /// Rows of a correlation table.
@@ -137,7 +144,22 @@ impl Table {
             (Some(_), false) => ("bad-codes", "codes that no record can match"),
             (None, false) => ("bad-codes", "codes that cannot be read"),
         };
-        Some(Error::new(code, format!("the table has {cause}: {lines}"), first.hint.clone()))
+        let mut error =
+            Error::new(code, format!("the table has {cause}: {lines}"), first.hint.clone());
+        let bad: BTreeSet<u64> = self
+            .errors
+            .iter()
+            .map(|it| it.line)
+            .chain(self.accepted.iter().map(|it| it.line))
+            .collect();
+        if bad.len() <= MAX_ACCEPTED && !self.head.shares_lines {
+            error.hint += "; or accept these rows, which then admit no code";
+            error.remedy = Some(Remedy::new(
+                "accept_rows",
+                &bad.iter().map(u64::to_string).collect::<Vec<_>>(),
+            ));
+        }
+        Some(error)
     }
 
     fn place(&self, row: &Row) -> Place {
@@ -147,6 +169,12 @@ impl Table {
     /// Describes what the publisher should check, including the encoding if it `is_guessed`.
     fn notices(&self, is_guessed: bool) -> Vec<Notice> {
         let kinds = [
+            ("accepted-rows", "accepted bad rows admit no code", &self.accepted),
+            (
+                "values-without-heading",
+                "values in a column without a heading are part of the table, but are not codes",
+                &self.margins,
+            ),
             ("rows-without-code", "rows without a code are ignored", &self.skipped),
             ("unpaired-codes", "an empty cell means no code, not the code above", &self.unpaired),
             ("hidden-rows", "hidden rows are part of the table", &self.hidden),
@@ -157,11 +185,13 @@ impl Table {
             Notice::new(code, format!("{fact}: {}", name_lines(rows.iter().copied())))
         });
         let guessed = self.head.encoding.filter(|_| is_guessed).map(|encoding| {
-            let detail =
-                format!("guessed {encoding}; if {:?} looks wrong, pass --encoding", self.sample);
+            let detail = format!(
+                "the encoding {encoding} is a guess, which is right if {:?} looks right",
+                self.sample
+            );
             Notice {
                 value: Some(format!("{:?}", self.sample)),
-                ..Notice::new("guessed-encoding", detail)
+                ..Notice::new("guessed-encoding", detail).with(Remedy::open("encoding"))
             }
         });
         found.chain(guessed).collect()
@@ -179,6 +209,9 @@ impl Table {
         self.sample.extend(accented.take(wanted).map(|it| it.chars().take(60).collect::<String>()));
         let place = self.place(row);
         self.hidden.extend(row.hidden.then_some(place));
+        let margin =
+            row.cells.iter().zip(&self.head.headings).rev().take_while(|it| it.1.is_empty());
+        self.margins.extend(margin.into_iter().any(|it| !it.0.is_empty()).then_some(place));
         let has_error = row.cells.iter().any(|cell| matches!(cell, Cell::Error(_)));
         if row.kind == RowKind::Data && (has_error || !row.struck.is_empty()) {
             self.doubtful.push(place);
@@ -196,6 +229,8 @@ impl Table {
             edition: None,
             codes: BTreeSet::new(),
             skipped: Vec::new(),
+            accepted: Vec::new(),
+            margins: Vec::new(),
             positions,
             pairs: Vec::new(),
             unpaired: Vec::new(),
@@ -204,6 +239,16 @@ impl Table {
             doubtful: Vec::new(),
             sample: Vec::new(),
         }
+    }
+
+    /// Counts a row if the publisher accepted it as bad, and returns whether that is so.
+    fn accepts(&mut self, layout: Option<&Layout>, row: &Row) -> bool {
+        let is_accepted = is_accepted(layout, row);
+        if is_accepted {
+            self.count(row);
+            self.accepted.push(self.place(row));
+        }
+        is_accepted
     }
 
     /// Counts a row and returns the codes that `normalize` finds in its code columns; `None` for
@@ -280,6 +325,9 @@ fn checking(bytes: &[u8], list: List, layout: Option<&Layout>) -> Result<Table, 
     };
     let (has_groups, mut groups) = (list == List::Hs && layout.is_some(), Groups::default());
     let table = scan(bytes, Some(list), layout, start, |table, row| {
+        if table.accepts(layout, &row) {
+            return Ok(());
+        }
         if has_groups
             && row.problem.is_none()
             && groups.defers(table.place(&row), &row.cells[table.positions[0]])
@@ -309,7 +357,9 @@ fn other(bytes: &[u8], layout: Option<&Layout>) -> Result<Table, Error> {
         Ok(Table::new(head, None, positions.unwrap_or_default()))
     };
     scan(bytes, None, layout, start, |table, row| {
-        table.add(&row, |text| Ok(vec![text.to_owned()]));
+        if !table.accepts(layout, &row) {
+            table.add(&row, |text| Ok(vec![text.to_owned()]));
+        }
         Ok(())
     })
 }
@@ -348,16 +398,14 @@ fn find_column(headings: &[String], names: &[&str]) -> Result<usize, Error> {
             [only] => return Ok(only),
             _ => {
                 let message = format!("the table has more than one column {name:?}");
-                return Err(Error::new(
-                    "no-codes",
-                    message,
-                    "choose one by its number with --column",
-                ));
+                let numbers: Vec<String> = found.iter().map(|at| (at + 1).to_string()).collect();
+                return Err(Error::new("no-codes", message, "choose one by its number")
+                    .with(Remedy::new("columns", &numbers)));
             }
         }
     }
     let name = names.first().copied().unwrap_or_default();
     let shown = &headings[..headings.len().min(MAX_NAMED)];
     let message = format!("the table has no column {name:?}; its headings start with {shown:?}");
-    Err(Error::new("no-codes", message, "name each code column with --column"))
+    Err(Error::new("no-codes", message, "name each code column").with(Remedy::open("columns")))
 }

@@ -1,15 +1,15 @@
 //! Prepares a file for publication: finds its layout, and decides whether the ledger must record it.
 
-use std::io::Cursor;
+use std::{collections::BTreeSet, io::Cursor};
 
 use precinto_protocol::tables::TableKind;
-use precinto_tabular::{Error, Format, Head, Options, fold};
+use precinto_tabular::{Error, Format, Head, Options, Remedy, fold};
 
 use super::{
-    Layout, List, Table, Usage, correlation, edition, find_column, layout::is_default_heading,
-    list, load, rates,
+    Layout, List, MAX_ACCEPTED, Table, Usage, correlation, edition, find_column,
+    layout::is_default_heading, list, load, name_lines, rates,
 };
-use crate::Notice;
+use crate::{Notice, sheets};
 
 /// Headings of the codes in the tariffs of the United States, Korea and Mercosur.
 const TARIFF_HEADINGS: [&str; 4] = ["HTS Number", "htsno", "HS부호", "NCM"];
@@ -21,6 +21,8 @@ pub struct Choices {
     pub options: Options,
     /// Headings or numbers (from 1) of the code columns. A correlation table has the older edition first.
     pub columns: Vec<String>,
+    /// Lines of the bad rows that the publisher accepts. They admit no code.
+    pub accept_rows: Vec<u64>,
 }
 
 /// A file as it would be published.
@@ -80,17 +82,30 @@ pub fn prepare(
             Usage::Checking(_) => Error { code: "no-codes", ..error },
             _ => error,
         })?;
-    let layout = Layout::new(&head, &positions);
-    let table = Table { edition, ..usage.read(bytes, Some(&layout))? };
+    let is_chosen = choices.options.sheet.is_some()
+        || (usage == Usage::Correlation && head.headings.iter().any(|it| is_relationship(it)));
+    sheets::check(&head, is_chosen, |_| false)?;
+    let mut layout = Layout::new(&head, &positions);
+    let mut table = usage.read(bytes, Some(&layout))?;
+    if !choices.accept_rows.is_empty() {
+        layout.skip = accepted(&table, &choices.accept_rows)?;
+        table = usage.read(bytes, Some(&layout))?;
+    }
+    let table = Table { edition, ..table };
     let is_same_place =
         |it: &Table| it.head.sheet == table.head.sheet && it.positions == table.positions;
     let same =
         good.filter(|it| is_same_place(it) && it.codes == table.codes && it.pairs == table.pairs);
-    let is_default =
-        same.is_some_and(|it| it.head.headings == table.head.headings && it.cells == table.cells);
+    let is_default = layout.skip.is_empty()
+        && same
+            .is_some_and(|it| it.head.headings == table.head.headings && it.cells == table.cells);
     let mut notices = table.notices(head.encoding_guessed);
+    notices.extend(sheets::notice(&head));
     if !is_default && table.errors.is_empty() {
         let note = match (usage, &default) {
+            _ if !layout.skip.is_empty() => Some(
+                "nodes and clients of earlier releases do not know accepted rows; upgrade them before they use this version",
+            ),
             (Usage::Checking(_), _) if same.is_some() => None,
             (Usage::Checking(list), _) => at_earlier_nodes(bytes, list, label, &table)?,
             (Usage::Correlation, Some(it)) if it.pairs == table.pairs => None,
@@ -106,7 +121,41 @@ pub fn prepare(
     }
     let layout = (!is_default).then_some(layout);
     notices.extend(rates::notice(bytes, (kind, name), layout.as_ref()));
-    Ok(Publication { needs_layout: same.is_none(), layout, table, notices })
+    Ok(Publication {
+        needs_layout: same.is_none() || !choices.accept_rows.is_empty(),
+        layout,
+        table,
+        notices,
+    })
+}
+
+/// Returns the lines that the publisher accepts, in order.
+fn accepted(table: &Table, lines: &[u64]) -> Result<Vec<u64>, Error> {
+    let lines: BTreeSet<u64> = lines.iter().copied().collect();
+    let good: Vec<u64> = lines
+        .iter()
+        .copied()
+        .filter(|line| table.errors.iter().all(|it| it.line != *line))
+        .collect();
+    let message = if table.head.shares_lines {
+        "the rows of this file share lines, so none can be accepted".into()
+    } else if lines.len() > MAX_ACCEPTED {
+        format!("at most {MAX_ACCEPTED} rows can be accepted")
+    } else if !good.is_empty() {
+        format!(
+            "only a bad row can be accepted, but the table has no error on {}",
+            name_lines(good)
+        )
+    } else {
+        return Ok(lines.into_iter().collect());
+    };
+    Err(Error::new("bad-option", message, "accept only the rows that a dry run lists as errors"))
+}
+
+/// Whether a heading marks the correlation sheet of the UN's workbooks. Their other sheet, for conversion, keeps only one
+/// pair for each code, and has no such column.
+fn is_relationship(heading: &str) -> bool {
+    fold(heading) == "relationship"
 }
 
 /// Describes what a node that ignores layouts does with a table, and refuses a table that such a node would misread.
@@ -168,8 +217,7 @@ fn detect(
         choices.columns.iter().any(|it| it.parse::<usize>().is_err() && fold(it) == fold(heading))
     };
     let is_default = |heading: &str| is_default_heading(usage.list(), heading);
-    // The UN's workbooks also have a conversion sheet, which keeps one pair for each code and has no such column.
-    let is_relationship = |heading: &str| fold(heading) == "relationship";
+
     let is_edition = |heading: &str| correlation::edition_of(heading).is_some();
     let mut preferred: Vec<&dyn Fn(&str) -> bool> = Vec::new();
     if usage == Usage::Correlation && !is_plain {
@@ -212,7 +260,8 @@ fn chosen(headings: &[String], columns: &[String], usage: Usage) -> Result<Vec<u
         (Usage::Checking(_), _) => "one code column",
         (Usage::Correlation, _) => "two code columns: the older edition, then the newer",
     };
-    Err(Error::new("no-codes", format!("this table has {needed}"), "name each with --column"))
+    Err(Error::new("no-codes", format!("this table has {needed}"), "name each code column")
+        .with(Remedy::open("columns")))
 }
 
 /// Refuses a heading that is a code, because the file probably has no headings and would lose its first row.
@@ -222,8 +271,9 @@ fn check_heading(heading: &str, usage: Usage) -> Result<(), Error> {
     if !is_code || is_default_heading(Some(list), heading) {
         return Ok(());
     }
-    let hint = "add a row of headings; if this is the heading, pass its text to --column";
-    Err(Error::new("no-codes", format!("the heading {heading:?} looks like a code"), hint))
+    let hint = "add a row of headings; if this is the heading, name the column by it";
+    Err(Error::new("no-codes", format!("the heading {heading:?} looks like a code"), hint)
+        .with(Remedy::new("columns", &[heading])))
 }
 
 /// Reads a file up to its headings.

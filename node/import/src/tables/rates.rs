@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::tables::TableKind;
-use precinto_tabular::{Cell, DayOrder, Error, Evidence, Head, Row, Spelling, fold};
+use precinto_tabular::{
+    Cell, DayOrder, Error, Evidence, Head, Mixture, Remedy, Row, Spelling, fold,
+};
 use serde::{Deserialize, Serialize};
 
-use super::{Layout, find_column, is_remark, scan};
+use super::{Layout, find_column, is_accepted, is_remark, scan};
 use crate::{
     Notice, currency,
     placeholder::is_placeholder,
@@ -142,7 +144,9 @@ impl Columns {
         }
         if let [(one, _), (other, _), ..] = rates[..] {
             let message = format!("both {:?} and {:?} have rates", headings[one], headings[other]);
-            return Err(unusable(message, "choose one with --column"));
+            return Err(
+                unusable(message, "choose one of the columns").with(Remedy::open("columns"))
+            );
         }
         let Some((rate, quotation)) = rates.pop() else {
             let message = "no heading states the base currency and the direction of the rates";
@@ -211,7 +215,7 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
             let message = format!("the table has more than {MAX_ROWS} rows");
             return Err(unusable(message, "publish one version for each day or period"));
         }
-        rows.extend(Some(row).filter(|it| !is_remark(it)));
+        rows.extend(Some(row).filter(|it| !is_remark(it) && !is_accepted(layout, it)));
         Ok(())
     })?;
     if let Some((line, problem)) = rows.iter().find_map(|it| Some((it.line, it.problem.clone()?))) {
@@ -232,10 +236,17 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
     });
     columns.check_unread(&rows)?;
     let spelling = Spelling::new(columns.head.format, DayOrder::default(), None, None, None)?;
-    let mut evidence = Evidence::new(spelling);
+    let (mut evidence, mut mixture) = (Evidence::new(spelling), Mixture::default());
     for row in &rows {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
         evidence.number(&row.cells[columns.rate], row.line);
+        mixture.number(&row.cells[columns.rate], row.line);
+    }
+    if columns.head.format.is_workbook() {
+        let settled = mixture.settle_numbers(&columns.head.headings[columns.rate], None);
+        settled.map_err(|it| {
+            unusable(it.message, "publish the original text file, or enter all rates as numbers")
+        })?;
     }
     let (spelling, base) = (evidence.decide().0, columns.quotation.base);
     let mut in_base = BTreeMap::from([(base.to_owned(), 1.0)]);

@@ -2,6 +2,8 @@
 //! refusal names the cause.
 #![allow(clippy::unwrap_used)]
 
+mod decisions;
+mod drafts;
 mod report;
 #[path = "../../../tabular/tests/reading/writing.rs"]
 mod writing;

@@ -19,7 +19,11 @@ const SHEETS: &[u8] = include_bytes!("sheets.xlsx");
 
 fn choices(sheet: Option<&str>, columns: &[&str]) -> Choices {
     let options = Options { sheet: sheet.map(str::to_owned), ..Options::default() };
-    Choices { options, columns: columns.iter().map(|it| (*it).to_owned()).collect() }
+    Choices {
+        options,
+        columns: columns.iter().map(|it| (*it).to_owned()).collect(),
+        ..Choices::default()
+    }
 }
 
 fn tariff(text: &str) -> Publication {
@@ -76,7 +80,12 @@ fn a_lost_zero_is_not_a_group() {
 
 #[test]
 fn the_chosen_sheet_and_column_reach_partners() {
-    assert!(admitted(SHEETS, &Choices::default()).unwrap_err().hint.contains("--sheet"));
+    assert!(
+        admitted(SHEETS, &Choices::default())
+            .unwrap_err()
+            .remedy
+            .is_some_and(|it| it.values.contains(&"2025".into()))
+    );
     assert_eq!(admitted(SHEETS, &choices(Some("2025"), &[])).unwrap(), "852581");
     assert!(
         admitted(SHEETS, &choices(Some("2024"), &[])).unwrap_err().hint.contains("strikethrough")
@@ -97,7 +106,7 @@ fn the_chosen_encoding_reaches_partners() {
     let publication = prepare(
         file,
         (TableKind::Codes, "offices", "1"),
-        &Choices { options, columns: Vec::new() },
+        &Choices { options, ..Choices::default() },
     );
     let contents =
         Contents::read(file, "offices", &publication.unwrap().source("").unwrap()).unwrap();
@@ -188,4 +197,27 @@ fn chosen_columns_are_ordered_by_their_years_and_an_empty_cell_is_reported() {
 fn a_decimal_number_may_have_lost_its_last_zeros() {
     let table = tariff(r#"[{"code":2716},{"code":8525},{"code":8525.8},{"code":8525.81}]"#).table;
     assert_eq!(Vec::from_iter(table.errors.iter().map(|it| &*it.value)), ["2716", "8525.8"]);
+}
+
+#[test]
+fn accepted_rows_admit_no_code_at_any_partner() {
+    let file = b"code,text\n030551,Cod\n30559,Other\n030561,a,b\n030569,Fins\n";
+    let accepting = |lines: &[u64]| Choices { accept_rows: lines.to_vec(), ..Choices::default() };
+    assert_eq!(admitted(file, &accepting(&[3])).unwrap_err().remedy.unwrap().values, ["3", "4"]);
+    assert_eq!(admitted(file, &accepting(&[4, 3])).unwrap(), "030551 030569");
+    let source = prepare(file, HS, &accepting(&[4, 3])).unwrap().source("").unwrap();
+    assert!(source.ends_with(r#""skip":[3,4]}"#), "{source}");
+    assert_eq!(Contents::read(file, "hs", &source).unwrap().remarks, [1, 2]);
+    assert!(
+        admitted(file, &accepting(&[2, 3, 4])).unwrap_err().message.contains("no error on line 2")
+    );
+}
+
+#[test]
+fn a_code_that_an_accepted_row_may_have_changed_is_not_unchanged() {
+    let file = b"from,to\n852580,852581\n30510,030910\n";
+    let choices = Choices { accept_rows: vec![3], ..Choices::default() };
+    let source = prepare(file, CHANGES, &choices).unwrap().source("").unwrap();
+    assert_eq!(became(file, &source, [2017, 2022], "852580").unwrap(), "852581");
+    assert_eq!(became(file, &source, [2017, 2022], "030510").unwrap_err().code, "bad-codes");
 }

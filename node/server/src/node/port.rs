@@ -202,6 +202,14 @@ impl NodePort for SharedPort {
         .boxed()
     }
 
+    fn simulate_as(
+        &self,
+        officer: OnBehalf,
+        calls: Vec<OfficerCall>,
+    ) -> BoxFuture<'_, Vec<Result<(), NodeError>>> {
+        async move { self.simulate(self.sign(officer, calls).await).await }.boxed()
+    }
+
     fn transaction(&self, id: TransactionId) -> BoxFuture<'_, Result<TransactionView, NodeError>> {
         self.read_transaction(id)
     }

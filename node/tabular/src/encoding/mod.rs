@@ -10,7 +10,7 @@ use yore::code_pages::{CP437, CP850, CP852};
 
 use crate::{
     Error, Options,
-    text::{CHUNK_BYTES, ENCODING_HINT, Input, Lines, Source},
+    text::{CHUNK_BYTES, Input, Lines, Source, encoding_error},
 };
 
 /// Number of chunks with non-ASCII text that the detector, which is slow, receives.
@@ -94,9 +94,9 @@ fn by_label(label: &str) -> Result<Charset, Error> {
         other => other,
     };
     let found = find(label).or_else(|| find(alias)).or_else(|| find(&format!("cp{page}")));
-    found.map(Charset::Web).ok_or_else(|| {
-        Error::new("bad-option", format!("the encoding {label:?} is unknown"), ENCODING_HINT)
-    })
+    found
+        .map(Charset::Web)
+        .ok_or_else(|| encoding_error("bad-option", format!("the encoding {label:?} is unknown")))
 }
 
 fn check(input: &mut dyn Input, encoding: Charset) -> Result<Charset, Error> {
@@ -154,9 +154,7 @@ fn detect(input: &mut dyn Input, as_stored: bool) -> Result<Charset, Error> {
             "the file mixes encodings: this line is not valid UTF-8, but line {} has UTF-8 text",
             runs.first_utf8.unwrap_or(1)
         );
-        return Err(
-            Error::new("bad-encoding", message, ENCODING_HINT).at(runs.first_legacy.unwrap_or(1))
-        );
+        return Err(encoding_error("bad-encoding", message).at(runs.first_legacy.unwrap_or(1)));
     }
     let guess = Charset::Web(encoding);
     Ok(if as_stored || runs.utf8 > 0 { guess } else { words.improve(guess) })

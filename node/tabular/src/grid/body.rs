@@ -27,6 +27,8 @@ const TOTALS: [&str; 14] = [
 /// The rows below the headings. A line that looks like a note waits until it is known whether data follows.
 pub(crate) struct Body {
     headings: Headings,
+    /// Number of columns up to the last one that has a heading.
+    named: usize,
     may_be_short: bool,
     finds_notes: bool,
     /// Last line of the previous row.
@@ -39,7 +41,14 @@ impl Body {
         // In a single column, a note looks like any row.
         let finds_notes =
             !as_stored && headings.names.iter().filter(|it| !it.is_empty()).count() > 1;
-        Body { headings, may_be_short, finds_notes, previous: None, waiting: Vec::new() }
+        Body {
+            named: headings.named(),
+            headings,
+            may_be_short,
+            finds_notes,
+            previous: None,
+            waiting: Vec::new(),
+        }
     }
 
     /// Takes a line of the file, and passes on the rows whose kind is known.
@@ -50,6 +59,17 @@ impl Body {
     ) -> Result<(), E> {
         let texts = || line.cells[..line.width()].iter().map(Cell::text);
         if line.number <= self.headings.line || self.headings.rows.iter().any(|it| texts().eq(it)) {
+            return Ok(());
+        }
+        let is_in_margin = line.width() <= self.headings.names.len()
+            && line.cells.iter().take(self.named).all(Cell::is_empty);
+        if is_in_margin && self.named < self.headings.names.len() {
+            let row = Row { kind: RowKind::Note, ..self.fit(line, true) };
+            // The rows stay in the order of the file.
+            if self.waiting.is_empty() || self.waiting.len() == MAX_NOTES {
+                return pass(row);
+            }
+            self.waiting.push(row);
             return Ok(());
         }
         let is_note = self.finds_notes && self.is_note(&line);
@@ -73,7 +93,7 @@ impl Body {
     /// Whether a line is a note if no data follows: it is mostly empty, and is a total, has a label, or is prose that
     /// is set apart from the table.
     fn is_note(&self, line: &Line) -> bool {
-        let (filled, columns) = (line.filled(), self.headings.names.len());
+        let (filled, columns) = (line.filled(), self.named);
         let mut values = line.cells.iter().take(columns).filter(|it| !it.is_empty());
         let (Some(previous), Some(Cell::Text(text))) = (self.previous, values.next()) else {
             return false;

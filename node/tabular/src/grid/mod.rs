@@ -7,7 +7,7 @@ mod tiers;
 pub(crate) use area::Area;
 pub(crate) use body::Body;
 
-use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options};
+use crate::{Cell, Error, Format, Head, MAX_ROW_BYTES, Options, Remedy};
 
 /// Number of non-empty lines among which the headings are sought.
 const SAMPLE_LINES: usize = 100;
@@ -68,6 +68,19 @@ pub(crate) struct Headings {
 }
 
 impl Headings {
+    /// Adds columns without a heading, up to this number of columns.
+    pub(crate) fn widen(&mut self, width: usize) {
+        self.names.resize(width.max(self.names.len()), String::new());
+        if !self.groups.is_empty() {
+            self.groups.resize(self.names.len(), String::new());
+        }
+    }
+
+    /// Returns the number of columns up to the last one that has a heading.
+    fn named(&self) -> usize {
+        self.names.iter().rposition(|it| !it.is_empty()).map_or(0, |it| it + 1)
+    }
+
     pub(crate) fn head(&self, format: Format) -> Head {
         let (headings, groups) = (self.names.clone(), self.groups.clone());
         Head {
@@ -133,8 +146,9 @@ impl Sample {
         };
         let line = match self.heading_row {
             Some(number) => self.lines.iter().find(|it| it.number == number).ok_or_else(|| {
-                let hint = "pass the line of the headings with --heading-row, or omit the option";
+                let hint = "name the line of the headings, or omit the option";
                 Error::new("no-headings", format!("line {number} has no headings"), hint)
+                    .with(Remedy::open("heading_row"))
             })?,
             None => {
                 let known: Vec<usize> = self.lines.iter().map(count).collect();

@@ -8,10 +8,13 @@ use jiff::{
 };
 
 use super::{DayOrder, Misread, fold, is_digits};
-use crate::Error;
+use crate::{Error, Remedy};
 
 /// The date format that stands for spreadsheet serial numbers.
 pub(super) const SERIAL: &str = "excel";
+
+/// The values of the option `days` that settle an ambiguous date.
+const DAY_ORDERS: [&str; 2] = ["day-first", "month-first"];
 
 /// Folded names in English, Spanish, Portuguese, French, German, Italian, Turkish and Russian, except those that begin
 /// another name of their month.
@@ -38,9 +41,10 @@ const FILLERS: [&str; 17] = [
 pub(super) fn invalid() -> Misread {
     Misread::new(
         "is not a valid date",
-        "write a day that exists as YYYY-MM-DD, or pass its pattern with --date-format",
+        "write a day that exists as YYYY-MM-DD, or name its pattern",
     )
     .coded("bad-date")
+    .with(Remedy::open("date_format"))
 }
 
 /// Reads a date without a time of day.
@@ -50,9 +54,10 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     }
     let whole = text.split_once(['.', ',']).filter(|it| is_digits(it.1)).map_or(text, |it| it.0);
     if whole.len() == 5 && is_digits(whole) {
-        let hint = "format the column as dates before saving, or pass --date-format excel";
+        let hint = "format the column as dates before saving, or read serial numbers";
         return Err(Misread::new("looks like a spreadsheet's serial number, not a date", hint)
-            .coded("serial-date"));
+            .coded("serial-date")
+            .with(Remedy::new("date_format", &[SERIAL])));
     }
     let words = words(text).ok_or_else(invalid)?;
     let [first, second, third] = &words[..] else { return Err(invalid()) };
@@ -60,16 +65,26 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     let found = if first.len() == 4 && is_digits(first) {
         build(first, second, third).or_else(|| by_name(first, second, third))
     } else if third.len() == 2 && is_digits(third) {
-        let hint =
-            "write the year with four digits, or pass a pattern such as --date-format %d/%m/%y";
-        return Err(Misread::new("has a two-digit year", hint).coded("two-digit-year"));
+        let hint = "write the year with four digits, or name the pattern";
+        let sign = text.chars().find(|it| "-./".contains(*it)).unwrap_or(' ');
+        let orders: &[[&str; 2]] = match (is_digits(first), is_digits(second)) {
+            (true, true) => &[["%d", "%m"], ["%m", "%d"]],
+            (true, false) => &[["%d", "%b"]],
+            (false, _) => &[["%b", "%d"]],
+        };
+        let patterns: Vec<String> =
+            orders.iter().map(|[one, other]| format!("{one}{sign}{other}{sign}%y")).collect();
+        return Err(Misread::new("has a two-digit year", hint)
+            .coded("two-digit-year")
+            .with(Remedy::new("date_format", &patterns)));
     } else if !is_digits(first) || !is_digits(second) {
         by_name(third, second, first).or_else(|| by_name(third, first, second))
     } else {
         let contradicts = |name| {
             let reason = format!("is not a valid date with the {name} first");
-            Err(Misread::new(reason, "correct the date, or change --days or --date-format")
-                .coded("bad-date"))
+            Err(Misread::new(reason, "correct the date, or change the order or the pattern")
+                .coded("bad-date")
+                .with(Remedy::new("days", &DAY_ORDERS)))
         };
         match (order, build(third, second, first), build(third, first, second)) {
             (DayOrder::DayFirst, None, Some(_)) => return contradicts("day"),
@@ -78,10 +93,11 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
                 return Err(Misread::new(
                     "is ambiguous: the day or the month can come first",
                     format!(
-                        "pass --days day-first to read {one}, or --days month-first to read {other}"
+                        "choose the day first to read {one}, or the month first to read {other}"
                     ),
                 )
-                .coded("ambiguous-date"));
+                .coded("ambiguous-date")
+                .with(Remedy::new("days", &DAY_ORDERS)));
             }
             (DayOrder::MonthFirst, _, month_first) => month_first,
             (_, day_first, month_first) => day_first.or(month_first),
@@ -89,9 +105,11 @@ pub(super) fn read(text: &str, order: DayOrder) -> Result<Date, Misread> {
     };
     found.ok_or_else(|| match !is_digits(second) && month(second).is_none() {
         // A pattern reads only English names.
-        true => {
-            Misread { hint: "write the month as a number, as in YYYY-MM-DD".into(), ..invalid() }
-        }
+        true => Misread {
+            hint: "write the month as a number, as in YYYY-MM-DD".into(),
+            remedy: None,
+            ..invalid()
+        },
         false => invalid(),
     })
 }
@@ -158,8 +176,8 @@ pub(super) fn order_of_pattern(pattern: &str) -> Result<DayOrder, Error> {
     let Some(example) = example else {
         let message =
             format!("the date format {pattern:?} is not a pattern with a year, a month and a day");
-        let hint = "pass a strftime pattern such as %d/%m/%Y with --date-format, or `excel` for serial numbers";
-        return Err(Error::new("bad-option", message, hint));
+        let hint = "write a strftime pattern such as %d/%m/%Y, or `excel` for serial numbers";
+        return Err(Error::new("bad-option", message, hint).with(Remedy::open("date_format")));
     };
     Ok(match (example.find("22"), example.find("11"), example.find("33")) {
         (Some(day), Some(month), Some(year)) if day < month && month < year => DayOrder::DayFirst,

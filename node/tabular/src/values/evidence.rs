@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::{DayOrder, DecimalSign, Spelling, ascii, number};
-use crate::Cell;
+use crate::{Cell, Remedy};
 
 /// Longest value that counts as evidence, in bytes.
 const MAX_BYTES: usize = 100;
@@ -32,15 +32,17 @@ pub struct Finding {
     pub line: u64,
     /// The finding, for people.
     pub detail: String,
+    /// The option that overrides the decision.
+    pub remedy: Option<Box<Remedy>>,
 }
 
 /// A value with its line.
-#[derive(Debug)]
-struct Witness(String, u64);
+#[derive(Clone, Debug)]
+pub(super) struct Witness(pub(super) String, pub(super) u64);
 
 impl Witness {
-    fn finding(&self, cause: &'static str, detail: String) -> Finding {
-        Finding { cause, value: self.0.clone(), line: self.1, detail }
+    pub(super) fn finding(&self, cause: &'static str, detail: String) -> Finding {
+        Finding { cause, value: self.0.clone(), line: self.1, detail, remedy: None }
     }
 }
 
@@ -96,7 +98,7 @@ impl Witnesses {
     }
 }
 
-fn text_of(cell: &Cell) -> Option<&str> {
+pub(super) fn text_of(cell: &Cell) -> Option<&str> {
     matches!(cell, Cell::Text(text) if text.len() <= MAX_BYTES).then(|| cell.text())
 }
 
@@ -161,19 +163,13 @@ impl Evidence {
         if let Some(value) =
             decimal.ambiguous.filter(|it| spelling.point_is_decimal && it.0.contains('.'))
         {
-            let (cause, detail) = match &stray_comma {
-                Some(other) => (
-                    "mixed-decimals",
-                    format!("{value} is ambiguous, because {other} may have a decimal comma"),
-                ),
-                None => (
-                    "decimal-point",
-                    format!(
-                        "{value} is read with a decimal point; if the point separates thousands, pass --decimal comma"
-                    ),
-                ),
-            };
-            notes.push(value.finding(cause, detail));
+            notes.push(match &stray_comma {
+    Some(other) => value.finding("mixed-decimals", format!("{value} is ambiguous, because {other} may have a decimal comma")),
+    None => {
+        let detail = format!("{value} is read with a decimal point, although the point may separate thousands");
+        Finding { remedy: Some(Remedy::new("decimal", &["comma"])), ..value.finding("decimal-point", detail) }
+    }
+});
         }
         spelling.point_is_decimal &= stray_comma.is_none();
         (spelling, notes)

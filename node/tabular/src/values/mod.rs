@@ -4,6 +4,7 @@ mod date;
 mod evidence;
 mod number;
 mod time;
+mod typed;
 
 use std::borrow::Cow;
 
@@ -13,8 +14,9 @@ use icu_normalizer::DecomposingNormalizerBorrowed;
 use jiff::tz::TimeZone;
 pub(crate) use number::typed_number;
 use serde::{Deserialize, Serialize};
+pub use typed::{Mixture, TypedDates, TypedNumbers};
 
-use crate::{Cell, Error, Format};
+use crate::{Cell, Error, Format, Remedy};
 
 const YES: [&str; 14] = [
     "yes",
@@ -115,12 +117,20 @@ pub struct Misread {
     pub reason: String,
     /// Advice for the user.
     pub hint: String,
+    /// The option to which the hint refers.
+    pub remedy: Option<Box<Remedy>>,
 }
 
 impl Misread {
     /// Creates a refusal with the general code `invalid`.
     pub fn new(reason: impl Into<String>, hint: impl Into<String>) -> Misread {
-        Misread { code: "invalid", reason: reason.into(), hint: hint.into() }
+        Misread { code: "invalid", reason: reason.into(), hint: hint.into(), remedy: None }
+    }
+
+    /// Sets the remedy.
+    #[must_use]
+    pub fn with(self, remedy: Box<Remedy>) -> Misread {
+        Misread { remedy: Some(remedy), ..self }
     }
 
     /// Sets the code.

@@ -1,7 +1,10 @@
 //! Numbers, as digits. No value passes through floating point.
 
 use super::{DecimalSign, Misread, Spelling, ascii, is_digits};
-use crate::Cell;
+use crate::{Cell, Remedy};
+
+/// The values of the option `decimal`.
+const SIGNS: [&str; 2] = ["point", "comma"];
 
 /// Largest exponent that is expanded.
 const MAX_EXPONENT: u16 = 100;
@@ -47,7 +50,9 @@ impl Spelling {
         }
         let contradicts = |name| {
             let reason = format!("is not a valid number with a decimal {name}");
-            Err(Misread::new(reason, "correct the value, or change --decimal").coded("bad-number"))
+            Err(Misread::new(reason, "correct the value, or change the decimal sign")
+                .coded("bad-number")
+                .with(Remedy::new("decimal", &SIGNS)))
         };
         match (self.decimal, read('.'), read(',')) {
             (_, None, None) => Err(invalid()),
@@ -70,12 +75,14 @@ impl Spelling {
                     Ok(comma)
                 } else {
                     let sign = if digits.contains('.') { "point" } else { "comma" };
-                    Err(Misread::new(
-                        format!("is ambiguous: the {sign} can separate thousands or decimals"),
-                        format!(
-                            "pass --decimal point to read {point}, or --decimal comma to read {comma}"
-                        ),
-                    ).coded("ambiguous-number"))
+                    let reason =
+                        format!("is ambiguous: the {sign} can separate thousands or decimals");
+                    let hint = format!(
+                        "choose a decimal point to read {point}, or a decimal comma to read {comma}"
+                    );
+                    Err(Misread::new(reason, hint)
+                        .coded("ambiguous-number")
+                        .with(Remedy::new("decimal", &SIGNS)))
                 }
             }
         }

@@ -7,7 +7,7 @@ use jiff::{
 };
 
 use super::{DayOrder, Misread, Spelling, ascii, date, is_digits};
-use crate::{Cell, Error};
+use crate::{Cell, Error, Remedy};
 
 /// Longest text that is examined, in bytes.
 const MAX_BYTES: usize = 200;
@@ -62,6 +62,12 @@ impl Spelling {
         Ok(if time.eq_ignore_ascii_case(cell.text()) { cell.text().into() } else { time })
     }
 
+    /// Returns the date and the time of day as they are written, with the offset if there is one.
+    pub fn local_time(&self, cell: &Cell) -> Option<String> {
+        let Written { at, offset, .. } = self.written(cell, self.days).ok()?;
+        Some(format!("{at}{}", offset.unwrap_or_default()))
+    }
+
     /// Returns the day that a cell has with this order of day and month.
     pub(super) fn day(&self, cell: &Cell, order: DayOrder) -> Option<Date> {
         self.written(cell, order).ok().map(|it| it.at.date())
@@ -69,8 +75,11 @@ impl Spelling {
 
     fn in_zone(&self, mut at: DateTime) -> Result<(DateTime, String), Misread> {
         let Some(zone) = &self.zone else {
-            let hint = "pass the zone with --zone, such as America/Montevideo or UTC, or add an offset such as -03:00";
-            return Err(Misread::new("has no time zone", hint).coded("no-zone"));
+            let hint =
+                "add an offset such as -03:00, or name the zone, such as America/Montevideo or UTC";
+            return Err(Misread::new("has no time zone", hint)
+                .coded("no-zone")
+                .with(Remedy::open("zone")));
         };
         let mut offset = zone.to_ambiguous_timestamp(at).offset();
         // Databases write a date as its midnight, which a clock change can skip or repeat.
@@ -221,8 +230,11 @@ fn written_offset(offset: Offset) -> Option<String> {
 
 pub(super) fn zone(name: &str) -> Result<TimeZone, Error> {
     let fixed = read_offset(&name.trim().to_ascii_lowercase()).map(TimeZone::fixed);
-    fixed.or_else(|| TimeZone::get(name.trim()).ok().filter(|it| !it.is_unknown())).ok_or_else(|| {
-        let hint = "pass --zone with a name such as America/Montevideo, with UTC, or with an offset such as -03:00";
-        Error::new("bad-option", format!("the time zone {name:?} is unknown"), hint)
-    })
+    fixed.or_else(|| TimeZone::get(name.trim()).ok().filter(|it| !it.is_unknown())).ok_or_else(
+        || {
+            let hint = "write a name such as America/Montevideo, UTC, or an offset such as -03:00";
+            Error::new("bad-option", format!("the time zone {name:?} is unknown"), hint)
+                .with(Remedy::open("zone"))
+        },
+    )
 }

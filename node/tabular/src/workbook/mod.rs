@@ -7,6 +7,7 @@ mod display;
 mod lines;
 mod look;
 mod ods;
+mod others;
 mod xls;
 mod xlsx;
 mod xml;
@@ -24,7 +25,8 @@ use look::Look;
 use xls::Xls;
 
 use crate::{
-    Cell, Error, Format, Head, MAX_FILE_BYTES, MAX_SHARED_STRINGS_BYTES, Options, Row, fold,
+    Cell, Error, Format, Head, MAX_FILE_BYTES, MAX_SHARED_STRINGS_BYTES, Options, OtherSheet,
+    Remedy, Row, fold,
     grid::{Body, Line, Sample},
 };
 
@@ -48,9 +50,16 @@ pub(crate) fn read<S, E: From<Error>>(
 ) -> Result<S, E> {
     let input = RefCell::new(input);
     let (mut book, sheet, longest) = open(&input, format, options, is_known)?;
-    let headings = book.sample(&sheet, options)?.headings(is_known)?;
-    if longest > LONG_TEXT_BYTES {
-        book.lines(&sheet, |_| Ok::<bool, Error>(true))?;
+    let mut headings = book.sample(&sheet, options)?.headings(is_known)?;
+    let mut width = options.width.unwrap_or(0);
+    if longest > LONG_TEXT_BYTES || (options.width.is_none() && !options.as_stored) {
+        book.lines(&sheet, |line| {
+            width = width.max(if line.number > headings.line { line.width() } else { 0 });
+            Ok::<bool, Error>(true)
+        })?;
+    }
+    if !options.as_stored {
+        headings.widen(width);
     }
     let is_hidden = |at: &usize| book.look.as_ref().is_some_and(|it| it.hides_column(*at as u32));
     let hidden_columns = (0..headings.names.len()).filter(is_hidden).collect();
@@ -60,6 +69,7 @@ pub(crate) fn read<S, E: From<Error>>(
         sheet: Some(sheet.clone()),
         hidden_columns,
         comments,
+        other_sheets: std::mem::take(&mut book.others),
         ..headings.head(format)
     })?;
     let mut body = Body::new(headings, true, options.as_stored);
@@ -79,7 +89,7 @@ pub(crate) fn read_lines(
     let input = RefCell::new(input);
     let (mut book, sheet, _) = open(&input, format, options, is_known)?;
     book.lines(&sheet, |line| visit(line.number, line.cells).map(|()| true))?;
-    Ok(Head { format, sheet: Some(sheet), ..Head::default() })
+    Ok(Head { format, sheet: Some(sheet), other_sheets: book.others, ..Head::default() })
 }
 
 /// Opens a workbook. Also returns the sheet that holds the table, and the length of the longest shared text.
@@ -100,8 +110,11 @@ fn open<'a, R: Read + Seek>(
         Format::Ods => Values::Ods(Box::new(Ods::new(Shared(input)).map_err(damaged)?)),
         _ => Values::Xlsx(Box::new(Xlsx::new(Shared(input)).map_err(damaged)?)),
     };
-    let mut book = Book { values, look: None, max_text };
+    let mut book = Book { values, look: None, max_text, others: Vec::new() };
     let sheet = book.choose(options, is_known)?;
+    if !options.as_stored && !options.ignores_sheets {
+        book.others = book.describe_others(&sheet);
+    }
     if !options.as_stored {
         let look = match &book.values {
             Values::Xlsx(_) => xlsx::look(Shared(input), &sheet)?,
@@ -156,30 +169,52 @@ struct Book<R> {
     look: Option<Look>,
     /// Most bytes of repeated text in the cells of a sheet.
     max_text: u64,
+    /// The visible sheets with values, other than the chosen one.
+    others: Vec<OtherSheet>,
 }
 
 impl<R: Read + Seek> Book<R> {
-    /// Returns the sheet that holds the table.
-    fn choose(
-        &mut self,
-        options: &Options,
-        is_known: &dyn Fn(&str) -> bool,
-    ) -> Result<String, Error> {
+    fn worksheets(&self) -> Vec<Sheet> {
         let mut sheets: Vec<Sheet> = match &self.values {
             Values::Xls(book) => book.sheets(),
             Values::Xlsx(book) => book.sheets_metadata().to_vec(),
             Values::Ods(book) => book.sheets_metadata().to_vec(),
         };
         sheets.retain(|it| it.typ == SheetType::WorkSheet);
+        sheets
+    }
+
+    fn describe_others(&mut self, chosen: &str) -> Vec<OtherSheet> {
+        let mut sheets = self.worksheets();
+        sheets.retain(|it| it.visible == SheetVisible::Visible && it.name != chosen);
+        let describe = |sheet: &Sheet| {
+            let mut other = OtherSheet::new(&sheet.name);
+            let read = self.lines(&sheet.name, |line| {
+                other.add(&line);
+                Ok::<bool, Error>(true)
+            });
+            other.finish(read.is_ok())
+        };
+        sheets.iter().filter_map(describe).collect()
+    }
+
+    /// Returns the sheet that holds the table.
+    fn choose(
+        &mut self,
+        options: &Options,
+        is_known: &dyn Fn(&str) -> bool,
+    ) -> Result<String, Error> {
+        let sheets = self.worksheets();
         if sheets.len() > MAX_SHEETS {
             return Err(Error::too_large(format!(
                 "the workbook has more than {MAX_SHEETS} sheets"
             )));
         }
-        let undecided = |cause: &str| {
+        let all: Vec<&str> = sheets.iter().map(|it| it.name.as_str()).collect();
+        let undecided = |cause: &str, choices: &[&str]| {
             let names: Vec<String> = sheets.iter().map(|it| format!("{:?}", it.name)).collect();
             let message = format!("{cause}; the sheets are {}", names.join(", "));
-            Error::new("which-sheet", message, "choose a sheet with --sheet")
+            Error::new("which-sheet", message, "choose a sheet").with(Remedy::new("sheet", choices))
         };
         let candidates: Vec<&Sheet> = match &options.sheet {
             Some(name) if sheets.iter().any(|it| it.name == *name) => {
@@ -189,7 +224,7 @@ impl<R: Read + Seek> Book<R> {
             None => sheets.iter().filter(|it| it.visible == SheetVisible::Visible).collect(),
         };
         if let (Some(name), []) = (&options.sheet, &candidates[..]) {
-            return Err(undecided(&format!("the workbook has no sheet {name:?}")));
+            return Err(undecided(&format!("the workbook has no sheet {name:?}"), &all));
         }
         let (mut tables, mut failure) = (Vec::new(), Error::empty());
         for sheet in candidates {
@@ -201,17 +236,19 @@ impl<R: Read + Seek> Book<R> {
         // A sheet of notes can mention a few headings.
         let best = tables.iter().map(|it| it.1).max().unwrap_or(0);
         tables.retain(|it| best == 0 || it.1 * 2 > best);
-        match tables.pop() {
-            Some(table) if tables.is_empty() => Ok(table.0),
-            Some(_) => Err(undecided("several sheets could hold the table")),
-            None if sheets.len() > 1 && options.heading_row.is_none() => {
-                Err(undecided(if options.sheet.is_some() {
+        let names: Vec<&str> = tables.iter().map(|it| it.0.as_str()).collect();
+        match names[..] {
+            [only] => Ok(only.to_owned()),
+            [_, _, ..] => Err(undecided("several sheets could hold the table", &names)),
+            [] if sheets.len() > 1 && options.heading_row.is_none() => Err(undecided(
+                if options.sheet.is_some() {
                     "the sheet is empty"
                 } else {
                     "no visible sheet has data"
-                }))
-            }
-            None => Err(failure),
+                },
+                &all,
+            )),
+            [] => Err(failure),
         }
     }
 

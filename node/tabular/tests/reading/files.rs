@@ -62,7 +62,7 @@ fn undecodable_and_mixed_text_is_refused_at_its_line() {
     ] {
         let error = refusal(bytes);
         assert_eq!((error.code, error.line), ("bad-encoding", Some(3)), "{error}");
-        assert!(error.hint.contains("--encoding"));
+        assert_eq!(error.remedy.unwrap().option, "encoding");
     }
     let named = |name: &str| Options { encoding: Some(name.into()), ..Options::default() };
     assert_eq!(read_with(b"code\n\xf1", &named("cp1251")).unwrap().shown(), ["2: \u{441}"]);

@@ -119,12 +119,13 @@ fn the_sheet_with_the_table_is_chosen() {
         (table.head.format, table.head.sheet.as_deref(), table.head.line),
         (Format::Xlsx, Some("New"), 4)
     );
-    assert_eq!(table.shown(), ["5: A|", "9! B|y"]);
+    assert_eq!(table.shown(), ["5: A||", "9: B|y|z"]);
 
     let twins = xlsx(false, &[(r#"name="Año 1""#, &list), (r#"name="Año 2""#, &list)]);
     let error = refusal(&twins);
     assert!(
-        error.message.ends_with(r#""Año 1", "Año 2""#) && error.hint.contains("--sheet"),
+        error.message.ends_with(r#""Año 1", "Año 2""#)
+            && error.remedy.as_ref().is_some_and(|it| it.values == ["Año 1", "Año 2"]),
         "{error}"
     );
     let named =

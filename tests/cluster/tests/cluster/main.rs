@@ -39,6 +39,7 @@ mod networks;
 mod news;
 mod officer;
 mod operation;
+mod planning;
 mod proofs;
 mod proxy;
 mod purposes;

@@ -4,16 +4,19 @@ use std::collections::BTreeMap;
 
 use precinto_import::{
     Error, Notice, Place, RowError,
-    aeo::{Change, NameRefusal, StatusChange},
-    without_flags,
+    aeo::{Change, NameRefusal, Refusal, StatusChange},
+    draft::Question,
 };
 use precinto_tabular::Head;
 use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 
+use super::draft::ImportDraftAnswer;
 use crate::{
-    codes, error::ApiError, http::limits::MAX_PREVIEW_BYTES,
+    codes,
+    error::{ApiError, RemedyAnswer},
+    http::limits::MAX_PREVIEW_BYTES,
     routes::records::comparison::ComparisonAnswer,
 };
 
@@ -49,12 +52,15 @@ pub(crate) struct ImportPreviewAnswer {
     /// Facts about the reading that the user should check.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) notices: Vec<ImportNoticeAnswer>,
-    /// Present if the columns do not fit. There are no rows then: map the columns and try again.
+    /// Present if the columns do not fit, or the file needs a decision. There are no rows then: change the mapping and try again.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) problem: Option<ImportProblemAnswer>,
-    /// For declarations, with `problem`: the required fields that have neither a column nor a default.
+    /// With `problem`: the required fields that have no source.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) missing: Vec<String>,
+    /// The draft of a mapping, if the request asked for one and the file is a table.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) draft: Option<ImportDraftAnswer>,
     /// The rows by line. For a reference table: only the first 100 rows with codes, and the bad rows.
     #[serde(deserialize_with = "no_rows")]
     pub(super) rows: Vec<ImportRowAnswer>,
@@ -66,6 +72,9 @@ pub(crate) struct ImportPreviewAnswer {
     /// For a reference table without errors: the `source` to publish, which has the file's layout if it needs one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) source: Option<String>,
+    /// For a reference table with errors: the lines that `table.accept_rows` can accept, if they are few enough.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) remedy: Option<RemedyAnswer>,
 }
 
 /// Reads the empty list of a decoder process, which sends the rows separately.
@@ -85,7 +94,7 @@ pub(crate) struct ImportColumnAnswer {
 /// A fact about the reading of a file.
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportNoticeAnswer {
-    /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`, `hidden-columns` or `notes`.
+    /// Kind of notice, such as `guessed-encoding`, `spelling`, `skipped-rows`, `equal-rows`, `other-sheets` or `notes`.
     code: String,
     /// The fact, for people.
     detail: String,
@@ -99,13 +108,16 @@ pub(crate) struct ImportNoticeAnswer {
     /// For `spelling`: the line of `value`.
     #[serde(skip_serializing_if = "Option::is_none")]
     line: Option<u64>,
+    /// The option with which the user can change the reading.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    remedy: Option<RemedyAnswer>,
 }
 
 impl From<Notice> for ImportNoticeAnswer {
     fn from(notice: Notice) -> ImportNoticeAnswer {
-        let Notice { code, detail, cause, value, line } = notice;
-        let (detail, cause) = (without_flags(&detail), cause.map(str::to_owned));
-        ImportNoticeAnswer { code: code.into(), detail, cause, value, line }
+        let Notice { code, detail, cause, value, line, remedy } = notice;
+        let (cause, remedy) = (cause.map(str::to_owned), remedy.map(Into::into));
+        ImportNoticeAnswer { code: code.into(), detail, cause, value, line, remedy }
     }
 }
 
@@ -121,16 +133,19 @@ pub(crate) struct ImportFieldAnswer {
     column: Option<String>,
 }
 
-/// The reason why the columns do not fit.
+/// The reason why the columns do not fit, or a decision that the file needs.
 #[derive(Serialize, ToSchema, Deserialize)]
 pub(crate) struct ImportProblemAnswer {
     /// Machine-readable error code.
     #[schema(example = "bad-columns")]
     code: String,
-    /// All problems with the columns.
+    /// The cause.
     detail: String,
     /// Suggested action.
     hint: String,
+    /// The option to which the hint refers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    remedy: Option<RemedyAnswer>,
 }
 
 /// One row, or the adjacent rows that form one record.
@@ -161,6 +176,12 @@ pub(crate) struct ImportRowAnswer {
     /// the name; `change` then ends with the reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) name_status: Option<&'static str>,
+    /// With `not-stored`: the reason.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) name_refusal: Option<ImportProblemAnswer>,
+    /// For authorizations: the status of the authorization after the import. A proposed revocation does not change it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) standing: Option<&'static str>,
     /// For authorizations: the row of `POST /v1/aeo/authorizations/batch` that makes the change.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Object>)]
@@ -239,9 +260,13 @@ pub(crate) struct ImportErrorAnswer {
     /// releases have one only for validation errors.
     #[schema(required = false)]
     code: String,
-    /// For the code `conflict`: the kind of conflict, such as `number-taken`; see docs/using/IMPORT.md.
+    /// For the code `conflict`: the kind of conflict, such as `number-taken`; see docs/using/IMPORT.md. Or else `rejected`:
+    /// the row's request failed in a simulation, and `code` is that of the API's error.
     #[serde(skip_serializing_if = "Option::is_none")]
     cause: Option<&'static str>,
+    /// The option to which the hint refers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    remedy: Option<RemedyAnswer>,
 }
 
 impl ImportPreviewAnswer {
@@ -265,6 +290,8 @@ impl ImportPreviewAnswer {
             total_rows: 0,
             digest: None,
             source: None,
+            draft: None,
+            remedy: None,
         }
     }
 
@@ -283,9 +310,19 @@ impl ImportPreviewAnswer {
 }
 
 impl From<Error> for ImportProblemAnswer {
-    fn from(error: Error) -> ImportProblemAnswer {
-        let hint = without_flags(&error.hint);
-        ImportProblemAnswer { code: error.code.into(), detail: error.message, hint }
+    fn from(Error { code, message, hint, remedy, .. }: Error) -> ImportProblemAnswer {
+        ImportProblemAnswer {
+            code: code.into(),
+            detail: message,
+            hint,
+            remedy: remedy.map(Into::into),
+        }
+    }
+}
+
+impl From<Question> for ImportProblemAnswer {
+    fn from(Question { code, detail, hint, remedy }: Question) -> ImportProblemAnswer {
+        ImportProblemAnswer { code, detail, hint, remedy: Some(Box::new(remedy).into()) }
     }
 }
 
@@ -307,9 +344,10 @@ impl ImportRowAnswer {
         self.status_change = None;
     }
 
-    /// Refuses a row that contradicts the ledger.
-    pub(super) fn conflict(&mut self, cause: &'static str, error: RowError) {
-        self.errors.push(ImportErrorAnswer { cause: Some(cause), ..error.into() });
+    /// Refuses a row of a list that the ledger would not take.
+    pub(super) fn conflict(&mut self, Refusal { error, cause }: Refusal) {
+        self.verdict = Some("conflict");
+        self.errors.push(ImportErrorAnswer { cause, ..error.into() });
     }
 
     /// Adds a field that the import changes.
@@ -325,9 +363,11 @@ impl ImportRowAnswer {
     }
 
     /// Notes why the row's name cannot be filed.
-    pub(super) fn refuse_name(&mut self, NameRefusal { reason, hint }: NameRefusal) {
+    pub(super) fn refuse_name(&mut self, NameRefusal { code, reason, hint }: NameRefusal) {
         self.describe(format!("the name is not stored: {reason} ({hint})"));
         self.name_status = Some("not-stored");
+        self.name_refusal =
+            Some(ImportProblemAnswer { code, detail: reason, hint: hint.into(), remedy: None });
     }
 
     fn describe(&mut self, change: String) {
@@ -338,7 +378,9 @@ impl ImportRowAnswer {
         let documents = self.request.iter().chain(&self.document).map(|it| it.get().len());
         let understood = self.understood.iter().flatten().map(|(name, it)| name.len() + it.len());
         let errors = self.errors.iter().map(|it| {
-            ERROR_FRAME + it.field.len() + it.value.len() + it.reason.len() + it.hint.len()
+            let remedy =
+                it.remedy.iter().flat_map(serde_json::to_vec).map(|it| it.len()).sum::<usize>();
+            ERROR_FRAME + it.field.len() + it.value.len() + it.reason.len() + it.hint.len() + remedy
         });
         let comparison = self.comparison.iter().flat_map(serde_json::to_vec).map(|it| it.len());
         documents
@@ -354,9 +396,9 @@ impl ImportRowAnswer {
 
 impl From<RowError> for ImportErrorAnswer {
     fn from(error: RowError) -> ImportErrorAnswer {
-        let RowError { line, position, field, value, reason, hint, code } = error;
-        let (hint, code) = (without_flags(&hint), code.into_owned());
-        ImportErrorAnswer { line, position, field, value, reason, hint, code, cause: None }
+        let RowError { line, position, field, value, reason, hint, code, remedy } = error;
+        let (code, remedy) = (code.into_owned(), remedy.map(Into::into));
+        ImportErrorAnswer { line, position, field, value, reason, hint, code, cause: None, remedy }
     }
 }
 
@@ -377,6 +419,10 @@ impl Rows {
 
     pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut ImportRowAnswer> {
         self.rows.iter_mut()
+    }
+
+    pub(super) fn into_vec(self) -> Vec<ImportRowAnswer> {
+        self.rows
     }
 
     pub(super) fn into_sorted(mut self) -> Vec<ImportRowAnswer> {

@@ -10,7 +10,9 @@ use serde_json::value::RawValue;
 use super::{
     Kind,
     answers::{ImportPreviewAnswer, ImportRowAnswer, Rows, USE_CLI, check_size},
-    authorizations, declarations, entries,
+    authorizations, declarations,
+    draft::ImportDraftAnswer,
+    entries,
     records::{self, Checker, Unchecked},
     table::{self, ImportTableForm},
 };
@@ -25,6 +27,9 @@ pub struct ImportJob {
     pub(super) column: Option<String>,
     pub(super) table: Option<ImportTableForm>,
     pub(super) defaults: Defaults,
+    pub(super) draft: bool,
+    /// The node's member.
+    pub(super) member: String,
 }
 
 /// A message of the decoder process.
@@ -52,15 +57,34 @@ impl Job for ImportJob {
     const LIMITS: Limits = Limits { memory_mib: 512, seconds: 120, message_mib: 16 };
 
     fn run(self, file: &[u8], output: &mut Output) {
-        let ImportJob { kind, mapping, accept_irregular_rfc, column, table, defaults } = self;
-        let answer = Kind::read(&kind).and_then(|kind| match kind {
+        let ImportJob {
+            kind,
+            mapping,
+            accept_irregular_rfc,
+            column,
+            table,
+            defaults,
+            draft,
+            member,
+        } = self;
+        let read = |kind, output: &mut Output| match kind {
             Kind::Authorizations => {
                 authorizations::read(file, &mapping, accept_irregular_rfc, output)
             }
-            Kind::Records(record_type) => records::read(file, &mapping, record_type, output),
+            Kind::Records(record_type) => {
+                records::read(file, &mapping, record_type, &member, output)
+            }
             Kind::Declarations => declarations::read(file, &mapping, &defaults, output),
             Kind::Entries => entries::read(file, &mapping, column.as_deref(), output),
             Kind::Table => table::read(file, &mapping, table, output),
+        };
+        let answer = Kind::read(&kind).and_then(|kind| {
+            let mut answer = read(kind, output)?;
+            answer.draft = kind
+                .drafted()
+                .filter(|_| draft)
+                .and_then(|it| ImportDraftAnswer::of(file, it, &mapping));
+            Ok(answer)
         });
         output.message(&Message::End(Box::new(answer)));
     }

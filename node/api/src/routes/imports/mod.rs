@@ -4,8 +4,11 @@ mod answers;
 mod authorizations;
 mod declarations;
 mod decoding;
+mod draft;
 mod entries;
 mod names;
+mod planner;
+pub(crate) mod planning;
 mod records;
 mod survey;
 mod table;
@@ -19,8 +22,8 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use base64ct::{Base64, Encoding};
-use precinto_import::{Error, Mapping, declarations::Defaults, without_flags};
-use precinto_protocol::{aeo::ReasonClass, identity::Role};
+use precinto_import::{Error, Mapping, declarations::Defaults, draft::Kind as Drafted};
+use precinto_protocol::identity::Role;
 use precinto_records::{FILED, RecordType};
 use serde::{Deserialize, Deserializer, de};
 use serde_json::{json, value::RawValue};
@@ -29,10 +32,7 @@ use utoipa::ToSchema;
 
 pub use self::decoding::ImportJob;
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
-use super::{
-    common::fields::named,
-    records::{authors, check_reader},
-};
+use super::records::{authors, check_reader};
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
@@ -64,6 +64,15 @@ pub(crate) struct ImportForm {
     /// For `authorizations`: apply the statuses of the list, with this reason class. A row whose status differs from the
     /// ledger then has a `status_change` in place of an error.
     statuses: Option<String>,
+    /// For `authorizations`: let a row return to the terms of an earlier version.
+    #[serde(default)]
+    restore: bool,
+    /// For `authorizations`: report differing terms and names, but return no request that amends them.
+    #[serde(default)]
+    no_amend: bool,
+    /// For `authorizations` and records: also return the `draft` of a mapping that completes `mapping`.
+    #[serde(default)]
+    draft: bool,
     /// For `entries`: the heading of the column to read, or its position from 1. Default: the only or best column.
     column: Option<String>,
     /// Required for `table`: the version as which the file would be published.
@@ -112,6 +121,15 @@ impl Kind {
                 );
                 Err(ApiError::parameter("kind", rule))
             }
+        }
+    }
+
+    /// Returns the kind of draft, if this kind of import has drafts.
+    fn drafted(self) -> Option<Drafted> {
+        match self {
+            Kind::Authorizations => Some(Drafted::Authorizations),
+            Kind::Records(record_type) => Some(Drafted::Records(record_type)),
+            _ => None,
         }
     }
 
@@ -167,7 +185,9 @@ impl Slot {
 
 impl From<Error> for ApiError {
     fn from(error: Error) -> ApiError {
-        ApiError::new(codes::BAD_FILE, error.to_string()).with_hint(without_flags(&error.hint))
+        ApiError::new(codes::BAD_FILE, error.to_string())
+            .with_hint(error.hint)
+            .with_remedy(error.remedy)
     }
 }
 
@@ -201,29 +221,55 @@ pub(crate) async fn preview(
         timeout(PREVIEW_UPLOAD_TIMEOUT, ApiJson::<ImportForm>::from_request(request, &state));
     let ApiJson(form) =
         upload.await.map_err(|_| preview_timed_out("the upload", PREVIEW_UPLOAD_TIMEOUT))??;
-    let ImportForm { file, mapping, accept_irregular_rfc, statuses, column, table, defaults } =
-        form;
+    let ImportForm {
+        file,
+        mapping,
+        accept_irregular_rfc,
+        statuses,
+        restore,
+        no_amend,
+        draft,
+        column,
+        table,
+        defaults,
+    } = form;
     let (mapping, defaults) = (mapping.unwrap_or_default(), defaults.unwrap_or_default());
     if !defaults.is_empty() && !matches!(kind, Kind::Declarations) {
         return Err(ApiError::field("defaults", "applies only to declarations"));
     }
-    if statuses.is_some() && !matches!(kind, Kind::Authorizations) {
-        return Err(ApiError::field("statuses", "applies only to authorizations"));
+    let of_lists = [("statuses", statuses.is_some()), ("restore", restore), ("no_amend", no_amend)];
+    if let Some((name, _)) =
+        of_lists.into_iter().find(|it| it.1 && !matches!(kind, Kind::Authorizations))
+    {
+        return Err(ApiError::field(name, "applies only to authorizations"));
+    }
+    if draft && kind.drafted().is_none() {
+        return Err(ApiError::field("draft", "applies only to authorizations and records"));
     }
     if column.is_some() && !matches!(kind, Kind::Entries) {
         return Err(ApiError::field("column", "applies only to entries"));
     }
-    let reason = statuses.map(|it| named::<ReasonClass>("statuses", &it)).transpose()?;
+    let options = planning::options(statuses, restore, no_amend)?;
     let file = slot.run(move || decode(&file)).await?;
     let asked = json!({ "kind": name, "bytes": file.len() });
     let checker = match kind {
         Kind::Records(record_type) => Some(Checker::new(&state, record_type)),
         _ => None,
     };
-    let job = ImportJob { kind: name, mapping, accept_irregular_rfc, column, table, defaults };
+    let member = state.node.member();
+    let job = ImportJob {
+        kind: name,
+        mapping,
+        accept_irregular_rfc,
+        column,
+        table,
+        defaults,
+        draft,
+        member,
+    };
     let (mut answer, mut rows, listed) =
         state.decoder.run(job, file, |child| decoding::receive(child, checker)).await?;
-    authorizations::compare_all(&state, listed, reason, &mut rows).await?;
+    planner::plan_all(&state, &caller, &listed, options, &mut rows).await?;
     if answer.problem.is_none() {
         answer.rows = rows.into_sorted();
     }

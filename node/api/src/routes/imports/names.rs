@@ -5,16 +5,18 @@
 use std::collections::BTreeMap;
 
 use precinto_import::aeo::{Change, NameRefusal, NamedRecord, Naming, Row};
+use precinto_protocol::identity::Role;
 use precinto_records::{RecordType, Terms};
 use serde_json::Value;
 
 use super::answers::{ImportRowAnswer, raw};
 use crate::{
+    access::auth::Caller,
     error::ApiError,
     http::limits::MAX_PAGE,
     ports::{
         records::{RecordQuestion, RecordsPort, Unfiled},
-        submission::{Comparison, Submission},
+        submission::{RecordVerdict, Submission},
     },
     state::AppState,
 };
@@ -29,17 +31,42 @@ pub(super) struct Names<'a> {
     pending: BTreeMap<String, Option<Value>>,
     /// Whether some of the member's records have not reached this node.
     is_behind: bool,
+    /// The reason why the caller can file no name at this node.
+    obstacle: Option<NameRefusal>,
+    /// Whether a name that differs is only reported.
+    no_amend: bool,
 }
 
 impl<'a> Names<'a> {
-    pub(super) async fn read(state: &'a AppState) -> Result<Names<'a>, ApiError> {
+    pub(super) async fn read(
+        state: &'a AppState,
+        caller: &Caller,
+        no_amend: bool,
+    ) -> Result<Names<'a>, ApiError> {
         let (keeper, member) = (&*state.records, state.node.member());
-        let (mut pending, mut after) = (BTreeMap::new(), None);
+        let mut names = Names {
+            keeper,
+            member,
+            pending: BTreeMap::new(),
+            is_behind: false,
+            obstacle: None,
+            no_amend,
+        };
+        match names.load(caller).await {
+            Err(error) if error.is_of_node() => return Err(error),
+            loaded => names.obstacle = loaded.err().map(refusal),
+        }
+        Ok(names)
+    }
+
+    async fn load(&mut self, caller: &Caller) -> Result<(), ApiError> {
+        caller.require(Role::Officer)?;
+        let mut after = None;
         loop {
-            let page = keeper.pending(AEO, after, MAX_PAGE as usize).await?;
+            let page = self.keeper.pending(AEO, after, MAX_PAGE as usize).await?;
             for proposal in page.pending {
                 if let Some((number, record)) = parse(proposal.document) {
-                    pending.insert(number, proposal.withdrawal.is_none().then_some(record));
+                    self.pending.insert(number, proposal.withdrawal.is_none().then_some(record));
                 }
             }
             after = page.next;
@@ -47,18 +74,74 @@ impl<'a> Names<'a> {
                 break;
             }
         }
-        let sources = keeper.coverage(AEO, None).await?.sources;
-        let is_behind = sources.iter().any(|it| it.member == member && it.missing > 0);
-        Ok(Names { keeper, member, pending, is_behind })
+        let sources = self.keeper.coverage(AEO, None).await?.sources;
+        self.is_behind = sources.iter().any(|it| it.member == self.member && it.missing > 0);
+        Ok(())
     }
 
-    /// Adds the record that stores a row's name, or the reason why the name cannot be stored.
+    /// Adds to each row the record that stores its name, or the reason why the name cannot be stored.
     pub(super) async fn add(
         &self,
-        row: &Row,
-        answer: &mut ImportRowAnswer,
+        rows: Vec<(&Row, &mut ImportRowAnswer)>,
     ) -> Result<(), ApiError> {
-        let Some(name) = &row.name else { return Ok(()) };
+        let (mut open, mut submitted) = (Vec::new(), Vec::new());
+        for (row, answer) in rows {
+            let Some(name) = &row.name else { continue };
+            let change = |from| Change { field: "name", from, to: name.clone() };
+            let (version, document, change) = match self.decide(row).await? {
+                (_, Ok(Naming::Unchanged)) => continue,
+                (_, Ok(Naming::Proposed)) => {
+                    answer.name_is_proposed();
+                    continue;
+                }
+                (_, Ok(Naming::Renamed { from, .. })) if self.no_amend => {
+                    answer.add_difference(change(from));
+                    continue;
+                }
+                (_, Err(refusal)) => {
+                    answer.refuse_name(refusal);
+                    continue;
+                }
+                (version, Ok(Naming::New(document))) => (version, document, None),
+                (version, Ok(Naming::Renamed { from, document })) => {
+                    (version, document, Some(change(from)))
+                }
+            };
+            submitted.push(Submission::new(AEO, &document.to_string(), None, Some(version)));
+            open.push((answer, raw(&document), change));
+        }
+        if open.is_empty() {
+            return Ok(());
+        }
+        for ((answer, document, change), checked) in
+            open.into_iter().zip(self.keeper.check(AEO, submitted).await?)
+        {
+            match checked {
+                Ok(comparison) if comparison.verdict == RecordVerdict::Withdrawn => answer
+                    .refuse_name(NameRefusal {
+                        code: "record-withdrawn".into(),
+                        reason: "the operator's record is withdrawn".into(),
+                        hint: "remove the name from the row",
+                    }),
+                Ok(comparison) => {
+                    (answer.comparison, answer.document) =
+                        (Some(comparison.into()), Some(document));
+                    change.into_iter().for_each(|it| answer.add_difference(it));
+                }
+                Err(Unfiled::Invalid(faults)) => {
+                    answer.refuse_name(NameRefusal::of_invalid(&faults[0].pointer, &faults[0].hint))
+                }
+                Err(other) => answer.refuse_name(refusal(other.into())),
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the newest version of a row's record, which is 0 if there is none, and the decision on the name.
+    async fn decide(&self, row: &Row) -> Result<(u32, Result<Naming, NameRefusal>), ApiError> {
+        if let Some(obstacle) = &self.obstacle {
+            return Ok((0, Err(obstacle.clone())));
+        }
         let (version, existing) = self.existing(&row.number).await?.unzip();
         let known = match (self.pending.get(&row.number), &existing) {
             (Some(Some(proposed)), _) => NamedRecord::Proposed(proposed),
@@ -66,32 +149,7 @@ impl<'a> Names<'a> {
             (None, Some(filed)) => NamedRecord::Filed(filed),
             (None, None) => NamedRecord::Absent { is_behind: self.is_behind },
         };
-        let (document, change) = match Naming::of(row, known) {
-            Ok(Naming::Unchanged) => return Ok(()),
-            Ok(Naming::Proposed) => {
-                answer.name_is_proposed();
-                return Ok(());
-            }
-            Ok(Naming::New(document)) => (document, None),
-            Ok(Naming::Renamed { from, document }) => {
-                (document, Some(Change { field: "name", from, to: name.clone() }))
-            }
-            Err(refusal) => {
-                answer.refuse_name(refusal);
-                return Ok(());
-            }
-        };
-        match self.checked(&document, version).await? {
-            Ok(comparison) => {
-                answer.comparison = Some(comparison.into());
-                answer.document = Some(raw(&document));
-                if let Some(change) = change {
-                    answer.add_difference(change);
-                }
-            }
-            Err(refusal) => answer.refuse_name(refusal),
-        }
-        Ok(())
+        Ok((version.unwrap_or(0), Naming::of(row, known)))
     }
 
     /// Returns the number and the document of the newest version of an operator's record.
@@ -121,25 +179,14 @@ impl<'a> Names<'a> {
             question.after = page.next;
         }
     }
+}
 
-    /// Checks a record that is based on `version`. Returns the comparison, or the first error.
-    async fn checked(
-        &self,
-        record: &Value,
-        version: Option<u32>,
-    ) -> Result<Result<Comparison, NameRefusal>, ApiError> {
-        let submitted = Submission::new(AEO, &record.to_string(), None, version.or(Some(0)));
-        let checked = self.keeper.check(AEO, vec![submitted]).await?.pop();
-        let checked = checked.expect("the node returns one result for each document");
-        Ok(checked.map_err(|unfiled| match unfiled {
-            Unfiled::Invalid(faults) => {
-                NameRefusal::of_invalid(&faults[0].pointer, &faults[0].hint)
-            }
-            other => NameRefusal {
-                reason: ApiError::from(other).problem().detail,
-                hint: "remove the cause, then import the file again",
-            },
-        }))
+fn refusal(error: ApiError) -> NameRefusal {
+    let problem = error.problem();
+    NameRefusal {
+        code: problem.code,
+        reason: problem.detail,
+        hint: "remove the cause, then import the file again",
     }
 }
 

@@ -57,6 +57,7 @@ pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
     record_type: RecordType,
+    member: &str,
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let known = records::fields(record_type);
@@ -64,7 +65,7 @@ pub(super) fn read(
     let field = |heading: &str| names.get(&fold(heading)).cloned();
     let survey = Survey::read(file, mapping, field)?;
     let see = |record: Result<Record, Refused>| {
-        output.message(&match record {
+        output.message(&match record.and_then(|it| it.of_member(member)) {
             Ok(record) => {
                 let (document, origins) = (raw(&record.document), raw(&record.origins()));
                 Message::Record(Unchecked {

@@ -3,7 +3,7 @@
 use std::io::Cursor;
 
 use precinto_import::{Error, Mapping, records::Summary};
-use precinto_tabular::{Head, Row};
+use precinto_tabular::{Head, Options, Row};
 
 use super::answers::{ImportPreviewAnswer, too_much};
 use crate::{error::ApiError, http::limits::MAX_PREVIEW_ROWS};
@@ -31,7 +31,7 @@ impl Survey {
     ) -> Result<Survey, ApiError> {
         precinto_tabular::read::<Survey, ApiError>(
             Cursor::new(file),
-            &mapping.options()?,
+            &Options { ignores_sheets: true, ..mapping.options()? },
             |heading| mapping.is_known(heading, &field),
             |head| Ok(Survey::new(head)),
             |survey, row| survey.add(&row),
@@ -91,7 +91,7 @@ impl Survey {
         known: Vec<(String, bool)>,
         field: impl Fn(&str) -> Option<String>,
     ) -> Result<ImportPreviewAnswer, ApiError> {
-        if error.code != "bad-columns" {
+        if !matches!(error.code, "bad-columns" | "mixed-cells" | "other-sheets") {
             return Err(error.into());
         }
         let head = self.head.clone();
@@ -105,6 +105,8 @@ impl Survey {
                 .extend(binding.unread.into_iter().map(|it| it.1).filter(|it| !it.is_empty()));
         }
         answer.set_fields(known, bound);
+        let missing = error.remedy.iter().filter(|it| it.option == "fields");
+        answer.missing = missing.flat_map(|it| it.values.clone()).collect();
         answer.problem = Some(error.into());
         Ok(answer)
     }

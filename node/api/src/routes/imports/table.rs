@@ -36,6 +36,9 @@ pub(crate) struct ImportTableForm {
     /// Headings or numbers (from 1) of the code columns; for a correlation table, the older edition first. Default: detected.
     #[serde(default)]
     columns: Vec<String>,
+    /// Lines of up to 20 bad rows that the publisher accepts. They admit no code, and the layout records them.
+    #[serde(default)]
+    accept_rows: Vec<u64>,
 }
 
 /// Sends the first codes and the bad rows of a table, and returns the preview without rows.
@@ -56,7 +59,11 @@ pub(super) fn read(
     }
     let kind = named::<TableKind>("kind", &form.kind)?;
     let (name, label) = (bounded("name", &form.name)?, bounded("label", &form.label)?);
-    let choices = tables::Choices { options: mapping.options()?, columns: form.columns };
+    let choices = tables::Choices {
+        options: mapping.options()?,
+        columns: form.columns,
+        accept_rows: form.accept_rows,
+    };
     let publication = tables::prepare(file, (kind, name, label), &choices)?;
     let table = &publication.table;
     // A client that sends no source would publish the file without its layout.
@@ -79,6 +86,7 @@ pub(super) fn read(
     if table.errors.is_empty() {
         answer.source = form.source.map(|it| publication.source(&it)).transpose()?;
     }
+    answer.remedy = table.refusal().and_then(|it| it.remedy).map(Into::into);
     answer.total_rows = table.rows.into();
     answer.digest = Some(sha256(&[file]).to_hex());
     answer.notices = publication.notices.into_iter().map(Into::into).collect();

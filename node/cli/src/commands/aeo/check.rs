@@ -152,13 +152,7 @@ impl Check {
         };
         let read =
             Sheet::read(&bytes, self.column.as_deref(), &options).and_then(|it| it.entries());
-        let read = read.map_err(|mut error| {
-            if error.code == "bad-columns" {
-                error.hint =
-                    "choose the column with --column: its heading, or its position from 1".into();
-            }
-            reading::failure(file, error)
-        })?;
+        let read = read.map_err(|error| reading::failure(file, error))?;
         reading::print_notices(&file.display().to_string(), &read.notices);
         Ok(read.entries.into_iter().map(|it| (it.line, it.text)).collect())
     }

@@ -1,6 +1,7 @@
 //! `aeo export`: the authorizations of a member as a list that `aeo import` reads.
 
 mod holders;
+mod recorded;
 
 use std::{io::Write, path::PathBuf};
 
@@ -17,10 +18,12 @@ use precinto_import::{
 };
 use precinto_protocol::aeo::Scheme;
 
-use self::holders::{Exported, Holders};
+use self::{
+    holders::{Exported, Holders},
+    recorded::{to_recorded, unknown_value},
+};
 use super::list::Pages;
 use crate::{
-    commands::aeo::import::ledger::{to_recorded, unknown_value},
     exit::Failure,
     members::known_member,
     output::{

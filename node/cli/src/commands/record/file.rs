@@ -12,7 +12,10 @@ use precinto_client::{
     Client, ClientError,
     types::{BatchMode, ComparedFiling, Fault, Filing, FilingOptions},
 };
-use precinto_import::{Place, records::rivals};
+use precinto_import::{
+    Place, RowError,
+    records::{Listed, rivals},
+};
 use precinto_protocol::commitment::RecordType;
 use precinto_records::{
     Checker, FILED, MAX_RECORD_BYTES, Problem, Schema, Tables, complete, with_normal_number,
@@ -94,21 +97,38 @@ struct Refused {
 
 /// Says everything that is wrong with the documents of a file.
 pub(super) fn check(record_type: RecordType, file: &Path, json: bool) -> anyhow::Result<()> {
-    let documents = documents::read(file)?;
-    let mut refused = faults(record_type, &documents);
+    let mut documents = documents::read(file)?;
+    let count = documents.len();
+    let mut refused = unwrap_exported(&mut documents, None);
+    refused.extend(faults(record_type, &documents));
     refuse_rivals(record_type, &documents, &mut refused);
     if json {
-        let good = documents.len() - refused.len();
+        let good = count - refused.len();
         output::json(&serde_json::json!({ "good": good, "refused": refused }));
     } else {
         print(&refused);
-        output::line(format_args!(
-            "{} valid, {} invalid",
-            documents.len() - refused.len(),
-            refused.len()
-        ));
+        output::line(format_args!("{} valid, {} invalid", count - refused.len(), refused.len()));
     }
     if refused.is_empty() { Ok(()) } else { Err(Found.into()) }
+}
+
+/// Replaces each line of `record find --export` by its document. Removes and returns those that `member` must not file.
+fn unwrap_exported(documents: &mut Vec<documents::Document>, member: Option<&str>) -> Vec<Refused> {
+    let mut refused = Vec::new();
+    documents.retain_mut(|document| {
+        let Some(listed) = Listed::read(&document.text) else { return true };
+        let unwrapped = listed.document(document.place, member).map(|it| document.text = it.into());
+        let refuse = |error: RowError| {
+            let fault = Fault {
+                pointer: String::new(),
+                code: error.code.into(),
+                hint: format!("{}; {}", error.reason, error.hint),
+            };
+            refused.push(Refused { place: document.place, faults: vec![fault], error: None });
+        };
+        unwrapped.map_err(refuse).is_ok()
+    });
+    refused
 }
 
 fn faults(record_type: RecordType, documents: &[documents::Document]) -> Vec<Refused> {
@@ -170,9 +190,13 @@ impl File {
                 Failure::failed("bad-records", message, "file each correction separately").into()
             );
         }
+        let mut refused = Vec::new();
+        if documents.iter().any(|it| Listed::read(&it.text).is_some()) {
+            refused = unwrap_exported(&mut documents, Some(&client.status().await?.member));
+        }
         // What fits into no request.
         let unfit: Vec<_> = documents.extract_if(.., |it| !is_fit(&it.text)).collect();
-        let mut refused = faults(self.record_type, &unfit);
+        refused.extend(faults(self.record_type, &unfit));
         let (mut follows, mut warned) = (BTreeMap::new(), BTreeSet::new());
         self.send(
             client,
@@ -195,6 +219,10 @@ impl File {
             },
         )
         .await?;
+        // The node names a rival by its position in a request, and sees none in another request.
+        refused.retain(|it| {
+            !it.faults.iter().any(|it| it.pointer.is_empty() && it.code == "contradiction")
+        });
         refuse_rivals(self.record_type, &documents, &mut refused);
         if !refused.is_empty() && !self.skip_bad {
             print(&refused);

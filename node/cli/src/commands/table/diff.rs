@@ -49,7 +49,11 @@ impl From<Contents> for Rows {
         let rows =
             contents.rows(0).map(|row| row.into_iter().map(str::to_owned).collect()).collect();
         let code = if let [only] = contents.code_columns[..] { Some(only) } else { None };
-        Rows { columns: contents.headings, rows, code }
+        // Rows are compared by heading, so each column needs one.
+        let named = |(at, heading): (usize, String)| {
+            if heading.is_empty() { format!("#{}", at + 1) } else { heading }
+        };
+        Rows { columns: contents.headings.into_iter().enumerate().map(named).collect(), rows, code }
     }
 }
 

@@ -57,7 +57,10 @@ pub struct Publish {
     /// edition and then that of the newer [default: detected]
     #[arg(long, value_name = "NAME")]
     column: Vec<String>,
-    /// Sheet of a workbook that has several
+    /// Accept the bad row on this line: it admits no code, and the table's layout records that; may be repeated
+    #[arg(long, value_name = "LINE")]
+    accept_row: Vec<u64>,
+    /// The only sheet to read, of a workbook that has several
     #[arg(long, value_name = "NAME")]
     sheet: Option<String>,
     /// Line that has the headings [default: detected]
@@ -86,8 +89,11 @@ impl Publish {
             separator: self.separator.clone(),
             ..Mapping::default()
         };
-        let choices =
-            Choices { options: mapping.options().map_err(failed)?, columns: self.column.clone() };
+        let choices = Choices {
+            options: mapping.options().map_err(failed)?,
+            columns: self.column.clone(),
+            accept_rows: self.accept_row.clone(),
+        };
         let publication = tables::prepare(&bytes, (self.kind, &self.name, &self.label), &choices)
             .map_err(failed)?;
         let table = &publication.table;
@@ -159,7 +165,8 @@ impl Publish {
                 "notices": notices,
                 "understood": first.collect::<Vec<_>>(),
                 "skipped": table.skipped.iter().map(|it| it.line).collect::<Vec<_>>(),
-                "errors": table.errors,
+                "accepted": table.accepted.iter().map(|it| it.line).collect::<Vec<_>>(),
+            "errors": table.errors,
             }));
             return;
         }
@@ -213,7 +220,10 @@ fn print_receivers(receivers: &TableReceivers) {
 /// Prints the notices and the first errors.
 fn print_problems(Publication { table, notices, .. }: &Publication) {
     for notice in notices {
-        output::notice(format_args!("note: {}", notice.detail));
+        output::notice(format_args!(
+            "note: {}",
+            crate::remedy::with_flags(&notice.detail, notice.remedy.as_deref())
+        ));
     }
     for error @ RowError { field, value, reason, .. } in table.errors.iter().take(MAX_SHOWN) {
         let cell = if field.is_empty() { String::new() } else { format!("{field} {value:?} ") };

@@ -233,8 +233,10 @@ impl Reader<'_> {
                 let name = shortened(&unknown.name);
                 let message =
                     format!("the authorization has no {needed}, but the unknown element {name:?}");
-                let hint = format!("correct the element's name, or use --ignore-column {name:?}");
-                return Err(bad_message(message, hint).at(unknown.line));
+                let hint = "correct the element's name, or ignore the element";
+                return Err(bad_message(message, hint)
+                    .with(crate::Remedy::new("ignore", &[&unknown.name]))
+                    .at(unknown.line));
             }
         }
         Ok(())

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use precinto_tabular::{Error, Head};
+use precinto_tabular::{Error, Head, Remedy};
 
 use super::{
     Defaults,
@@ -169,9 +169,8 @@ impl Plan {
                 let mut problems = vec![format!("no column for the required fields {missing}")];
                 let unread = binding.unread.iter().filter(|it| !it.1.is_empty());
                 problems.extend(unread.map(|it| format!("{:?} names no field", it.1)));
-                let hint = "rename the columns or describe them in a mapping file (--mapping); pass a value for all rows \
-                            with --direction, --transport-mode, --hs-edition, --currency or --operator-scheme";
-                Err(bad_columns(head, problems, hint))
+                let hint = "rename the columns, describe them in a mapping, or give a field one default for all rows";
+                Err(bad_columns(head, problems, hint).with(Remedy::new("defaults", &self.missing)))
             }
         }
     }

@@ -36,6 +36,16 @@ impl SharedPort {
         fill(places, answers.map(|answer| answer.map_err(not_endorsed)))
     }
 
+    /// Simulates the good ones, and drops them.
+    pub(super) async fn simulate(
+        &self,
+        transactions: Vec<Result<Vec<u8>, NodeError>>,
+    ) -> Vec<Result<(), NodeError>> {
+        let (good, places) = good(transactions);
+        let results = self.0.collector.simulate(good).await.into_iter();
+        fill(places, results.map(|result| result.map_err(not_endorsed)))
+    }
+
     /// Signs for an officer.
     pub(super) async fn sign(
         &self,

@@ -1,31 +1,23 @@
-//! Comparing a list with the ledger and writing the difference.
+//! Sends the requests of a plan. After a failure, the node plans the row again, and only the same request is repeated.
 
-use std::{
-    collections::BTreeSet,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
-use futures::{StreamExt, future, stream};
-use precinto_client::{Client, ClientError, Consistency, Problem};
-use precinto_import::{
-    RowError,
-    aeo::{Ledger, Row, StatusChange, Statuses, Verdict, disagreement, missing},
+use futures::{StreamExt, stream};
+use precinto_client::{
+    ClientError, Problem,
+    types::{BatchMode, BatchRow, ChangeGuard, ItemAnswer, PlannedRow, Status},
 };
-use precinto_protocol::{
-    aeo::{Date, Standing},
-    hash::Hash,
-};
-use serde_json::Value;
+use precinto_import::RowError;
+use serde_json::{Value, value::RawValue};
 
 use super::{
-    Options, asking,
-    ledger::{self, Write},
-    names::Names,
-    report::{Report, StatusRow, Understood, print_errors},
-    statuses,
+    planning::Planner,
+    report::{Report, print_errors},
 };
-use crate::output::{self, progress::Progress};
+use crate::{
+    WAIT,
+    output::{self, progress::Progress},
+};
 
 /// Rows per request: so many that requests cost little, so few that the progress is seen.
 const BATCH: usize = 250;
@@ -36,414 +28,267 @@ const IN_FLIGHT: usize = 4;
 /// Changes of status that are in flight together.
 const STATUSES_IN_FLIGHT: usize = 16;
 
-/// Looks at the ledger in a row without a row being done, after which an import gives up. With the
-/// pauses between them as long as an election may take.
+/// Rounds in a row without a settled row, after which an import gives up. With their pauses, they outlast an election.
 pub(super) const MAX_STALLED: u32 = 8;
 
-/// Pause before another look.
+/// Pause before another round.
 pub(super) const PAUSE: Duration = Duration::from_secs(1);
 
-/// Codes that say that the ledger has, or may have, what a row wants: an earlier run that was killed
-/// wrote it after this one had read the ledger.
-const PERHAPS_DONE: [&str; 3] = ["number-taken", "nothing-to-amend", "duplicate"];
-
-/// An import of rows that are as they must be.
-pub struct Import {
-    client: Client,
-    member: String,
-    today: Date,
-    rows: Arc<Vec<Row>>,
-    /// Lookup tag of each row's identifier.
-    tags: Vec<Option<Hash>>,
+/// The requests of a row that are not committed yet.
+#[derive(Debug)]
+pub(super) struct Due {
+    /// Index of the row.
+    pub at: usize,
+    /// The grant or the amendment.
+    pub request: Option<Box<RawValue>>,
+    /// The change of status, with its index in [`Report::statuses`].
+    pub status: Option<(usize, Box<RawValue>)>,
 }
 
-/// What became of a row that was sent.
+/// What became of a request.
 enum Fate {
     Done,
-    /// The ledger must be looked at again.
+    /// The outcome is unknown, or the request may succeed later.
     Open,
     Refused(Box<Problem>),
 }
 
-/// A row with a change of status to send.
-struct Due {
-    /// Index of the row.
-    at: usize,
-    /// Index in [`Report::statuses`].
-    listed: usize,
-    /// The grant or amendment that must be committed first.
-    first: Option<Value>,
-    request: Value,
+impl From<Result<bool, ClientError>> for Fate {
+    fn from(sent: Result<bool, ClientError>) -> Fate {
+        match sent {
+            Ok(true) => Fate::Done,
+            Err(ClientError::Problem(it)) if !it.retryable && it.code != "duplicate" => {
+                Fate::Refused(it)
+            }
+            _ => Fate::Open,
+        }
+    }
 }
 
-impl Import {
-    /// An import of `rows` at the node of `client`, for its member.
-    pub async fn new(client: Client, rows: Arc<Vec<Row>>) -> Result<Import, ClientError> {
-        let (member, today) = ledger::member_and_today(&client).await?;
-        let tags = ledger::tags(&client, &rows).await?;
-        Ok(Import { client, member, today, rows, tags })
-    }
+/// A row that is not done, with the ledger's refusal if there was one.
+type Failed = (Due, Option<Box<Problem>>);
 
-    /// Compares, and writes the difference unless that is not wanted.
-    pub async fn run(
-        &self,
-        options: &Options,
-        mut report: Report,
-        talk: bool,
-    ) -> anyhow::Result<Report> {
-        let ledger = self.ledger(options).await?;
-        let rules = options.statuses.map(|reason| Statuses { reason, today: self.today });
-        let (open, due) = self.compare(&ledger, options, rules, &mut report).await?;
-        if options.report_missing {
-            let missing = missing(&self.rows, &ledger);
-            report.missing = Some(missing.into_iter().map(str::to_owned).collect());
+struct Writer<'a> {
+    planner: &'a Planner<'a>,
+    report: &'a mut Report,
+    progress: Progress,
+}
+
+/// Writes the rows. Changes of status come first, so that no suspension waits for a long list.
+pub(super) async fn write(
+    planner: &Planner<'_>,
+    due: Vec<Due>,
+    report: &mut Report,
+    talk: bool,
+) -> anyhow::Result<()> {
+    let (statuses, others): (Vec<Due>, Vec<Due>) =
+        due.into_iter().partition(|it| it.status.is_some());
+    let (changes, wanted, foreseen) = (statuses.len(), others.len(), report.refused.len());
+    if changes > 0 {
+        Writer {
+            planner,
+            report,
+            progress: Progress::new("Changing statuses", Some(changes), talk),
         }
+        .settle(statuses)
+        .await?;
         if talk {
-            report.print_difference();
-        }
-        if !options.dry_run {
-            if talk && !report.new.is_empty() {
-                asking::confirm(&report.unknown)?;
-            }
-            if let Some(rules) = rules.filter(|_| !due.is_empty()) {
-                self.change_statuses(&due, rules, &mut report, talk).await;
-            }
-            self.write(open, ledger, options, &mut report, talk).await?;
-        }
-        // A name is filed only for an authorization that the ledger has for this operator.
-        let named = self.rows.iter().filter(|row| row.name.is_some());
-        let failed = report.failed_places();
-        let named: Vec<&Row> = named.filter(|row| !failed.contains(&row.place)).collect();
-        if !named.is_empty() && report.unfinished == 0 {
-            let names = Names::import(&self.client, &self.member, &named, options, talk).await;
-            report.names = Some(names);
-            report.print_names(talk);
-        }
-        Ok(report)
-    }
-
-    /// Adds the meaning of each row to the report. Returns the rows to write in batches, and those with a change of status.
-    async fn compare(
-        &self,
-        ledger: &Ledger,
-        options: &Options,
-        rules: Option<Statuses>,
-        report: &mut Report,
-    ) -> Result<(Vec<usize>, Vec<Due>), ClientError> {
-        let (mut open, mut due, mut listed) = (Vec::new(), Vec::new(), Vec::new());
-        let proposed = match rules {
-            Some(_) => statuses::proposed(&self.client).await?,
-            None => BTreeSet::new(),
-        };
-        for (at, row) in self.rows.iter().enumerate() {
-            let (verdict, recorded) = (self.verdict(at, ledger), ledger.get(&row.number));
-            let amends = matches!(verdict, Verdict::Amend(_)) && !options.no_amend;
-            let mut change: Option<StatusChange> = None;
-            if let Some(rules) = rules
-                && !matches!(verdict, Verdict::Conflict { .. })
-                && disagreement(row, recorded.map(|it| it.standing), self.today).is_some()
-            {
-                let has_proposal = proposed.contains(&row.number);
-                let timeline = match recorded {
-                    Some(_) => Some(
-                        statuses::timeline(&self.client, &self.member, &row.number, has_proposal)
-                            .await?,
-                    ),
-                    None => None,
-                };
-                match rules.decide(row, recorded.zip(timeline.as_ref()), amends) {
-                    Ok(decided) => change = decided,
-                    Err(RowError { field, value, reason, hint, .. }) => {
-                        report.note_conflict(row, format!("{field} {value:?} {reason}"), hint);
-                        continue;
-                    }
-                }
-            }
-            let mut understood = self.understood(at, ledger);
-            let is_skipped = change.as_ref().is_some_and(StatusChange::skips_row);
-            let writes = amends || (verdict == Verdict::New && !is_skipped);
-            match change.as_ref().and_then(|it| it.request.clone()) {
-                Some(request) => {
-                    match request["action"].as_str() {
-                        Some("suspend") => understood.standing = Standing::Suspended,
-                        Some("reinstate") => understood.standing = Standing::Valid,
-                        _ => {}
-                    }
-                    let first = writes.then(|| row.request(recorded));
-                    due.push(Due { at, listed: listed.len(), first, request });
-                }
-                None => open.extend(writes.then_some(at)),
-            }
-            if !is_skipped && (change.is_none() || verdict != Verdict::Unchanged) {
-                report.note(understood, verdict);
-            }
-            if let Some(change) = change {
-                listed.push(StatusRow {
-                    place: row.place,
-                    number: row.number.clone(),
-                    change,
-                    done: false,
-                });
-            }
-        }
-        report.statuses = rules.map(|_| listed);
-        Ok((open, due))
-    }
-
-    /// Sends the changes of status. They precede the other rows, so that no suspension waits for a long list.
-    async fn change_statuses(&self, due: &[Due], rules: Statuses, report: &mut Report, talk: bool) {
-        let (mut done, mut proposals) = (0, 0);
-        for chunk in due.chunks(STATUSES_IN_FLIGHT) {
-            let fates =
-                future::join_all(chunk.iter().map(|it| self.change_status(it, rules))).await;
-            for (due, (wrote_first, fate)) in chunk.iter().zip(fates) {
-                let row = &self.rows[due.at];
-                report.done += usize::from(wrote_first);
-                match fate {
-                    Fate::Done => {
-                        done += 1;
-                        proposals += usize::from(due.request["action"] == "revoke");
-                        if let Some(listed) = &mut report.statuses {
-                            listed[due.listed].done = true;
-                        }
-                    }
-                    Fate::Open => report.unfinished += 1,
-                    Fate::Refused(problem) => {
-                        let mut error = refused(row, &problem);
-                        let kept = if wrote_first {
-                            "has the row's terms, but not its status"
-                        } else {
-                            "keeps its status"
-                        };
-                        error.reason = format!("{kept}: {}", error.reason);
-                        report.refused.push(error);
-                    }
-                }
-            }
-        }
-        if talk {
-            output::line(format_args!("Recorded {done} of {} changes of status", due.len()));
-        }
-        if talk && proposals > 0 {
-            output::line(format_args!(
-                "{proposals} revocations take effect only when another person approves them: see `precinto aeo pending`"
-            ));
+            report.print_recorded(changes);
         }
     }
-
-    /// Sends a row's requests in order. Returns whether a grant or amendment was committed, and the fate of the status.
-    async fn change_status(&self, due: &Due, rules: Statuses) -> (bool, Fate) {
-        let fate_of = |sent: Result<bool, ClientError>| match sent {
-            Ok(true) => Fate::Done,
-            Err(ClientError::Problem(problem)) if !problem.retryable => Fate::Refused(problem),
-            _ => Fate::Open,
-        };
-        if let Some(first) = &due.first {
-            // Otherwise a colleague's change could have the version that the second request follows.
-            match fate_of(statuses::send(&self.client, first).await) {
-                Fate::Done => {}
-                fate => return (false, fate),
-            }
-        }
-        let fate = fate_of(statuses::send(&self.client, &due.request).await);
-        let is_done = matches!(fate, Fate::Refused(_)) && self.has_status(due.at, rules).await;
-        (due.first.is_some(), if is_done { Fate::Done } else { fate })
+    let (began, earlier) = (Instant::now(), report.done);
+    Writer { planner, report, progress: Progress::new("Importing", Some(wanted), talk) }
+        .settle(others)
+        .await?;
+    if talk {
+        print_errors(&report.file, &report.refused[foreseen..]);
     }
-
-    /// Whether the ledger now has a row's status or its proposal, because another import made the same change.
-    async fn has_status(&self, at: usize, rules: Statuses) -> bool {
-        let (client, row) = (&self.client, &self.rows[at]);
-        let Ok(found) =
-            client.aeo_number(&self.member, &row.number, Consistency::Linearizable).await
-        else {
-            return false;
-        };
-        let (Some(recorded), Ok(proposed)) =
-            (ledger::to_recorded(&found.authorization), statuses::proposed(client).await)
-        else {
-            return false;
-        };
-        let has_proposal = proposed.contains(&row.number);
-        let Ok(timeline) =
-            statuses::timeline(client, &self.member, &row.number, has_proposal).await
-        else {
-            return false;
-        };
-        let decided = rules.decide(row, Some((&recorded, &timeline)), false);
-        decided.is_ok_and(|it| it.is_none_or(|change| change.request.is_none()))
+    if talk && (wanted > 0 || planner.options.statuses.is_none()) {
+        let (done, seconds) = (report.done - earlier, began.elapsed().as_secs_f64());
+        let rate = done as f64 / seconds.max(0.001);
+        output::line(format_args!(
+            "Imported {done} of {wanted} rows in {seconds:.1} s ({rate:.0} rows/s)"
+        ));
     }
+    Ok(())
+}
 
-    /// Reads the member's authorizations, with the versions of those that a row would amend.
-    async fn ledger(&self, options: &Options) -> Result<Ledger, ClientError> {
-        let mut ledger = ledger::read(&self.client, &self.member).await?;
-        if options.restore || options.no_amend {
-            return Ok(ledger);
+impl Writer<'_> {
+    /// Sends rows until each is done or refused.
+    async fn settle(mut self, mut open: Vec<Due>) -> anyhow::Result<()> {
+        let (mut failed, mut stalled) = (Vec::<Failed>::new(), 0);
+        while stalled <= MAX_STALLED {
+            let before = open.len() + failed.len();
+            failed.extend(self.send(std::mem::take(&mut open)).await?);
+            if failed.is_empty() {
+                return Ok(());
+            }
+            if failed.iter().any(|it| it.1.is_none()) || stalled > 0 {
+                tokio::time::sleep(PAUSE).await;
+            }
+            let (indexes, mut plans) =
+                (failed.iter().map(|it| it.0.at).collect::<Vec<_>>(), Vec::new());
+            match self.planner.each(&indexes, |_, planned| plans.push(planned)).await {
+                Ok(()) => open.extend(
+                    failed
+                        .drain(..)
+                        .zip(plans)
+                        .filter_map(|(it, planned)| self.review(it, planned)),
+                ),
+                Err(error) if error.downcast_ref().is_some_and(ClientError::retryable) => {}
+                Err(error) => return Err(error),
+            }
+            stalled = if open.len() + failed.len() < before { 0 } else { stalled + 1 };
         }
-        for (at, row) in self.rows.iter().enumerate() {
-            if matches!(self.verdict(at, &ledger), Verdict::Amend(_))
-                && let Some(recorded) = ledger.get_mut(&row.number)
-            {
-                recorded.versions =
-                    ledger::versions(&self.client, &self.member, &row.number).await?;
-            }
-        }
-        Ok(ledger)
-    }
-
-    /// Returns a row with the status that its authorization has after the import.
-    fn understood(&self, at: usize, ledger: &Ledger) -> Understood {
-        let row = &self.rows[at];
-        let standing = match ledger.get(&row.number).map(|it| it.standing) {
-            _ if row.terms.valid_until.is_some_and(|last| last < self.today) => Standing::Expired,
-            Some(standing) => standing,
-            None if self.today < row.valid_from => Standing::NotYetValid,
-            None => Standing::Valid,
-        };
-        Understood { rows: Arc::clone(&self.rows), at, standing }
-    }
-
-    fn verdict(&self, at: usize, ledger: &Ledger) -> Verdict {
-        Verdict::of(&self.rows[at], self.tags[at], ledger)
-    }
-
-    /// Writes rows until each is done or refused.
-    async fn write(
-        &self,
-        mut open: Vec<usize>,
-        mut ledger: Ledger,
-        options: &Options,
-        report: &mut Report,
-        talk: bool,
-    ) -> anyhow::Result<()> {
-        let (began, wanted, earlier) = (Instant::now(), open.len(), report.done);
-        let mut progress = Progress::new("Importing", Some(wanted), talk);
-        let mut stalled = 0;
-        while !open.is_empty() {
-            let before = open.len();
-            open = self.send(open, &ledger, report, &mut progress).await?;
-            if open.is_empty() {
-                break;
-            }
-            stalled = if open.len() < before { 0 } else { stalled + 1 };
-            if stalled > MAX_STALLED {
-                report.unfinished += open.len();
-                break;
-            }
-            tokio::time::sleep(PAUSE).await;
-            match self.ledger(options).await {
-                Ok(read) => ledger = read,
-                Err(error) if error.retryable() => continue,
-                Err(error) => return Err(error.into()),
-            }
-            open = self.still_open(open, &ledger, report, &mut progress);
-        }
-        drop(progress);
-        if talk {
-            print_errors(&report.file, &report.refused);
-            let (done, seconds) = (report.done - earlier, began.elapsed().as_secs_f64());
-            let rate = done as f64 / seconds.max(0.001);
-            if wanted > 0 || options.statuses.is_none() {
-                output::line(format_args!(
-                    "Imported {done} of {wanted} rows in {seconds:.1} s ({rate:.0} rows/s)"
-                ));
-            }
-        }
+        self.report.unfinished += open.len() + failed.len();
         Ok(())
     }
 
-    /// Sends rows; those that must be looked at again.
-    async fn send(
-        &self,
-        open: Vec<usize>,
-        ledger: &Ledger,
-        report: &mut Report,
-        progress: &mut Progress,
-    ) -> anyhow::Result<Vec<usize>> {
-        let batches = open.chunks(BATCH).map(|batch| self.send_batch(batch, ledger));
-        let mut batches = stream::iter(batches).buffer_unordered(IN_FLIGHT);
-        let mut again = BTreeSet::new();
-        while let Some(fates) = batches.next().await {
-            let fates = fates?;
-            let settled = fates.iter().filter(|(_, fate)| !matches!(fate, Fate::Open)).count();
-            progress.add(settled);
-            for (at, fate) in fates {
-                match fate {
-                    Fate::Done => report.done += 1,
-                    Fate::Open => drop(again.insert(at)),
-                    Fate::Refused(problem) => {
-                        report.refused.push(refused(&self.rows[at], &problem));
+    /// Compares a failed row with its new plan, and returns the row if it is to be sent again. Another import, or an
+    /// earlier attempt whose response was lost, may have made the change.
+    fn review(&mut self, (mut due, mut problem): Failed, planned: PlannedRow) -> Option<Due> {
+        let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
+        let status = text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
+        if planned.errors.is_empty() && planned.request.is_none() {
+            if due.request.is_some() {
+                problem = None;
+                self.commit(&mut due);
+            }
+            if status.is_none() {
+                self.commit(&mut due);
+            }
+        }
+        if due.request.is_none() && due.status.is_none() {
+            return None;
+        }
+        let is_same = text(planned.request.as_ref()) == text(due.request.as_ref())
+            && status == text(due.status.as_ref().map(|it| &it.1));
+        let (detail, code, hint) = match (problem, planned.errors.into_iter().next()) {
+            (None, None) if is_same => return Some(due),
+            (Some(it), _) => (it.detail, it.code, it.hint),
+            (None, Some(it)) => (it.reason, it.code, it.hint),
+            (None, None) => (
+                "the authorization changed during the import".into(),
+                "not-newest".into(),
+                "check the row, and import the file again".into(),
+            ),
+        };
+        let kept = match due
+            .status
+            .and_then(|it| self.report.statuses.as_ref()?.get(it.0))
+            .map(|it| it.has_terms)
+        {
+            None => "",
+            Some(true) => "has the row's terms, but not its status: ",
+            Some(false) => "keeps its status: ",
+        };
+        let row = &self.planner.rows[due.at];
+        let error = RowError::of_row(row.place, format!("{kept}{detail} [{code}]"), hint);
+        self.report.refused.push(RowError {
+            field: "number".into(),
+            value: row.number.clone(),
+            code: code.into(),
+            ..error
+        });
+        self.progress.add(1);
+        None
+    }
+
+    /// Counts the next request of a row as committed.
+    fn commit(&mut self, due: &mut Due) {
+        let statuses = self.report.statuses.as_deref_mut().unwrap_or_default();
+        if due.request.take().is_some() {
+            self.report.done += 1;
+            due.status.iter().for_each(|it| statuses[it.0].has_terms = true);
+        } else if let Some((listed, _)) = due.status.take() {
+            statuses[listed].done = true;
+        } else {
+            return;
+        }
+        self.progress.add(usize::from(due.status.is_none()));
+    }
+
+    /// Sends each row once, and returns those that are not done.
+    async fn send(&mut self, mut open: Vec<Due>) -> Result<Vec<Failed>, ClientError> {
+        let (client, mut failed) = (&self.planner.client, Vec::new());
+        let has_statuses = open.first().is_some_and(|it| it.status.is_some());
+        let (size, in_flight) =
+            if has_statuses { (1, STATUSES_IN_FLIGHT) } else { (BATCH, IN_FLIGHT) };
+        let mut rest = open.drain(..);
+        let batches = std::iter::from_fn(|| {
+            Some(rest.by_ref().take(size).collect::<Vec<Due>>()).filter(|it| !it.is_empty())
+        });
+        let send = |batch: Vec<Due>| async move {
+            let fates = if has_statuses {
+                vec![change(client, &batch[0]).await]
+            } else {
+                write_batch(client, &batch).await?
+            };
+            Ok::<_, ClientError>(batch.into_iter().zip(fates))
+        };
+        let mut responses = stream::iter(batches.map(send)).buffer_unordered(in_flight);
+        while let Some(response) = responses.next().await {
+            for (mut due, fates) in response? {
+                let mut problem = None;
+                for fate in fates {
+                    match fate {
+                        Fate::Done => self.commit(&mut due),
+                        Fate::Open => {}
+                        Fate::Refused(it) => problem = Some(it),
                     }
                 }
+                failed.extend(
+                    (due.request.is_some() || due.status.is_some()).then_some((due, problem)),
+                );
             }
         }
-        Ok(again.into_iter().collect())
-    }
-
-    async fn send_batch(
-        &self,
-        batch: &[usize],
-        ledger: &Ledger,
-    ) -> Result<Vec<(usize, Fate)>, ClientError> {
-        let writes: Vec<Write> = batch
-            .iter()
-            .map(|&at| {
-                let row = &self.rows[at];
-                Write { row, amends: ledger.get(&row.number) }
-            })
-            .collect();
-        match ledger::write(&self.client, &writes).await {
-            Ok(answers) => Ok(batch.iter().copied().zip(answers.into_iter().map(fate)).collect()),
-            // What a broken connection carried may have been ordered.
-            Err(error) if error.retryable() => {
-                Ok(batch.iter().map(|&at| (at, Fate::Open)).collect())
-            }
-            Err(error) => Err(error),
-        }
-    }
-
-    /// The rows that the ledger still does not have.
-    fn still_open(
-        &self,
-        open: Vec<usize>,
-        ledger: &Ledger,
-        report: &mut Report,
-        progress: &mut Progress,
-    ) -> Vec<usize> {
-        let mut still = Vec::new();
-        for at in open {
-            match self.verdict(at, ledger) {
-                Verdict::New | Verdict::Amend(_) => still.push(at),
-                Verdict::Unchanged => {
-                    report.done += 1;
-                    progress.add(1);
-                }
-                conflict @ Verdict::Conflict { .. } => {
-                    report.note(self.understood(at, ledger), conflict)
-                }
-            }
-        }
-        still
+        Ok(failed)
     }
 }
 
-/// What an answer says of a row.
-fn fate(answer: Result<bool, Box<Problem>>) -> Fate {
-    match answer {
-        Ok(true) => Fate::Done,
-        Ok(false) => Fate::Open,
-        Err(problem) if problem.retryable || PERHAPS_DONE.contains(&problem.code.as_str()) => {
-            Fate::Open
+/// Sends a row's requests in order, while they are committed. An overloaded node refuses batches, but not suspensions.
+async fn change(client: &precinto_client::Client, due: &Due) -> Vec<Fate> {
+    let send = async |request: &RawValue| {
+        let unknown = |error: serde_json::Error| ClientError::Unexpected {
+            status: 200,
+            reason: error.to_string(),
+        };
+        let change: BatchRow = serde_json::from_str(request.get()).map_err(unknown)?;
+        let mut guard = ChangeGuard::default();
+        let follows =
+            serde_json::from_str::<Value>(request.get()).map_err(unknown)?["follows"].as_u64();
+        guard.follows = follows.and_then(|it| u32::try_from(it).ok());
+        Ok(client.aeo_change(&change, &guard, Some(WAIT)).await?.status == Status::Committed)
+    };
+    let mut fates = Vec::new();
+    for request in due.request.iter().chain(due.status.iter().map(|it| &it.1)) {
+        fates.push(Fate::from(send(request).await));
+        if !matches!(fates.last(), Some(Fate::Done)) {
+            break;
         }
-        Err(problem) => Fate::Refused(problem),
     }
+    fates
 }
 
-fn refused(row: &Row, problem: &Problem) -> RowError {
-    let reason = format!("{} [{}]", problem.detail, problem.code);
-    RowError {
-        field: "number".into(),
-        value: row.number.clone(),
-        code: problem.code.clone().into(),
-        ..RowError::of_row(row.place, reason, problem.hint.clone())
-    }
+async fn write_batch(
+    client: &precinto_client::Client,
+    batch: &[Due],
+) -> Result<Vec<Vec<Fate>>, ClientError> {
+    let rows: Vec<_> = batch.iter().map(|it| &it.request).collect();
+    let mut results = match client.aeo_batch_of(&rows, BatchMode::SkipBad, Some(WAIT)).await {
+        Ok(answer) => answer.results.into_iter(),
+        // What a broken connection carried may have been ordered.
+        Err(error) if error.retryable() => Vec::new().into_iter(),
+        Err(error) => return Err(error),
+    };
+    let fate = |_| {
+        let result = results
+            .next()
+            .flatten()
+            .map(ItemAnswer::into_result)
+            .transpose()
+            .map_err(ClientError::Problem);
+        vec![result.map(|it| it.is_some_and(|it| it.height.is_some())).into()]
+    };
+    Ok(batch.iter().map(fate).collect())
 }

@@ -1,4 +1,4 @@
-//! Asks a person about the columns that the import does not understand. No list of status words is complete.
+//! Asks a person about the columns and remarks that the import does not understand. No list of status words is complete.
 
 use std::io::{self, BufRead, IsTerminal, Read};
 
@@ -14,9 +14,35 @@ const MAX_REPLY_BYTES: u64 = 4096;
 /// # Errors
 /// Unless every reply is yes.
 pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
-    let is_person =
-        io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal();
-    if is_person { ask(columns, io::stdin().lock()) } else { Ok(()) }
+    if is_person() { ask(columns, io::stdin().lock()) } else { Ok(()) }
+}
+
+/// Asks whether each remark is harmless, if the command runs on a terminal. Returns whether every reply is yes.
+pub(super) fn are_harmless(remarks: &[String]) -> io::Result<bool> {
+    if is_person() { ask_remarks(remarks, io::stdin().lock()) } else { Ok(false) }
+}
+
+fn is_person() -> bool {
+    io::stdin().is_terminal() && io::stdout().is_terminal() && io::stderr().is_terminal()
+}
+
+fn is_yes(replies: &mut impl BufRead) -> io::Result<bool> {
+    let mut reply = String::new();
+    replies.take(MAX_REPLY_BYTES).read_line(&mut reply)?;
+    Ok(matches!(reply.trim().to_lowercase().as_str(), "y" | "yes"))
+}
+
+fn ask_remarks(remarks: &[String], mut replies: impl BufRead) -> io::Result<bool> {
+    for remark in remarks {
+        output::notice(format_args!(
+            "The remark {remark:?} may state a status.\n\
+             If it marks an operator as suspended, that operator would become valid. Is the remark harmless? [y/N]"
+        ));
+        if !is_yes(&mut replies)? {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 fn ask(columns: &[UnknownColumn], mut replies: impl BufRead) -> anyhow::Result<()> {
@@ -25,9 +51,7 @@ fn ask(columns: &[UnknownColumn], mut replies: impl BufRead) -> anyhow::Result<(
             "The column {heading:?} is not read. Its first values are {samples:?}.\n\
              If it marks an operator as suspended, that operator would become valid. Ignore the column? [y/N]"
         ));
-        let mut reply = String::new();
-        Read::take(&mut replies, MAX_REPLY_BYTES).read_line(&mut reply)?;
-        if !matches!(reply.trim().to_lowercase().as_str(), "y" | "yes") {
+        if !is_yes(&mut replies)? {
             let message = format!("nothing was imported: the column {heading:?} needs a decision");
             let hint =
                 format!("assign it to a field with --mapping, or use --ignore-column {heading:?}");

@@ -1,39 +1,38 @@
 //! `precinto aeo import`: a list of authorizations becomes the member's state on the ledger.
 //!
 //! # Mental model
-//! [`precinto_import::aeo`] reads and checks the whole list, and compares its rows with the member's authorizations
-//! ([`ledger`]). Only the difference is written: first the changes of status (`statuses`), then the other
-//! authorizations ([`apply`]), then the company names ([`names`]). An interrupted import can therefore be run again.
+//! [`precinto_import::aeo`] reads and checks the whole list. The node then plans every row (`planning`), and this
+//! command shows the plans (`outline`, [`report`]) and sends their requests: the authorizations (`apply`), and then the
+//! company names ([`names`]). A plan has only the differences from the ledger, so an interrupted import can be run again.
 
-pub mod apply;
+mod apply;
 mod asking;
-pub mod ledger;
 pub mod names;
+mod outline;
+mod planning;
 pub mod report;
-mod statuses;
 
 use std::{
-    io::BufRead,
+    collections::BTreeSet,
+    fs::File,
+    io::{BufRead, BufReader, Seek},
     path::{Path, PathBuf},
     sync::Arc,
 };
 
-use precinto_client::{Client, ClientError};
-use precinto_import::{
-    Mapping, RowError,
-    aeo::{List, disagreement},
-};
+use precinto_client::types::ImportOptions;
+use precinto_import::{Error, Mapping, RowError, aeo::List, draft::Kind};
 use precinto_protocol::aeo::ReasonClass;
 
+use self::{outline::Outline, planning::Planner, report::Report};
 use crate::{
+    draft::{Drafted, Drafting},
     exit::Failure,
     named::Named,
-    output,
+    output::{self, progress::Progress},
     reading::{self, Reading},
     target::Target,
 };
-use apply::Import;
-use report::Report;
 
 /// The format of a list, for `--help` and docs/using/CLI.md.
 pub const HELP: &str = "\
@@ -69,8 +68,8 @@ is new and is suspended or ended. Status columns and their values are also recog
 Any other column whose heading or cells look like a status (\"Revoked on\", \"Suspendido desde junio\") stops the import,
 unless you name it with --ignore-column.
 
-The import validates every row before writing anything. It then compares the file with the ledger and writes only the
-differences: new authorizations are granted, and changed terms are amended. In an existing `aeo` record, only a
+The node checks every row, also with the contract, before anything is written. The import then
+writes only the differences from the ledger: new authorizations are granted, and changed terms are amended. In an existing `aeo` record, only a
 differing legal name is changed. An authorization is never suspended or ended because it is missing from the file. The
 import is idempotent: importing the same file again changes nothing, and you can run an interrupted import again. A row
 with terms that were amended since is a conflict, unless you specify --restore.
@@ -105,6 +104,8 @@ pub struct Options {
     errors: Option<PathBuf>,
     #[command(flatten)]
     reading: Reading,
+    #[command(flatten)]
+    drafting: Drafting,
 }
 
 /// Checks, compares and imports a list, prints what it found and did, and fails unless all of it is on
@@ -118,7 +119,13 @@ pub async fn run(
     options: &Options,
     json: bool,
 ) -> anyhow::Result<()> {
-    let report = import(target, file, options, !json).await?;
+    let (input, mapping) = (reading::open(file)?.into_inner(), options.reading.mapping()?);
+    let table =
+        Drafted { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping };
+    if options.drafting.write_asked(&table, json)? {
+        return Ok(());
+    }
+    let report = import_table(target, &table, options, !json).await?;
     if json {
         output::json(&report);
     }
@@ -135,18 +142,33 @@ pub async fn import(
     options: &Options,
     talk: bool,
 ) -> anyhow::Result<Report> {
-    let mut list = read(file, &options.reading.mapping()?, options.accept_irregular_rfc)?;
-    let name = file.display().to_string();
+    let (input, mapping) = (reading::open(file)?.into_inner(), options.reading.mapping()?);
+    import_table(
+        target,
+        &Drafted { path: file, input: &input, kind: Kind::Authorizations, mapping: &mapping },
+        options,
+        talk,
+    )
+    .await
+}
+
+async fn import_table(
+    target: &Target,
+    table: &Drafted<'_>,
+    options: &Options,
+    talk: bool,
+) -> anyhow::Result<Report> {
+    let offer_draft = || {
+        if talk && !options.reading.has_mapping() {
+            table.offer()
+        }
+    };
+    let (list, mapping) = read_asking(table, options, talk).inspect_err(|_| offer_draft())?;
+    let name = table.path.display().to_string();
     if options.statuses.is_some() && list.columns.iter().all(|(field, _)| field != "status") {
         let message = format!("{name} has no statuses to apply");
         let hint = "add a column named status, assign one with --mapping, or omit --statuses";
         return Err(Failure::failed("failed", message, hint).into());
-    }
-    if options.statuses.is_none() && list.rows.iter().any(|row| row.status.is_some()) {
-        check_statuses(&mut list, &target.client()?).await?;
-    }
-    if let Some(errors) = &options.errors {
-        report::write_errors(errors, &list.errors)?;
     }
     let read_as = reading::describe(&list.head);
     if talk && options.dry_run {
@@ -154,15 +176,9 @@ pub async fn import(
     }
     reading::print_notices(&name, &list.notices);
     report::print_unread(&name, &list);
-    report::print_errors(&name, &list.errors);
-    if list.bad() > 0 && !options.skip_bad {
-        let (bad, all) = (list.bad(), list.bad() + list.rows.len());
-        let message = format!("nothing was imported: {bad} of {all} rows are invalid");
-        let hint = "correct the invalid rows, or import only the valid rows with --skip-bad";
-        return Err(Failure::failed("bad-rows", message, hint).into());
-    }
+    let (unreadable, all) = (list.bad(), list.bad() + list.rows.len());
     let List { rows, errors, unread, unknown, notices, columns, unaddressed, .. } = list;
-    let found = Report {
+    let mut report = Report {
         file: name,
         read_as,
         columns: columns.into_iter().collect(),
@@ -173,37 +189,115 @@ pub async fn import(
         unknown,
         notices,
         errors,
+        statuses: options.statuses.map(|_| Vec::new()),
         ..Report::default()
     };
-    let mut client = target.client()?;
-    if options.accept_irregular_rfc {
-        client = client.accepting_irregular_rfc();
+    let rows = Arc::new(rows);
+    let mut outline = Outline::new(&rows, options);
+    let planned =
+        plan(target, (table.input, &mapping), &rows, &mut outline, &mut report, talk).await;
+    report.errors.sort_by_key(RowError::place);
+    if let Some(errors) = &options.errors {
+        report::write_errors(errors, &report.errors)?;
     }
-    Import::new(client, Arc::new(rows)).await?.run(options, found, talk).await
+    report::print_errors(&report.file, &report.errors);
+    // The errors of the file need no node.
+    if report.rows < all && !options.skip_bad {
+        if unreadable > 0 {
+            offer_draft();
+        }
+        let message =
+            format!("nothing was imported: {} of {all} rows are invalid", all - report.rows);
+        let hint = "correct the invalid rows, or import only the valid rows with --skip-bad";
+        return Err(Failure::failed("bad-rows", message, hint).into());
+    }
+    let planner = planned?;
+    if options.report_missing {
+        report.missing = Some(planner.missing().await?);
+    }
+    if talk {
+        report.print_difference();
+    }
+    if !options.dry_run {
+        if talk && !report.new.is_empty() {
+            asking::confirm(&report.unknown)?;
+        }
+        apply::write(&planner, outline.due, &mut report, talk).await?;
+        // A name is filed only for an authorization that the ledger has for this operator.
+        let refused: BTreeSet<_> = report.refused.iter().map(RowError::place).collect();
+        outline.names.retain(|it| !refused.contains(&it.row.place));
+        if let Some(names) = report.names.as_mut().filter(|_| report.unfinished == 0) {
+            names.file_all(&planner.client, &outline.names, talk).await;
+        }
+    }
+    report.print_names(talk);
+    Ok(report)
+}
+
+/// Has the node plan all rows, and adds the plans to the outline.
+async fn plan<'a>(
+    target: &Target,
+    (input, mapping): (&'a File, &'a Mapping),
+    rows: &'a [precinto_import::aeo::Row],
+    outline: &mut Outline<'_>,
+    report: &mut Report,
+    talk: bool,
+) -> anyhow::Result<Planner<'a>> {
+    let Options { statuses, restore, no_amend, accept_irregular_rfc, .. } = *outline.options;
+    let mut options = ImportOptions::default();
+    (options.statuses, options.restore, options.no_amend) =
+        (statuses.map(|it| it.to_string()), restore, no_amend);
+    let client = target.client()?;
+    let client = if accept_irregular_rfc { client.accepting_irregular_rfc() } else { client };
+    let planner = Planner { client, rows, options, input, mapping, accept_irregular_rfc };
+    let mut progress = Progress::new("Planning", Some(rows.len()), talk);
+    let see = |at, planned| {
+        outline.add(at, planned, report);
+        progress.add(1);
+    };
+    planner.each(&Vec::from_iter(0..rows.len()), see).await?;
+    Ok(planner)
+}
+
+/// Reads and checks a list, and asks a person about its remarks. Returns the list, and the mapping with the answers.
+fn read_asking(
+    table: &Drafted<'_>,
+    options: &Options,
+    talk: bool,
+) -> anyhow::Result<(List, Mapping)> {
+    let mut mapping = table.mapping.clone();
+    loop {
+        let mut input = table.input;
+        input.rewind()?;
+        let error = match read(BufReader::new(input), &mapping, options.accept_irregular_rfc) {
+            Ok(list) => return Ok((list, mapping)),
+            Err(error) => error,
+        };
+        match error.remedy.as_ref().filter(|it| talk && it.option == "harmless") {
+            Some(it) if asking::are_harmless(&it.values)? => {
+                mapping.harmless.extend_from_slice(&it.values)
+            }
+            _ => return Err(reading::failure(table.path, error)),
+        }
+    }
 }
 
 /// Reads and checks a list. Scripts rely on the code `failed` for a file that is not a list, and on `bad-rows` for
 /// JSON Lines with missing fields.
-fn read(file: &Path, mapping: &Mapping, accept_irregular_rfc: bool) -> anyhow::Result<List> {
-    let mut input = reading::open(file)?;
+fn read(
+    mut input: BufReader<&File>,
+    mapping: &Mapping,
+    accept_irregular_rfc: bool,
+) -> Result<List, Error> {
     let has_objects = input.fill_buf().is_ok_and(|it| it.trim_ascii_start().starts_with(b"{"));
-    List::read(input, mapping, accept_irregular_rfc).map_err(|mut error| {
-        let is_of_rows = error.code == "bad-rows" || (has_objects && error.code == "bad-columns");
-        error.code = if is_of_rows { "bad-rows" } else { "failed" };
-        reading::failure(file, error)
+    List::read(input, mapping, accept_irregular_rfc).map_err(|error| {
+        let code = match error.code {
+            "bad-columns" if has_objects => "bad-rows",
+            "bad-rows" | "mixed-cells" | "other-sheets" => error.code,
+            _ => "failed",
+        };
+        Error { code, ..error }
     })
-}
-
-/// Turns the rows whose status disagrees with the ledger into invalid rows.
-async fn check_statuses(list: &mut List, client: &Client) -> Result<(), ClientError> {
-    let (member, today) = ledger::member_and_today(client).await?;
-    let ledger = ledger::read(client, &member).await?;
-    list.rows.retain(|row| {
-        let error = disagreement(row, ledger.get(&row.number).map(|it| it.standing), today);
-        error.map(|error| list.errors.push(error)).is_none()
-    });
-    list.errors.sort_by_key(RowError::place);
-    Ok(())
 }
 
 /// Whether all of the list is on the ledger.
@@ -228,7 +322,11 @@ fn conclude(report: &Report) -> anyhow::Result<()> {
 
 /// The first operator of a list (scheme and identifier) and its authorization's number.
 pub fn first(file: &Path) -> Option<(String, String)> {
-    let row = read(file, &Mapping::default(), false).ok()?.rows.into_iter().next()?;
+    let row = read(BufReader::new(&File::open(file).ok()?), &Mapping::default(), false)
+        .ok()?
+        .rows
+        .into_iter()
+        .next()?;
     let (scheme, identifier) = row.identifier?;
     Some((format!("{scheme} {identifier}"), row.number))
 }

@@ -1,15 +1,11 @@
 //! What an import found and did, for people and for machines.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    fmt,
-    path::Path,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, fmt, path::Path, sync::Arc};
 
+use precinto_client::types::PlannedChange;
 use precinto_import::{
     Notice, Place, RowError,
-    aeo::{Change, List, Row, StatusChange, UnknownColumn, Verdict},
+    aeo::{List, Row, UnknownColumn},
 };
 use precinto_protocol::aeo::Standing;
 use serde::{Serialize, Serializer};
@@ -28,7 +24,7 @@ pub struct Understood {
     /// Index of the row.
     pub at: usize,
     /// Status of the authorization after the import.
-    pub standing: Standing,
+    pub standing: Option<Standing>,
 }
 
 impl Understood {
@@ -38,7 +34,7 @@ impl Understood {
 
     fn values(&self) -> BTreeMap<&'static str, String> {
         let mut values = self.row().understood();
-        values.insert("status", self.standing.to_string());
+        values.extend(self.standing.map(|it| ("status", it.to_string())));
         values
     }
 }
@@ -81,8 +77,8 @@ impl fmt::Display for Understood {
 #[derive(Debug, Serialize)]
 pub struct Amendment {
     #[serde(flatten)]
-    row: Understood,
-    changes: Vec<Change>,
+    pub(super) row: Understood,
+    pub(super) changes: Vec<PlannedChange>,
 }
 
 /// A row that cannot be done.
@@ -103,9 +99,19 @@ pub struct StatusRow {
     pub place: Place,
     /// Authorization number.
     pub number: String,
-    /// What the import does about it.
-    #[serde(flatten)]
-    pub change: StatusChange,
+    /// Stable name of what the import does about it.
+    pub code: String,
+    /// The same for people.
+    pub detail: String,
+    /// The day on which the suspension or reinstatement began that the change ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub undoes: Option<String>,
+    /// Whether the plan has a request that changes the status.
+    #[serde(skip)]
+    pub is_due: bool,
+    /// Whether this import has granted or amended the authorization.
+    #[serde(skip)]
+    pub has_terms: bool,
     /// Whether the ledger has the change or the proposal after this import.
     pub done: bool,
 }
@@ -150,7 +156,7 @@ pub struct Report {
     pub missing: Option<Vec<String>>,
     /// Rows that were granted or amended.
     pub done: usize,
-    /// Rows that the ledger refused.
+    /// Rows that the ledger refused, or would refuse. Those that the plan foresaw are among `errors` too.
     pub refused: Vec<RowError>,
     /// Rows of which it is not known what became of them.
     pub unfinished: usize,
@@ -160,18 +166,6 @@ pub struct Report {
 }
 
 impl Report {
-    /// Notes what a row means.
-    pub fn note(&mut self, row: Understood, verdict: Verdict) {
-        match verdict {
-            Verdict::New => self.new.push(row),
-            Verdict::Unchanged => self.unchanged += 1,
-            Verdict::Amend(changes) => self.to_amend.push(Amendment { row, changes }),
-            Verdict::Conflict { reason, hint, .. } => {
-                self.note_conflict(row.row(), reason, hint.into())
-            }
-        }
-    }
-
     /// Records a row that cannot be imported.
     pub fn note_conflict(&mut self, row: &Row, reason: String, hint: String) {
         self.conflicts.push(Conflict {
@@ -185,16 +179,16 @@ impl Report {
     /// Prints every change of status, beginning with those that undo a decision, and then the rows that cause none.
     fn print_statuses(&self, statuses: &[StatusRow]) {
         let text = |it: &&StatusRow| {
-            let mark = if it.change.undoes.is_some() { "CHECK: " } else { "" };
-            format!("{}:{}: {}: {mark}{}", self.file, it.place, it.number, it.change.detail)
+            let mark = if it.undoes.is_some() { "CHECK: " } else { "" };
+            format!("{}:{}: {}: {mark}{}", self.file, it.place, it.number, it.detail)
         };
         let (mut due, others): (Vec<&StatusRow>, Vec<&StatusRow>) =
-            statuses.iter().partition(|it| it.change.request.is_some());
-        due.sort_by_key(|it| it.change.undoes.is_none());
+            statuses.iter().partition(|it| it.is_due);
+        due.sort_by_key(|it| it.undoes.is_none());
         due.iter().for_each(|it| output::line(format_args!("{}", text(it))));
         shown(&others, text, output::line);
         let count =
-            |codes: &[&str]| due.iter().filter(|it| codes.contains(&it.change.code)).count();
+            |codes: &[&str]| due.iter().filter(|it| codes.contains(&it.code.as_str())).count();
         output::line(format_args!(
             "{}: statuses: {} to suspend, {} to reinstate, {} revocations to propose, {} without a change",
             self.file,
@@ -203,19 +197,22 @@ impl Report {
             count(&["revoke"]),
             others.len()
         ));
-        if let undone @ 1.. = due.iter().filter(|it| it.change.undoes.is_some()).count() {
+        if let undone @ 1.. = due.iter().filter(|it| it.undoes.is_some()).count() {
             output::notice(format_args!(
                 "warning: {undone} rows end a suspension or a reinstatement that is on the ledger; check that the file is newer"
             ));
         }
     }
 
-    /// Returns the places of the rows that are in conflict, that the ledger refused, or that are left out.
-    pub fn failed_places(&self) -> BTreeSet<Place> {
-        let conflicts = self.conflicts.iter().map(|it| it.place);
-        let skipped = self.statuses.iter().flatten().filter(|it| it.change.skips_row());
-        let refused = self.refused.iter().map(RowError::place);
-        conflicts.chain(refused).chain(skipped.map(|it| it.place)).collect()
+    /// Prints how many of the planned changes of status the ledger has.
+    pub fn print_recorded(&self, planned: usize) {
+        let done = || self.statuses.iter().flatten().filter(|it| it.done);
+        output::line(format_args!("Recorded {} of {planned} changes of status", done().count()));
+        if let proposals @ 1.. = done().filter(|it| it.code == "revoke").count() {
+            output::line(format_args!(
+                "{proposals} revocations take effect only when another person approves them: see `precinto aeo pending`"
+            ));
+        }
     }
 
     /// Prints the names that were not kept, and with `talk` also the other names.
@@ -315,7 +312,8 @@ fn rows_from(lines: &[u64]) -> String {
 /// Prints bad rows.
 pub fn print_errors(file: &str, errors: &[RowError]) {
     let text = |error: &RowError| {
-        let RowError { field, value, reason, hint, .. } = error;
+        let RowError { field, value, reason, hint, remedy, .. } = error;
+        let hint = crate::remedy::with_flags(hint, remedy.as_deref());
         let value = if value.is_empty() { String::new() } else { format!(" {value:?}") };
         let field = if field.is_empty() { String::new() } else { format!("{field}{value} ") };
         format!("{file}:{}: {field}{reason} ({hint})", error.place())

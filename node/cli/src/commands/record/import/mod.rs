@@ -22,6 +22,7 @@ use precinto_client::{
 };
 use precinto_import::{
     Error, Mapping, Place, RowError,
+    draft::Kind,
     records::{self, Record, Refused, Summary},
 };
 use precinto_protocol::commitment::RecordType;
@@ -32,6 +33,7 @@ use tokio::{sync::mpsc, task::spawn_blocking};
 use self::report::Report;
 use super::file::{BATCH, BATCH_BYTES, IN_FLIGHT, send_batch};
 use crate::{
+    draft::{Drafted, Drafting},
     exit::{Failure, Found},
     named::Named,
     output::progress::Progress,
@@ -42,7 +44,8 @@ use crate::{
 pub(super) const HELP: &str = "\
 Each row is a record, and each heading is the place of a field in the document: reference, selection/reason, lines/0/hs.
 Adjacent rows with the same reference become one record with several lines. The file may be CSV, XLSX, XLS, ODS, JSON or
-JSON Lines. A table with other headings or national codes needs a mapping file: see docs/using/IMPORT.md.
+JSON Lines. A table with other headings or national codes needs a mapping file, whose draft the first run
+writes: see docs/using/IMPORT.md.
 
 The node checks every row before it files any. A row whose reference is already on record with other values files a
 correction, unless it repeats an earlier version: such a row is refused, and the other rows are filed. Importing the same
@@ -74,6 +77,8 @@ pub struct Import {
     errors: Option<PathBuf>,
     #[command(flatten)]
     reading: Reading,
+    #[command(flatten)]
+    drafting: Drafting,
 }
 
 /// The records of one request, and the rows between them that are no records.
@@ -93,11 +98,29 @@ impl Import {
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let (began, mapping) = (Instant::now(), self.reading.mapping()?);
         let input = reading::open(&self.file)?.into_inner();
+        let table = Drafted {
+            path: &self.file,
+            input: &input,
+            kind: Kind::Records(self.record_type),
+            mapping: &mapping,
+        };
+        if self.drafting.write_asked(&table, json)? {
+            return Ok(());
+        }
+        let offer_draft = || {
+            if !self.reading.has_mapping() && !json {
+                table.offer()
+            }
+        };
         let shown = if self.dry_run { self.show.into() } else { 0 };
         let mut report = Report::new(&self.file, shown, self.errors.as_deref())?;
         let progress = Progress::new("Checking", None, !json);
-        let (summary, seen) =
-            self.pass(client, (&input, &mapping), None, &mut report, progress).await?;
+        let checked = self.pass(client, (&input, &mapping), None, &mut report, progress).await;
+        let (summary, seen) = checked.inspect_err(|error| {
+            if error.is::<Failure>() {
+                offer_draft()
+            }
+        })?;
         let skipped = report.checked(summary);
         let is_blocked = report.invalid > 0 && !self.skip_bad;
         if !self.dry_run && !is_blocked {
@@ -107,6 +130,7 @@ impl Import {
         }
         report.conclude(self.dry_run || is_blocked, began.elapsed(), json)?;
         if is_blocked {
+            offer_draft();
             let (invalid, all) = (report.invalid, report.invalid + report.valid);
             let message = format!("nothing was filed: {invalid} of {all} records are invalid");
             let hint = "correct the invalid rows, or file only the valid records with --skip-bad";
@@ -139,7 +163,9 @@ impl Import {
         let (mut input, mapping, record_type) =
             (input.try_clone()?, mapping.clone(), self.record_type);
         input.rewind()?;
-        let reader = spawn_blocking(move || read(input, record_type, &mapping, skipped, &sender));
+        let member = client.status().await?.member;
+        let reader =
+            spawn_blocking(move || read(input, record_type, &member, &mapping, skipped, &sender));
         let send = |batch: Batch| async move {
             let follows = batch.records.iter().map(|record| {
                 let found = versions.binary_search_by_key(&record.place, |it| it.0);
@@ -179,6 +205,7 @@ impl Import {
 fn read(
     input: File,
     record_type: RecordType,
+    member: &str,
     mapping: &Mapping,
     skipped: Option<BTreeSet<Place>>,
     batches: &mpsc::Sender<Batch>,
@@ -189,7 +216,7 @@ fn read(
         batches.blocking_send(std::mem::take(batch)).map_err(stopped)
     };
     let summary = records::read::<Error>(BufReader::new(input), record_type, mapping, |item| {
-        match (item.and_then(encode), &skipped) {
+        match (item.and_then(|it| it.of_member(member)).and_then(encode), &skipped) {
             (Ok((record, _)), Some(skipped)) if skipped.contains(&record.place) => {}
             (Ok((record, document)), _) => {
                 batch.bytes += document.get().len();

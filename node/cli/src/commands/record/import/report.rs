@@ -227,7 +227,8 @@ impl Report {
 
 impl Repeated {
     fn print(&self, file: &str) {
-        let RowError { field, value, reason, hint, .. } = &self.first;
+        let RowError { field, value, reason, hint, remedy, .. } = &self.first;
+        let hint = crate::remedy::with_flags(hint, remedy.as_deref());
         let value = (!value.is_empty()).then(|| format!("{value:?}"));
         let hint = (!hint.is_empty()).then(|| format!("({hint})"));
         let more = (self.count > 1).then(|| format!("[{} rows in all]", self.count));

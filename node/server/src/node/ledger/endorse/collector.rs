@@ -121,6 +121,41 @@ enum Work {
 }
 
 impl Collector {
+    /// Runs transactions as an endorser does, without asking anyone. Returns one result for each, in order.
+    pub(in crate::node) async fn simulate(
+        &self,
+        transactions: Vec<Vec<u8>>,
+    ) -> Vec<Result<(), CollectError>> {
+        if transactions.is_empty() {
+            return Vec::new();
+        }
+        let place = self.parts.endorser.places().clone().acquire_owned().await;
+        let (place, present) =
+            (place.expect("the semaphore is never closed"), self.parts.present.clone());
+        let simulate = move || {
+            let _place = place;
+            let failure = |error: SimulationError| match error {
+                SimulationError::Fatal(error) => CollectError::Unavailable(error.to_string()),
+                error => {
+                    CollectError::Rejected { code: error.code().into(), message: error.to_string() }
+                }
+            };
+            let results = present.simulate(|simulation, _| {
+                transactions
+                    .iter()
+                    .map(|bytes| simulation.run(bytes).map(drop).map_err(failure))
+                    .collect()
+            });
+            results.unwrap_or_else(|error| {
+                transactions
+                    .iter()
+                    .map(|_| Err(CollectError::Unavailable(error.to_string())))
+                    .collect()
+            })
+        };
+        owner::blocking(simulate).await
+    }
+
     /// Of the node that owns these parts.
     pub(in crate::node) fn new(parts: CollectorParts) -> Collector {
         Collector { parts, gatherer: Gatherer::new() }

@@ -6,11 +6,8 @@ use precinto_protocol::{agreements::RecordRef, hash::Hash, records::Version};
 use precinto_records::{Change, Facts, Record, RecordType};
 use serde_json::Value;
 
-use super::{Parts, filing::check_new};
-use crate::node::{
-    health::clock::wall_clock_ms,
-    services::{exchange::Located, ledger_state::Notarized},
-};
+use super::Parts;
+use crate::node::services::{exchange::Located, ledger_state::Notarized};
 
 /// Earlier versions with which a document is compared. A longer history needs `follows`.
 const MAX_COMPARED: u32 = 1000;
@@ -33,16 +30,13 @@ impl Parts {
         documents: &[Submission],
     ) -> Result<Vec<Checked>, NodeError> {
         let (ledger, schema) = (self.ledger()?, (record_type, self.schema(record_type)?));
-        let (checker, now_ms) = (self.checker(), wall_clock_ms());
-        let check = |it: &Submission| -> Checked {
-            let record =
-                check_new(&checker, schema, &it.document, now_ms).map_err(Unfiled::Invalid)?;
-            self.check_operator(&record)?;
+        let check = |(it, record): (&Submission, Result<Record, Unfiled>)| -> Checked {
+            let record = record?;
             let (own, present) = self.locate((&ledger, keys), &record)?;
             let comparison = self.compare(&ledger, &own, present.as_ref(), it)?;
             Ok(Comparison { warnings: record.warnings(), ..comparison })
         };
-        Ok(documents.iter().map(check).collect())
+        Ok(documents.iter().zip(self.validate(schema, documents)).map(check).collect())
     }
 
     /// Returns the record that has a document's reference, with its newest version if it exists.

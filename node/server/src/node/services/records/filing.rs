@@ -1,7 +1,10 @@
 //! From documents to what is kept and what is called.
 
+use std::collections::BTreeMap;
+
 use precinto_api::{NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
 use precinto_exchange::{Entry, IdKeys, Opening, Proposal, Wanted};
+use precinto_import::records::rivals;
 use precinto_protocol::{
     aeo::lookup_tag,
     agreements::RecordRef,
@@ -11,6 +14,7 @@ use precinto_protocol::{
     statement::OnBehalf,
 };
 use precinto_records::{Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated};
+use serde_json::Value;
 
 use super::{Parts, comparing::earlier_version, contract_of, internal};
 use crate::{
@@ -36,6 +40,45 @@ pub(super) fn check_new(
     };
     let fitting = Schema::ALL.iter().filter(is_older).find_map(|it| check(it).ok());
     fitting.map_or_else(|| check(in_force.unwrap_or(newest)), Ok)
+}
+
+/// Refuses the valid documents of one request that have the same reference and differ.
+fn refuse_rivals(
+    record_type: RecordType,
+    documents: &[Submission],
+    checked: &mut [Result<Record, Unfiled>],
+) {
+    let mut counts = BTreeMap::<&str, usize>::new();
+    let references: Vec<Option<&str>> =
+        checked.iter().map(|it| it.as_ref().ok()?.reference()).collect();
+    references.iter().flatten().for_each(|it| *counts.entry(it).or_default() += 1);
+    let repeated =
+        (0..documents.len()).filter(|at| references[*at].is_some_and(|it| counts[it] > 1));
+    for (at, other) in rivals(record_type, repeated.map(|at| (at, documents[at].document.as_str())))
+    {
+        let hint = format!(
+            "has the same reference as the different document {} of this request; keep only one",
+            other + 1
+        );
+        let problem = Problem { pointer: String::new(), code: Fault::Contradiction, hint };
+        checked[at] = Err(Unfiled::Invalid(vec![problem]));
+    }
+}
+
+/// Refuses a name with a tab or a line break, which other texts of a record may have.
+fn check_names(document: &str) -> Result<(), Unfiled> {
+    let record: Value = serde_json::from_str(document).unwrap_or_default();
+    let mut names = record["names"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .map(|it| it["name"].as_str().unwrap_or_default());
+    let Some(at) = names.position(|it| it.contains(char::is_control)) else { return Ok(()) };
+    let (pointer, hint) = (
+        format!("/names/{at}/name"),
+        "contains a tab or a line break: write the name on one line".into(),
+    );
+    Err(Unfiled::Invalid(vec![Problem { pointer, code: Fault::Invisible, hint }]))
 }
 
 /// A change of a record on its way.
@@ -91,13 +134,7 @@ impl Parts {
             (Ok(ledger), Ok(schema)) => (ledger, schema),
             (Err(error), _) | (_, Err(error)) => return refuse_all(error),
         };
-        let (checker, now_ms) = (self.checker(), wall_clock_ms());
-        let check = |it: &Submission| {
-            let record = check_new(&checker, (record_type, schema), &it.document, now_ms)
-                .map_err(Unfiled::Invalid)?;
-            self.check_operator(&record).map(|()| record)
-        };
-        let checked: Vec<Result<Record, Unfiled>> = documents.iter().map(check).collect();
+        let checked = self.validate((record_type, schema), documents);
         if filer.strict && checked.iter().any(Result::is_err) {
             let refused =
                 |it: Result<Record, Unfiled>| Err(it.err().unwrap_or(Unfiled::OthersInvalid));
@@ -115,6 +152,26 @@ impl Parts {
             Ok(()) => drafts,
             Err(error) => refuse_all(error),
         }
+    }
+
+    /// Validates the documents of one request, for a check and for filing alike.
+    pub(super) fn validate(
+        &self,
+        schema: (RecordType, Option<&'static Schema>),
+        documents: &[Submission],
+    ) -> Vec<Result<Record, Unfiled>> {
+        let (checker, now_ms) = (self.checker(), wall_clock_ms());
+        let check = |it: &Submission| {
+            let record =
+                check_new(&checker, schema, &it.document, now_ms).map_err(Unfiled::Invalid)?;
+            if schema.0 == RecordType::Aeo {
+                check_names(&it.document)?;
+            }
+            self.check_operator(&record).map(|()| record)
+        };
+        let mut checked: Vec<_> = documents.iter().map(check).collect();
+        refuse_rivals(schema.0, documents, &mut checked);
+        checked
     }
 
     /// Refuses an `aeo` record that lacks the identifier to which its authorization was granted. A record

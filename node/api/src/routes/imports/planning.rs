@@ -1,0 +1,170 @@
+//! The plan of rows that a client has read from a list of any size.
+
+use axum::{Json, extract::State};
+use precinto_import::aeo::{PlanOptions, Row};
+use precinto_protocol::aeo::ReasonClass;
+use serde::{Deserialize, Serialize};
+use serde_json::{json, value::RawValue};
+use utoipa::ToSchema;
+
+use super::{
+    answers::{ImportRowAnswer, Rows},
+    planner::plan_all,
+};
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    error::ApiError,
+    http::extract::ApiJson,
+    routes::{common::fields::named, transactions::check_count},
+    state::AppState,
+};
+
+/// Rows of a list of authorizations.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct PlanForm {
+    /// 1 to 1000 rows with different numbers.
+    #[schema(value_type = Vec<PlanRow>)]
+    rows: Vec<Box<RawValue>>,
+    /// Apply the statuses of the rows, with this reason class. Without it, a row whose status differs has an error.
+    statuses: Option<String>,
+    /// Let a row return to the terms of an earlier version.
+    #[serde(default)]
+    restore: bool,
+    /// Report differing terms and names, but return no request that amends them.
+    #[serde(default)]
+    no_amend: bool,
+}
+
+/// A row of a list.
+#[derive(ToSchema)]
+#[serde(deny_unknown_fields)]
+#[expect(dead_code, reason = "describes `precinto_import::aeo::ListedRow` in the API's document")]
+pub(crate) struct PlanRow {
+    /// Line of the row in the client's file, which the response repeats.
+    #[schema(example = 2)]
+    line: u64,
+    /// Position among the rows, if rows share a line.
+    position: Option<u32>,
+    /// Scheme of the operator's identifier.
+    #[schema(example = "uy-rut")]
+    scheme: Option<String>,
+    /// The operator's identifier.
+    #[schema(example = "214033020011")]
+    identifier: Option<String>,
+    /// Whether a Mexican RFC whose check digit does not fit may be granted.
+    accept_irregular_rfc: Option<bool>,
+    /// The operator's lookup tag. A row without an identifier needs it, and is only compared.
+    operator: Option<String>,
+    /// Authorization number.
+    #[schema(example = "UY-OEC-0001")]
+    number: String,
+    /// AEO types: `AEOC`, `AEOS` or both.
+    #[schema(example = json!(["AEOC"]))]
+    types: Vec<String>,
+    /// The operator's roles in the supply chain.
+    #[schema(example = json!(["importer"]))]
+    roles: Vec<String>,
+    /// First day (UTC) of validity.
+    #[schema(format = Date, example = "2026-01-01")]
+    valid_from: String,
+    /// Last day (UTC) of validity. If absent, the authorization has no end date.
+    #[schema(format = Date, example = "2028-12-31")]
+    valid_until: Option<String>,
+    /// Whether the holder consents to benefits abroad. If absent, a known authorization keeps its value, and a new one has `false`.
+    consent: Option<bool>,
+    /// Whether the identifier is on the ledger in plaintext. If absent, as for `consent`.
+    publish: Option<bool>,
+    /// The status that the list states.
+    status: Option<PlanStatus>,
+    /// The operator's legal name.
+    name: Option<String>,
+    /// Whether the list's format cuts long names, so that the start of the recorded name counts as equal.
+    name_may_be_cut: Option<bool>,
+    /// The registered address, for a new `aeo` record.
+    address: Option<PlanAddress>,
+}
+
+/// The status that a list states.
+#[derive(ToSchema)]
+#[serde(deny_unknown_fields)]
+#[expect(dead_code, reason = "part of `PlanRow`")]
+pub(crate) struct PlanStatus {
+    /// `valid`, `suspended`, `expired` or `ended`.
+    #[schema(example = "valid")]
+    value: String,
+    /// The latest time at which the status may have begun, Unix time in milliseconds.
+    since_ms: Option<u64>,
+    /// Whether the list has an unreadable date of the status, which refuses a change of status.
+    since_unreadable: Option<bool>,
+    /// Heading of the status column, which an error repeats.
+    column: Option<String>,
+    /// The status as the list writes it, which an error repeats.
+    text: Option<String>,
+}
+
+/// A registered address.
+#[derive(ToSchema)]
+#[expect(dead_code, reason = "part of `PlanRow`")]
+pub(crate) struct PlanAddress {
+    /// Name of the city.
+    city: String,
+    /// ISO 3166-1 code of the country.
+    #[schema(example = "UY")]
+    country: String,
+}
+
+/// The plans of the rows.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct PlanAnswer {
+    /// One plan for each row, in the order of the request, without `understood`.
+    rows: Vec<ImportRowAnswer>,
+}
+
+/// Reads the options that the plan and the preview have in common.
+pub(super) fn options(
+    statuses: Option<String>,
+    restore: bool,
+    no_amend: bool,
+) -> Result<PlanOptions, ApiError> {
+    let statuses = statuses.map(|it| named::<ReasonClass>("statuses", &it)).transpose()?;
+    Ok(PlanOptions { statuses, restore, no_amend })
+}
+
+/// Plans the import of rows of a list of authorizations.
+///
+/// The request changes nothing. The node decides as in the preview of a file, and has the contract simulate the first
+/// request of each row. A row's name is planned only for an account with the role `officer`.
+#[utoipa::path(
+    post, path = "/v1/aeo/authorizations/plan", operation_id = "plan_authorizations", tag = "imports",
+    request_body = PlanForm,
+    responses((status = 200, description = "The plan of each row", body = PlanAnswer)),
+)]
+pub(crate) async fn plan(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiJson(form): ApiJson<PlanForm>,
+) -> Result<Json<PlanAnswer>, ApiError> {
+    check_count(form.rows.len())?;
+    let options = options(form.statuses, form.restore, form.no_amend)?;
+    let read = |(at, row): (usize, &RawValue)| {
+        serde_json::from_str::<Row>(row.get())
+            .map_err(|error| ApiError::field("rows", format!("row {}: {error}", at + 1)))
+    };
+    let listed =
+        form.rows.iter().map(|it| &**it).enumerate().map(read).collect::<Result<Vec<Row>, _>>()?;
+    let mut numbers = std::collections::BTreeSet::new();
+    if let Some(row) = listed.iter().find(|it| !numbers.insert(&it.number)) {
+        return Err(ApiError::field("rows", format!("two rows have the number {}", row.number)));
+    }
+    let mut rows = Rows::default();
+    plan_all(&state, &caller, &listed, options, &mut rows).await?;
+    rows.iter_mut().for_each(|it| it.understood = None);
+    reading.record(
+        json!({ "kind": "authorizations", "rows": listed.len() }),
+        None,
+        listed.len(),
+    )?;
+    Ok(Json(PlanAnswer { rows: rows.into_vec() }))
+}

@@ -1,0 +1,36 @@
+//! An authorization of a response, in the protocol's types.
+
+use precinto_client::{ClientError, types::StandingAuthorization};
+use precinto_import::aeo::{ListedTerms, Recorded};
+use precinto_protocol::aeo::Date;
+
+/// Returns the error for a response about an authorization that this release cannot interpret.
+pub(super) fn unknown_value(number: &str) -> ClientError {
+    let reason = format!(
+        "authorization {number} has a value that this release does not know; upgrade precinto"
+    );
+    ClientError::Unexpected { status: 200, reason }
+}
+
+/// Converts an authorization; `None` if it has a value that this release does not know.
+pub(super) fn to_recorded(standing: &StandingAuthorization) -> Option<Recorded> {
+    let (authorization, terms) = (&standing.authorization, &standing.authorization.terms);
+    Some(Recorded {
+        operator: authorization.operator.parse().ok()?,
+        valid_from: Date::parse(&authorization.valid_from)?,
+        terms: ListedTerms {
+            types: terms.types.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
+            roles: terms.roles.iter().map(|it| it.parse().ok()).collect::<Option<_>>()?,
+            valid_until: match &terms.valid_until {
+                Some(date) => Some(Date::parse(date)?),
+                None => None,
+            },
+            consent: terms.consent,
+            publish: terms.identifier.is_some(),
+        },
+        later: None,
+        versions: Vec::new(),
+        record: terms.record.clone(),
+        standing: standing.standing.parse().ok()?,
+    })
+}

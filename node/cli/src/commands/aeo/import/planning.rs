@@ -1,0 +1,137 @@
+//! Requests the plan of each row from the node.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs::File,
+    io::{Read, Seek},
+};
+
+use futures::{StreamExt, stream};
+use precinto_client::{
+    Client, ClientError, Consistency,
+    types::{Asked, ImportOptions, ListFilter, PlannedRow},
+};
+use precinto_import::{Mapping, Place, aeo::Row};
+
+use crate::exit::Failure;
+
+/// Rows of one request. A node plans them well within a request's deadline.
+const BATCH: usize = 500;
+
+/// Requests at once.
+const IN_FLIGHT: usize = 2;
+
+/// Largest file that the preview of an earlier release reads, in bytes.
+const MAX_PREVIEW_BYTES: u64 = 32 << 20;
+
+/// Authorizations of one page: the most that the API returns.
+const PAGE: u32 = 100;
+
+/// A list, and the node that plans its rows.
+pub(super) struct Planner<'a> {
+    pub client: Client,
+    pub rows: &'a [Row],
+    pub options: ImportOptions,
+    /// The file and its mapping, which a node of an earlier release reads itself.
+    pub input: &'a File,
+    pub mapping: &'a Mapping,
+    pub accept_irregular_rfc: bool,
+}
+
+impl Planner<'_> {
+    /// Passes the index and the plan of each of these rows to `see`, in their order.
+    pub(super) async fn each(
+        &self,
+        indexes: &[usize],
+        mut see: impl FnMut(usize, PlannedRow),
+    ) -> anyhow::Result<()> {
+        let plan = async |batch: &[usize]| {
+            let rows: Vec<&Row> = batch.iter().map(|at| &self.rows[*at]).collect();
+            self.client.aeo_plan(&rows, &self.options).await
+        };
+        let requests: Vec<_> = indexes.chunks(BATCH).map(plan).collect();
+        let (mut responses, mut done) = (stream::iter(requests).buffered(IN_FLIGHT), 0);
+        while let Some(response) = responses.next().await {
+            if response.as_ref().is_err_and(|it| it.code() == Some("unknown-path")) {
+                return self.by_preview(&indexes[done..], see).await;
+            }
+            for planned in response? {
+                see(indexes[done], planned);
+                done += 1;
+            }
+        }
+        Ok(())
+    }
+
+    async fn by_preview(
+        &self,
+        indexes: &[usize],
+        mut see: impl FnMut(usize, PlannedRow),
+    ) -> anyhow::Result<()> {
+        let outdated = |cause: &str| {
+            let message = format!("the node's release cannot plan this import: {cause}");
+            Failure::failed(
+                "node-outdated",
+                message,
+                "upgrade the node, or use the command of the node's release",
+            )
+        };
+        let (mut input, mut file) = (self.input, Vec::new());
+        input.rewind()?;
+        if input.take(MAX_PREVIEW_BYTES + 1).read_to_end(&mut file)? as u64 > MAX_PREVIEW_BYTES {
+            return Err(outdated("the file is too large").into());
+        }
+        let planned = match self
+            .client
+            .aeo_preview(&file, self.mapping, self.accept_irregular_rfc, &self.options)
+            .await
+        {
+            Err(ClientError::Problem(it)) if !it.retryable && !matches!(it.status, 401 | 403) => {
+                return Err(outdated(&it.detail).into());
+            }
+            Err(ClientError::Unexpected { reason, status: 200 }) => {
+                return Err(outdated(&reason).into());
+            }
+            other => other?,
+        };
+        let placed =
+            |it: PlannedRow| Some((Place { line: *it.lines.first()?, position: it.position }, it));
+        let mut planned: BTreeMap<Place, PlannedRow> =
+            planned.into_iter().filter_map(placed).collect();
+        for &at in indexes {
+            see(
+                at,
+                planned
+                    .remove(&self.rows[at].place)
+                    .ok_or_else(|| outdated("it reads other rows from the file"))?,
+            );
+        }
+        Ok(())
+    }
+
+    /// Returns the numbers of the member's authorizations that have not ended, and that no valid row has.
+    pub(super) async fn missing(&self) -> Result<Vec<String>, ClientError> {
+        let listed: BTreeSet<&str> = self.rows.iter().map(|it| it.number.as_str()).collect();
+        let asked = Asked { consistency: Consistency::Linearizable, ..Asked::default() };
+        let filter = ListFilter {
+            member: Some(self.client.status().await?.member),
+            asked,
+            ..ListFilter::default()
+        };
+        let (mut missing, mut cursor) = (BTreeSet::new(), None::<String>);
+        loop {
+            let page = self.client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
+            let open = page
+                .authorizations
+                .into_iter()
+                .filter(|it| matches!(&*it.standing, "not-yet-valid" | "valid" | "suspended"));
+            missing.extend(
+                open.map(|it| it.authorization.number).filter(|it| !listed.contains(it.as_str())),
+            );
+            cursor = page.next;
+            if cursor.is_none() {
+                return Ok(missing.into_iter().collect());
+            }
+        }
+    }
+}

@@ -1,0 +1,295 @@
+//! The draft of a mapping, as a file for the user to complete.
+
+use std::{
+    fmt::Write as _,
+    fs::{File, OpenOptions},
+    io::{self, BufReader, Seek, Write},
+    os::unix::fs::OpenOptionsExt,
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context;
+use precinto_import::{
+    Mapping, Source,
+    draft::{Draft, DraftField, Kind, Question, State},
+};
+use serde_json::{Value, json};
+
+use crate::{output, reading};
+
+/// Most allowed values that are listed with their names.
+const MAX_NAMED: usize = 25;
+
+/// Longest line of a list of allowed values, in characters.
+const WIDTH: usize = 110;
+
+const INTRODUCTION: &str = "\
+# A draft mapping. Nothing is imported with it until you confirm it.
+#
+# 1. Check each entry that is marked PROPOSED.
+# 2. Complete each line that begins with \"#?\": remove those two signs, and replace the question mark.
+#    In place of value = \"...\", a field can have column = \"HEADING\". The translation \"\" leaves a field empty.
+# 3. Delete the next line, and run the import again with --mapping.
+draft = true
+";
+
+/// The option with which a user asks for a draft.
+#[derive(Debug, Default, clap::Args)]
+pub struct Drafting {
+    /// Only write a draft mapping to this new file; it completes --mapping [default: FILE.mapping.toml, if an import
+    /// without a mapping needs one]
+    #[arg(long, value_name = "FILE", help_heading = "Reading the file")]
+    draft: Option<PathBuf>,
+}
+
+/// A table that is being imported.
+pub struct Drafted<'a> {
+    /// The name that the user gave.
+    pub path: &'a Path,
+    /// The content.
+    pub input: &'a File,
+    /// What the table holds.
+    pub kind: Kind,
+    /// The user's options.
+    pub mapping: &'a Mapping,
+}
+
+impl Drafting {
+    /// Writes the draft if the user asked for one, and returns whether that is so.
+    ///
+    /// # Errors
+    /// If the file is not a table, or the draft cannot be written.
+    pub fn write_asked(&self, table: &Drafted<'_>, json: bool) -> anyhow::Result<bool> {
+        let Some(path) = &self.draft else { return Ok(false) };
+        let draft = table.draft()?;
+        create(path, &text(&draft)).with_context(|| format!("cannot create {}", path.display()))?;
+        let name = path.display().to_string();
+        output::result(json, &json!({ "draft": name }), format_args!("{}", summary(&draft, &name)));
+        Ok(true)
+    }
+}
+
+impl Drafted<'_> {
+    fn draft(&self) -> anyhow::Result<Draft> {
+        let mut input = self.input;
+        input.rewind()?;
+        Draft::new(BufReader::new(input), self.kind, self.mapping)
+            .map_err(|it| reading::failure(self.path, it))
+    }
+
+    /// Writes a draft beside a table that an import without a mapping has refused, if the draft saves further runs.
+    pub fn offer(&self) {
+        let Some(draft) = self.draft().ok().filter(Draft::is_useful) else { return };
+        let mut path = self.path.as_os_str().to_owned();
+        path.push(".mapping.toml");
+        let (path, text) = (PathBuf::from(path), text(&draft));
+        let name = path.display().to_string();
+        let written = if self.path.is_file() {
+            create(&path, &text)
+        } else {
+            Err(io::ErrorKind::NotFound.into())
+        };
+        output::notice(format_args!(
+            "{}",
+            match written {
+                Ok(()) => summary(&draft, &name),
+                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
+                    format!(
+                        "{name} exists, and stays as it is: pass it with --mapping, or write a new draft with --draft FILE."
+                    )
+                }
+                Err(_) => "This table needs a mapping: write its draft with --draft FILE.".into(),
+            }
+        ));
+    }
+}
+
+/// Creates a file that only the user can read, because a draft shows values of the table.
+fn create(path: &Path, text: &str) -> io::Result<()> {
+    OpenOptions::new()
+        .write(true)
+        .create_new(true)
+        .mode(0o600)
+        .open(path)?
+        .write_all(text.as_bytes())
+}
+
+fn summary(draft: &Draft, name: &str) -> String {
+    let count = |state| draft.fields.iter().filter(|it| it.state == state).count();
+    let values = draft.fields.iter().flat_map(|it| &it.codes).filter(|it| it.1.is_none()).count();
+    format!(
+        "Wrote the draft mapping {name}. Proposals to check: {}; fields to fill: {}; values to translate: {values}; decisions: {}.\n\
+         Complete and confirm the draft, and then pass it with --mapping.",
+        count(State::Proposed),
+        count(State::Required),
+        draft.questions.len()
+    )
+}
+
+/// Returns a value as TOML on one line. JSON has the same escapes, except that it leaves DEL as it is.
+fn toml(value: &Value) -> String {
+    match value {
+        Value::Array(all) => format!("[{}]", all.iter().map(toml).collect::<Vec<_>>().join(", ")),
+        Value::Object(all) => {
+            format!(
+                "{{ {} }}",
+                all.iter()
+                    .map(|(name, it)| format!("{} = {}", key(name), toml(it)))
+                    .collect::<Vec<_>>()
+                    .join(", ")
+            )
+        }
+        other => other.to_string().replace('\u{7f}', "\\u007f"),
+    }
+}
+
+fn key(name: &str) -> String {
+    let is_bare =
+        !name.is_empty() && name.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_');
+    if is_bare { name.into() } else { toml(&name.into()) }
+}
+
+fn comment(out: &mut String, text: &str) {
+    let _ = writeln!(out, "# {}", text.replace(char::is_control, " "));
+}
+
+fn text(draft: &Draft) -> String {
+    let (mut out, mut options) = (INTRODUCTION.to_owned(), json!(draft.mapping));
+    for question in &draft.questions {
+        ask(&mut out, question, &draft.questions, &mut options);
+    }
+    let options = options
+        .as_object()
+        .into_iter()
+        .flatten()
+        .filter(|it| !["draft", "fields"].contains(&it.0.as_str()));
+    for (at, (name, value)) in options.enumerate() {
+        let _ = writeln!(out, "{}{name} = {}", if at == 0 { "\n" } else { "" }, toml(value));
+    }
+    let unread = draft.columns.iter().filter(|it| !it.is_read && !it.samples.is_empty());
+    for (at, column) in unread.enumerate() {
+        out += if at == 0 { "\n# Columns that are not read:\n" } else { "" };
+        comment(
+            &mut out,
+            &format!("  {}: {}", toml(&column.name.as_str().into()), toml(&json!(column.samples))),
+        );
+    }
+    out += "\n[fields]\n";
+    // In TOML, the keys of a table precede its own tables.
+    let (coded, plain): (Vec<_>, Vec<_>) = draft.fields.iter().partition(|it| !it.codes.is_empty());
+    plain.into_iter().chain(coded).for_each(|it| field(&mut out, draft, it));
+    out
+}
+
+/// Writes a decision. A list has one line, with the entries of all its questions and those that the user has given.
+fn ask(out: &mut String, question: &Question, all: &[Question], options: &mut Value) {
+    let Question { detail, hint, remedy, .. } = question;
+    out.push('\n');
+    comment(out, detail);
+    comment(out, &format!("({hint})"));
+    let alike: Vec<&Question> = all.iter().filter(|it| it.remedy.option == remedy.option).collect();
+    if !remedy.is_list() {
+        if !remedy.values.is_empty() {
+            comment(out, &format!("One of: {}", toml(&json!(remedy.values))));
+        }
+        let _ = writeln!(out, "#? {} = \"?\"", remedy.option);
+    } else if alike.last() == Some(&question) {
+        let given = options.as_object_mut().and_then(|it| it.remove(&*remedy.option));
+        let entries = given.and_then(|it| it.as_array().cloned()).unwrap_or_default();
+        let _ = writeln!(out, "{} = [", remedy.option);
+        out.extend(entries.iter().map(|it| format!("  {},\n", toml(it))));
+        out.extend(
+            alike
+                .iter()
+                .flat_map(|it| &it.remedy.values)
+                .map(|it| format!("#? {},\n", toml(&json!(it)))),
+        );
+        out.push_str("]\n");
+    }
+}
+
+fn field(out: &mut String, draft: &Draft, field: &DraftField) {
+    let (name, source) = (
+        key(field.key.as_ref().unwrap_or(&field.name)),
+        field.key.as_ref().and_then(|it| draft.mapping.fields.get(it)),
+    );
+    if field.state == State::Given && source.is_none() {
+        return;
+    }
+    out.push('\n');
+    let column = draft.columns.iter().find(|it| Some(&it.name) == field.column.as_ref());
+    match (field.state, &field.condition, column) {
+        (State::Proposed, _, Some(column)) => {
+            comment(out, &format!("PROPOSED. First values: {}", toml(&json!(column.samples))))
+        }
+        (State::Proposed, ..) if source.is_some_and(|it| !it.0.digest.is_empty()) => {
+            comment(
+                out,
+                "PROPOSED: no column is a reference, so one is derived from these columns. Equal rows are separate records.",
+            );
+            comment(
+                out,
+                "A row whose value in these columns changes becomes a new record. Keep the list as it is after the first import.",
+            );
+        }
+        (State::Proposed, ..) => comment(out, "PROPOSED"),
+        (State::Conditional, Some((other, values)), _) => {
+            comment(out, &format!("Required only if {other} is {}", values.join(" or ")))
+        }
+        (State::Required, ..) => comment(out, "Required"),
+        _ => {}
+    }
+    if let Some(note) = field.note {
+        comment(out, &format!("({note})"));
+    }
+    if source.is_none() || field.codes.iter().any(|it| it.1.is_none()) {
+        allowed(out, field);
+    }
+    let Some(Source(rule)) = source else {
+        let when = field
+            .when
+            .as_ref()
+            .map(|it| format!(", when = {}", toml(&json!(it))))
+            .unwrap_or_default();
+        let _ = writeln!(out, "#? {name} = {{ value = \"?\"{when} }}");
+        return;
+    };
+    let mut steps = json!(rule);
+    if field.codes.is_empty() {
+        let is_heading = steps.as_object().is_some_and(|it| it.len() == 1 && rule.column.is_some());
+        let _ =
+            writeln!(out, "{name} = {}", toml(if is_heading { &steps["column"] } else { &steps }));
+        return;
+    }
+    let _ = writeln!(out, "[fields.{name}]");
+    steps.as_object_mut().and_then(|it| it.remove("codes"));
+    out.extend(
+        steps
+            .as_object()
+            .into_iter()
+            .flatten()
+            .map(|(step, it)| format!("{step} = {}\n", toml(it))),
+    );
+    for (from, to) in &rule.codes {
+        let _ = writeln!(out, "codes.{} = {}", toml(&json!(from)), toml(&json!(to)));
+    }
+    for (from, _) in field.codes.iter().filter(|it| it.1.is_none()) {
+        let _ = writeln!(out, "#? codes.{} = \"?\"", toml(&json!(from)));
+    }
+}
+
+fn allowed(out: &mut String, field: &DraftField) {
+    let is_short = field.allowed.len() <= MAX_NAMED;
+    let mut line = String::from("One of:");
+    for (at, (code, name)) in field.allowed.iter().enumerate() {
+        let name = if is_short && !name.is_empty() { format!(" ({name})") } else { String::new() };
+        let entry = format!(" {code}{name}{}", if at + 1 < field.allowed.len() { "," } else { "" });
+        if line.len() + entry.len() > WIDTH {
+            comment(out, &std::mem::replace(&mut line, " ".into()));
+        }
+        line += &entry;
+    }
+    if !field.allowed.is_empty() {
+        comment(out, &line);
+    }
+}

@@ -1,0 +1,156 @@
+//! The different values of each column of a file.
+
+use std::{
+    collections::BTreeMap,
+    io::{Read, Seek},
+};
+
+use precinto_tabular::{Cell, DayOrder, DecimalSign, Error, Format, Head, RowKind, Spelling};
+
+use crate::{
+    Mapping,
+    mapping::{is_same, label},
+};
+
+/// Columns that are examined. The others get no proposal.
+const MAX_COLUMNS: usize = 256;
+
+/// Different values that are kept of a column. A column with more has no codes.
+const MAX_VALUES: usize = 1000;
+
+/// Longest value that is kept, in bytes.
+const MAX_VALUE_BYTES: usize = 200;
+
+/// A column of the file.
+pub(crate) struct Column {
+    /// Position, from 0.
+    pub at: usize,
+    /// The heading, which may be empty.
+    pub heading: String,
+    /// The name by which a mapping refers to the column.
+    pub name: String,
+    /// The first different values, in the order of the file, each with its number of rows.
+    pub values: Vec<(Cell, u64)>,
+    /// Whether the column has further values.
+    pub is_cut: bool,
+    /// Whether a row has no value.
+    pub has_gaps: bool,
+    indexes: BTreeMap<String, usize>,
+}
+
+impl Column {
+    fn new(head: &Head, at: usize) -> Column {
+        let heading = head.headings[at].clone();
+        let is_unique = head.headings.iter().filter(|it| is_same(it, &heading)).count() == 1;
+        let name = label(at, if is_unique { &heading } else { "" });
+        Column {
+            at,
+            heading,
+            name,
+            values: Vec::new(),
+            is_cut: false,
+            has_gaps: false,
+            indexes: BTreeMap::new(),
+        }
+    }
+
+    fn add(&mut self, cell: Cell) {
+        if cell.is_empty() {
+            self.has_gaps = true;
+        } else if let Some(&index) = self.indexes.get(cell.text()) {
+            self.values[index].1 += 1;
+        } else if self.values.len() < MAX_VALUES && cell.text().len() <= MAX_VALUE_BYTES {
+            self.indexes.insert(cell.text().into(), self.values.len());
+            self.values.push((cell, 1));
+        } else {
+            self.is_cut = true;
+        }
+    }
+
+    /// Returns the share of the rows with a kept value in which the value passes a test.
+    pub(crate) fn share(&self, test: impl Fn(&Cell) -> bool) -> f64 {
+        let all: u64 = self.values.iter().map(|it| it.1).sum();
+        let passed: u64 = self.values.iter().filter(|it| test(&it.0)).map(|it| it.1).sum();
+        passed as f64 / all.max(1) as f64
+    }
+
+    /// Whether more than half of the values pass a test.
+    pub(crate) fn is_mostly(&self, test: impl Fn(&str) -> bool) -> bool {
+        self.share(|it| test(it.text())) > 0.5
+    }
+
+    /// Whether no kept value is in two rows.
+    pub(crate) fn is_unique(&self) -> bool {
+        !self.values.is_empty() && self.values.iter().all(|it| it.1 == 1)
+    }
+
+    /// Whether the values are 1, 2, 3 and so on.
+    pub(crate) fn counts_rows(&self) -> bool {
+        self.values.iter().zip(1_u64..).all(|(it, count)| it.0.text() == count.to_string())
+    }
+
+    /// Whether most values are dates or times, under some convention.
+    pub(crate) fn has_dates(&self) -> bool {
+        let spelling = spelling(None);
+        let is_date = |cell: &Cell| {
+            let is_other = |code| matches!(code, "bad-date" | "bad-time" | "serial-date");
+            spelling.time(cell).err().is_none_or(|it| !is_other(it.code))
+        };
+        self.share(is_date) > 0.5
+    }
+
+    /// Returns the middle year of the dates.
+    pub(crate) fn year(&self) -> Option<String> {
+        let orders = [DayOrder::DayFirst, DayOrder::MonthFirst].map(|it| spelling_with(it, None));
+        let year = |cell: &Cell| {
+            Some(orders.iter().find_map(|it| it.local_time(cell))?.get(..4)?.to_owned())
+        };
+        let mut years: Vec<String> = self.values.iter().filter_map(|it| year(&it.0)).collect();
+        years.sort_unstable();
+        years.get(years.len() / 2).cloned()
+    }
+
+    /// Whether most values are numbers, under some convention.
+    pub(crate) fn has_numbers(&self) -> bool {
+        let signs = [DecimalSign::Point, DecimalSign::Comma].map(|it| spelling(Some(it)));
+        self.share(|cell| signs.iter().any(|it| it.decimal(cell).is_ok())) > 0.5
+    }
+}
+
+/// Returns conventions under which only a value's form can be wrong.
+pub(crate) fn spelling(decimal: Option<DecimalSign>) -> Spelling {
+    spelling_with(DayOrder::default(), decimal)
+}
+
+fn spelling_with(days: DayOrder, decimal: Option<DecimalSign>) -> Spelling {
+    Spelling::new(Format::default(), days, None, Some("UTC"), decimal).expect("UTC is a zone")
+}
+
+/// Reads the columns of a file. `field` returns the field that a heading names.
+pub(super) fn read(
+    input: &mut (impl Read + Seek),
+    mapping: &Mapping,
+    field: &dyn Fn(&str) -> Option<String>,
+) -> Result<(Head, Vec<Column>), Error> {
+    let start = |head: Head| {
+        let columns =
+            (0..head.headings.len().min(MAX_COLUMNS)).map(|at| Column::new(&head, at)).collect();
+        Ok((head, columns))
+    };
+    let is_known = |heading: &str| mapping.is_known(heading, field);
+    precinto_tabular::read(
+        input,
+        &mapping.options()?,
+        is_known,
+        start,
+        |(_, columns): &mut (Head, Vec<Column>), row| {
+            if row.kind == RowKind::Data && row.problem.is_none() {
+                for (column, cell) in columns.iter_mut().zip(row.cells) {
+                    let is_void = mapping.empty.iter().any(|it| it == cell.text());
+                    column.add(if is_void { Cell::Empty } else { cell });
+                }
+            }
+            Ok(())
+        },
+    )
+}

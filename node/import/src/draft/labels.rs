@@ -1,0 +1,81 @@
+//! Names of fields and codes in the explorer's languages, and of countries. `scripts/labels.py` writes the data.
+
+use std::{collections::BTreeMap, sync::LazyLock};
+
+use precinto_tabular::fold;
+
+const DATA: [&str; 2] =
+    [include_str!("../../data/labels.tsv"), include_str!("../../data/cldr/countries.tsv")];
+
+/// Words and signs between the alternatives of a name, as in `Cocaine or crack` and `MDMA (ecstasy)`.
+const ALTERNATIVES: [&str; 5] = [" or ", " o ", " ou ", "(", ")"];
+
+/// The codes of one list, with their names.
+#[derive(Default)]
+pub(crate) struct Labels {
+    /// Each code with its English name.
+    pub codes: Vec<(&'static str, &'static str)>,
+    /// The codes that have each folded name.
+    by_name: BTreeMap<String, Vec<&'static str>>,
+}
+
+static LISTS: LazyLock<BTreeMap<&str, Labels>> = LazyLock::new(|| {
+    let mut lists = BTreeMap::<&str, Labels>::new();
+    for line in DATA.iter().flat_map(|it| it.lines()) {
+        let cells: Vec<&str> = line.split('\t').collect();
+        let [list, code, english, ..] = cells[..] else { continue };
+        let labels = lists.entry(list).or_default();
+        labels.codes.push((code, english));
+        for name in &cells[2..] {
+            let parts =
+                ALTERNATIVES.iter().fold((*name).to_owned(), |text, sign| text.replace(sign, "\t"));
+            let parts = parts.split('\t').filter(|_| !matches!(list, "countries" | "field"));
+            for name in parts.chain([*name]).map(fold).filter(|it| !it.is_empty()) {
+                let codes = labels.by_name.entry(name).or_default();
+                codes.extend((!codes.contains(&code)).then_some(code));
+            }
+        }
+    }
+    lists
+});
+
+impl Labels {
+    /// Returns the list of a name, such as `countries`, `units` or `field`.
+    pub(crate) fn named(name: &str) -> Option<&'static Labels> {
+        LISTS.get(name)
+    }
+
+    /// Returns the longest list whose codes are all among these.
+    pub(crate) fn of_codes(codes: &[&str]) -> Option<&'static Labels> {
+        let fitting =
+            LISTS.values().filter(|list| list.codes.iter().all(|it| codes.contains(&it.0)));
+        fitting.max_by_key(|it| it.codes.len())
+    }
+
+    /// Returns all codes that have a name.
+    pub(crate) fn all(&self, name: &str) -> &[&'static str] {
+        self.by_name.get(&fold(name)).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the only code that has a name, in the singular or the plural.
+    pub(crate) fn code(&self, name: &str) -> Option<&'static str> {
+        let forms =
+            [name.to_owned(), format!("{name}s"), name.trim_end_matches(['s', 'S']).to_owned()];
+        match forms.iter().map(|it| self.all(it)).find(|it| !it.is_empty())? {
+            [only] => Some(only),
+            _ => None,
+        }
+    }
+}
+
+/// Returns the ISO 3166-1 code of a country that is named in English, Spanish, Portuguese or French, or by a code.
+pub(crate) fn country(text: &str) -> Option<&'static str> {
+    let countries = Labels::named("countries")?;
+    let by_code = countries.codes.iter().map(|it| it.0).find(|it| it.eq_ignore_ascii_case(text));
+    let names = [text.to_owned(), text.replace(" and ", " & ").replace("Saint ", "St ")];
+    by_code.or_else(|| {
+        names
+            .iter()
+            .find_map(|name| if let [only] = countries.all(name) { Some(*only) } else { None })
+    })
+}

@@ -1,0 +1,404 @@
+//! Draft mappings: all that an unknown file needs, found in one run.
+//!
+//! A draft has a proposed column for each field that a heading or the values suggest, the required fields that remain,
+//! the values of each coded column with the known translations, and the open decisions. Its mapping is marked as a
+//! draft, and no import takes it until the user removes that mark.
+
+pub(crate) mod columns;
+pub(crate) mod labels;
+mod questions;
+
+use std::{
+    collections::BTreeMap,
+    io::{Read, Seek},
+};
+
+use precinto_records::RecordType;
+use precinto_tabular::{DayOrder, DecimalSign, Error, Head, fold};
+
+pub use self::questions::Question;
+use self::{columns::Column, questions::Questions};
+use crate::{
+    Mapping, Notice, RowError, Rule, Source, aeo::Lists, mapping::code_key, records::Records,
+};
+
+/// Values of a column that a draft shows.
+const SAMPLES: usize = 3;
+
+/// What a file holds.
+#[derive(Clone, Copy, Debug)]
+pub enum Kind {
+    /// A list of authorizations.
+    Authorizations,
+    /// Records of one type.
+    Records(RecordType),
+}
+
+/// A mapping to complete and confirm.
+#[derive(Debug)]
+pub struct Draft {
+    /// The user's mapping, with the proposals and the known translations.
+    pub mapping: Mapping,
+    /// The columns of the file.
+    pub columns: Vec<DraftColumn>,
+    /// The fields that have a source, and then those that need one.
+    pub fields: Vec<DraftField>,
+    /// The open decisions, beginning with those about the whole file.
+    pub questions: Vec<Question>,
+}
+
+/// A column of the file.
+#[derive(Debug)]
+pub struct DraftColumn {
+    /// The name by which a mapping refers to the column: its heading, or its position, such as `#7`.
+    pub name: String,
+    /// The first different values.
+    pub samples: Vec<String>,
+    /// Whether the column supplies a field, or the user ignores it.
+    pub is_read: bool,
+}
+
+/// The source of a field in a draft.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum State {
+    /// The user's mapping or an exact heading supplies the field.
+    Given,
+    /// The draft proposes a source, which the user must check.
+    Proposed,
+    /// The field needs a column or a constant.
+    #[default]
+    Required,
+    /// The field needs a source only under its [`DraftField::condition`].
+    Conditional,
+}
+
+impl State {
+    /// Returns the name that the API uses.
+    pub fn name(self) -> &'static str {
+        match self {
+            State::Given => "given",
+            State::Proposed => "proposed",
+            State::Required => "required",
+            State::Conditional => "conditional",
+        }
+    }
+}
+
+/// A field of a draft.
+#[derive(Debug, Default)]
+pub struct DraftField {
+    /// Name of the field.
+    pub name: String,
+    /// The key under which the mapping has the field, if it does.
+    pub key: Option<String>,
+    /// Whether the field has a source.
+    pub state: State,
+    /// The column that supplies the field, if it is a single one.
+    pub column: Option<String>,
+    /// The allowed values, each with its English name, which may be empty. Empty unless the values are few.
+    pub allowed: Vec<(String, String)>,
+    /// The different values of a coded column, each with its translation if one is known. Empty if the import
+    /// understands all values as they are.
+    pub codes: Vec<(String, Option<String>)>,
+    /// The other field, and those of its values, that require this field.
+    pub condition: Option<(String, Vec<String>)>,
+    /// The `when` of a constant for this field, which describes a column that some rows leave empty.
+    pub when: Option<String>,
+    /// A rule that the value must meet, for people.
+    pub note: Option<&'static str>,
+}
+
+/// The reading of one value of a coded column.
+pub(crate) enum Reading {
+    /// The import understands the value as it is.
+    Understood,
+    Translated(String),
+    Unknown,
+}
+
+/// A file behind one type.
+pub(crate) trait Input: Read + Seek {}
+
+impl<T: Read + Seek> Input for T {}
+
+/// What a draft needs to know about one kind of import.
+pub(crate) trait Subject {
+    /// Returns the field that the import finds for a heading, or for a key of a mapping.
+    fn field(&self, heading: &str) -> Option<String>;
+
+    /// Proposes sources for the fields that have none.
+    fn propose(&self, sources: &mut Sources<'_>);
+
+    /// Returns the fields that need a source. `values` returns all values of a field, if they are known.
+    fn required(
+        &self,
+        sources: &Sources<'_>,
+        values: &dyn Fn(&str) -> Option<Vec<String>>,
+    ) -> Vec<DraftField>;
+
+    /// Returns the allowed values of a field with their English names, if they are few.
+    fn allowed(&self, field: &str) -> Vec<(String, String)>;
+
+    /// Reads a value of a field; `None` if the field has no codes.
+    fn read(&self, field: &str, value: &str) -> Option<Reading>;
+
+    /// Reads the file as an import would, and passes the errors of its rows to `see`.
+    fn try_reading(
+        &self,
+        input: &mut dyn Input,
+        mapping: &Mapping,
+        see: &mut dyn FnMut(RowError),
+    ) -> Result<Vec<Notice>, Error>;
+}
+
+/// The source of a field.
+pub(crate) struct Sourced<'a> {
+    pub rule: Rule,
+    pub column: Option<&'a Column>,
+    state: State,
+    /// The key under which the mapping has the field; `None` if the field's heading supplies it.
+    key: Option<String>,
+}
+
+impl Sourced<'_> {
+    pub(crate) fn is_proposed(&self) -> bool {
+        self.state == State::Proposed
+    }
+}
+
+/// The sources of the fields, while a draft is built.
+pub(crate) struct Sources<'a> {
+    pub head: &'a Head,
+    pub fields: BTreeMap<String, Sourced<'a>>,
+    /// The columns with values that supply no field and are not ignored.
+    pub free: Vec<&'a Column>,
+}
+
+impl<'a> Sources<'a> {
+    fn new(
+        head: &'a Head,
+        columns: &'a [Column],
+        mapping: &Mapping,
+        subject: &dyn Subject,
+    ) -> Result<Sources<'a>, Error> {
+        let binding = mapping.bind_partly(head, |it| subject.field(it))?;
+        let is_used = |at: usize| binding.fields.iter().any(|it| it.columns().contains(&at));
+        let is_free = |it: &&Column| {
+            !it.values.is_empty() && !is_used(it.at) && !mapping.ignores(&head.headings, it.at)
+        };
+        let free: Vec<&Column> = columns.iter().filter(is_free).collect();
+        let mut fields = BTreeMap::new();
+        for bound in &binding.fields {
+            let column = if let [at] = bound.columns() { columns.get(*at) } else { None };
+            let names_it = |heading: &str| subject.field(heading).as_ref() == Some(&bound.name);
+            let given = mapping.fields.iter().find(|it| !bound.is_guessed() && names_it(it.0));
+            let has_rival = free.iter().any(|it| names_it(&it.heading));
+            let sourced = match (given, column) {
+                (Some((key, Source(rule))), _) => Sourced {
+                    rule: rule.clone(),
+                    column,
+                    state: State::Given,
+                    key: Some(key.clone()),
+                },
+                (None, Some(it)) if has_rival || fold(&it.heading) != fold(&bound.name) => {
+                    Sourced {
+                        rule: rule_of(it),
+                        column,
+                        state: State::Proposed,
+                        key: Some(bound.name.clone()),
+                    }
+                }
+                (None, _) => Sourced {
+                    rule: column.map(rule_of).unwrap_or_default(),
+                    column,
+                    state: State::Given,
+                    key: None,
+                },
+            };
+            fields.insert(bound.name.clone(), sourced);
+        }
+        Ok(Sources { head, fields, free })
+    }
+
+    pub(crate) fn has(&self, field: &str) -> bool {
+        self.fields.contains_key(field)
+    }
+
+    /// Proposes a column for a field, and returns the rule, unless the field has a source.
+    pub(crate) fn assign(&mut self, field: &str, column: &'a Column) -> Option<&mut Rule> {
+        if self.has(field) {
+            return None;
+        }
+        self.free.retain(|it| it.at != column.at);
+        self.set(field, rule_of(column));
+        self.fields.get_mut(field).map(|it| {
+            it.column = Some(column);
+            &mut it.rule
+        })
+    }
+
+    /// Proposes the first free column that passes a test for a field.
+    pub(crate) fn find(
+        &mut self,
+        field: &str,
+        test: impl Fn(&Column) -> bool,
+    ) -> Option<&'a Column> {
+        let column = self.free.iter().copied().find(|it| test(it))?;
+        self.assign(field, column).map(|_| column)
+    }
+
+    /// Proposes a rule for a field, unless the field has a source.
+    pub(crate) fn set(&mut self, field: &str, rule: Rule) {
+        let key = Some(field.to_owned());
+        self.fields.entry(field.into()).or_insert(Sourced {
+            rule,
+            column: None,
+            state: State::Proposed,
+            key,
+        });
+    }
+}
+
+fn rule_of(column: &Column) -> Rule {
+    Rule { column: Some(column.name.clone()), ..Rule::default() }
+}
+
+/// Returns the different values of a coded column with their translations, and adds the known ones to the rule.
+fn translate(
+    subject: &dyn Subject,
+    name: &str,
+    sourced: &mut Sourced<'_>,
+) -> Vec<(String, Option<String>)> {
+    let Rule { codes, pad, take, prefix, .. } = &mut sourced.rule;
+    let is_reshaped = pad.is_some() || take.is_some() || prefix.is_some();
+    let Some(column) = sourced.column.filter(|it| !it.is_cut && !is_reshaped) else {
+        return Vec::new();
+    };
+    let by_key: BTreeMap<String, &String> =
+        codes.iter().map(|(from, to)| (code_key(from), to)).collect();
+    let (mut all, mut new, mut is_needed) = (Vec::new(), Vec::new(), !codes.is_empty());
+    for value in column.values.iter().map(|it| it.0.text()) {
+        let given = codes.get(value).or(by_key.get(&code_key(value)).copied()).or(codes.get("*"));
+        let translation = match (given, subject.read(name, value)) {
+            (Some(given), _) => Some(if given == "*" { value.to_owned() } else { given.clone() }),
+            (None, None) if codes.is_empty() => return Vec::new(),
+            (None, Some(Reading::Understood)) => Some(value.to_owned()),
+            (None, Some(Reading::Translated(code))) => Some(code),
+            (None, None | Some(Reading::Unknown)) => None,
+        };
+        is_needed |= translation.as_deref() != Some(value);
+        new.extend(
+            translation.clone().filter(|_| given.is_none()).map(|it| (value.to_owned(), it)),
+        );
+        all.push((value.to_owned(), translation));
+    }
+    if !is_needed {
+        return Vec::new();
+    }
+    if !new.is_empty() {
+        sourced.state = State::Proposed;
+    }
+    codes.extend(new);
+    sourced.key.get_or_insert(name.into());
+    all
+}
+
+impl Draft {
+    /// Completes a mapping, which may be empty or a draft itself. The user's choices stay as they are.
+    ///
+    /// # Errors
+    /// If the file is not a readable table, or an option is invalid.
+    pub fn new(mut input: impl Read + Seek, kind: Kind, mapping: &Mapping) -> Result<Draft, Error> {
+        let input: &mut dyn Input = &mut input;
+        match kind {
+            Kind::Authorizations => Draft::of(input, &Lists, mapping),
+            Kind::Records(record_type) => Draft::of(input, &Records::new(record_type), mapping),
+        }
+    }
+
+    fn of(
+        mut input: &mut dyn Input,
+        subject: &dyn Subject,
+        given: &Mapping,
+    ) -> Result<Draft, Error> {
+        let mut questions =
+            Questions { open: Vec::new(), answers: Mapping { draft: false, ..given.clone() } };
+        let (head, columns) = loop {
+            match columns::read(&mut input, &questions.answers, &|it| subject.field(it)) {
+                Err(error) if Question::of_file(&error).is_some_and(|it| questions.add(it)) => {}
+                read => break read?,
+            }
+        };
+        let mut sources = Sources::new(&head, &columns, &questions.answers, subject)?;
+        subject.propose(&mut sources);
+        let (mut mapping, mut fields) = (Mapping { draft: true, ..given.clone() }, Vec::new());
+        for (name, sourced) in &mut sources.fields {
+            let codes = translate(subject, name, sourced);
+            mapping
+                .fields
+                .extend(sourced.key.clone().map(|key| (key, Source(sourced.rule.clone()))));
+            let (state, column) = (sourced.state, sourced.column.map(|it| it.name.clone()));
+            fields.push(DraftField {
+                name: name.clone(),
+                key: sourced.key.clone(),
+                state,
+                column,
+                codes,
+                ..DraftField::default()
+            });
+        }
+        fields.sort_by_key(|it| sources.fields[&it.name].column.map_or(usize::MAX, |it| it.at));
+        let values =
+            |name: &str| match (&sources.fields.get(name)?.rule.value, sources.fields[name].column)
+            {
+                (Some(value), _) => Some(vec![value.as_str()?.to_owned()]),
+                (None, column) => match &fields.iter().find(|it| it.name == name)?.codes[..] {
+                    [] => Some(column?.values.iter().map(|it| it.0.text().to_owned()).collect()),
+                    codes => codes.iter().map(|it| it.1.clone()).collect(),
+                },
+            };
+        fields.extend(subject.required(&sources, &values));
+        for field in &mut fields {
+            field.allowed = subject.allowed(&field.name);
+        }
+        questions.answers.fields.clone_from(&mapping.fields);
+        let required =
+            fields.iter().filter(|it| it.state == State::Required).map(|it| it.name.as_str());
+        let notices = questions.find(&mut input, subject, required);
+        // The next file may lack the values that show its conventions.
+        for cause in notices.iter().filter(|it| it.remedy.is_none()).filter_map(|it| it.cause) {
+            match cause {
+                "day-first" => mapping.days = Some(DayOrder::DayFirst),
+                "month-first" => mapping.days = Some(DayOrder::MonthFirst),
+                "decimal-point" => mapping.decimal = Some(DecimalSign::Point),
+                "decimal-comma" => mapping.decimal = Some(DecimalSign::Comma),
+                _ => {}
+            }
+        }
+        let column = |it: &Column| DraftColumn {
+            name: it.name.clone(),
+            is_read: sources.free.iter().all(|free| free.at != it.at),
+            samples: it
+                .values
+                .iter()
+                .take(SAMPLES)
+                .map(|it| crate::problem::shortened(it.0.text()))
+                .collect(),
+        };
+        Ok(Draft {
+            mapping,
+            columns: columns.iter().map(column).collect(),
+            fields,
+            questions: questions.open,
+        })
+    }
+
+    /// Whether the draft spares the user more than the one option that the import's error already names.
+    pub fn is_useful(&self) -> bool {
+        let translates = |it: &DraftField| {
+            it.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))
+        };
+        let is_open = |it: &DraftField| it.state == State::Required || translates(it);
+        self.questions.len() > 1 || self.fields.iter().any(is_open)
+    }
+}

@@ -1,0 +1,43 @@
+//! References for a table that has none.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::hash::sha256;
+use precinto_tabular::{Cell, Row};
+
+use crate::Binding;
+
+/// Hexadecimal digits of a reference: 80 bits, so that two different rows never share one in practice.
+const DIGITS: usize = 20;
+
+/// Derives the reference of each row from its values. The reference therefore survives sorting, added rows and another
+/// file format. Rows with equal values are numbered, so that each is a record of its own.
+pub(super) struct Derived {
+    columns: Vec<usize>,
+    counts: BTreeMap<[u8; DIGITS / 2], u32>,
+}
+
+impl Derived {
+    pub(super) fn new(columns: &[usize]) -> Derived {
+        Derived { columns: columns.to_vec(), counts: BTreeMap::new() }
+    }
+
+    /// Appends the reference to a row, as its last cell.
+    pub(super) fn append(&mut self, binding: &Binding, row: &mut Row) {
+        let values: Vec<String> =
+            self.columns.iter().map(|at| binding.canonical(row, *at)).collect();
+        let digest = sha256(&[serde_json::json!(values).to_string().as_bytes()]);
+        let count = self
+            .counts
+            .entry(*digest.as_bytes().first_chunk().expect("a hash has 32 bytes"))
+            .or_insert(0);
+        *count += 1;
+        let start = &digest.to_hex()[..DIGITS];
+        // The letter keeps a spreadsheet from reading the reference of an export as a number.
+        row.cells.push(Cell::Text(if *count == 1 {
+            format!("d{start}")
+        } else {
+            format!("d{start}-{count}")
+        }));
+    }
+}

@@ -1,0 +1,152 @@
+//! The JSON Lines of `record find --export`, in which each document comes with its owner and its state.
+
+use std::{
+    collections::BTreeSet,
+    io::{Read, Seek},
+};
+
+use precinto_tabular::{Error, Format, Head, MAX_FILE_BYTES, MAX_ROW_BYTES, json_documents};
+use serde::{Deserialize, de::IgnoredAny};
+use serde_json::value::RawValue;
+
+use super::{Record, RecordType, Refused, Summary, rivals, tree::Tree};
+use crate::{Place, RowError};
+
+/// A line of such a file.
+#[derive(Deserialize)]
+pub struct Listed {
+    member: String,
+    #[serde(rename = "transaction")]
+    _transaction: IgnoredAny,
+    #[serde(rename = "public")]
+    _public: IgnoredAny,
+    withdrawn: Option<IgnoredAny>,
+    #[serde(default)]
+    partial: bool,
+    record: Option<Box<RawValue>>,
+}
+
+impl Listed {
+    /// Reads a JSON document, unless it is not a line of an export.
+    pub fn read(text: &str) -> Option<Listed> {
+        text.contains("\"transaction\"").then(|| serde_json::from_str(text).ok()).flatten()
+    }
+
+    /// Returns the document. With a `member`, the record must be that member's.
+    ///
+    /// # Errors
+    /// If filing the document would take over a partner's record, revive a withdrawn one, or lose fields.
+    pub fn document(&self, place: Place, member: Option<&str>) -> Result<&str, RowError> {
+        let refuse = |code, reason: &str| {
+            Err(RowError::of_row(place, reason, "remove the line, or skip bad rows").coded(code))
+        };
+        member.map_or(Ok(()), |it| check_owner(place, &self.member, it))?;
+        match &self.record {
+            _ if self.withdrawn.is_some() => {
+                refuse("record-withdrawn", "the exported record is withdrawn")
+            }
+            Some(document) if !self.partial => Ok(document.get()),
+            _ => refuse(
+                "no-document",
+                "the export lacks the record's document, or some of its fields",
+            ),
+        }
+    }
+}
+
+pub(super) fn check_owner(place: Place, owner: &str, member: &str) -> Result<(), RowError> {
+    if owner == member {
+        return Ok(());
+    }
+    let reason = format!(
+        "the exported record belongs to {owner:?}, and would be filed as a record of {member}"
+    );
+    Err(RowError::of_row(place, reason, "export only your own member's records")
+        .coded("other-member"))
+}
+
+/// Returns the documents of a file, each with its line, if the first one is a line of an export.
+pub(super) fn documents(
+    input: &mut (impl Read + Seek),
+) -> Result<Option<Vec<(u64, String)>>, Error> {
+    let mut read = |limit: u64| {
+        let mut bytes = Vec::new();
+        let done = input.rewind().and_then(|()| input.by_ref().take(limit).read_to_end(&mut bytes));
+        done.and_then(|_| input.rewind()).map(|()| bytes).map_err(|error| {
+            Error::new(
+                "unreadable",
+                format!("failed to read the file: {error}"),
+                "check the file and its disk",
+            )
+        })
+    };
+    // A byte order mark and UTF-16 put up to three bytes before the brace.
+    if !read(4)?.contains(&b'{') {
+        return Ok(None);
+    }
+    // The start of the file ends inside a line, which counts as one bad document.
+    let start = json_documents(&read(2 * MAX_ROW_BYTES as u64)?).unwrap_or_default();
+    if start.first().and_then(|it| Listed::read(&it.1)).is_none() {
+        return Ok(None);
+    }
+    json_documents(&read(MAX_FILE_BYTES + 1)?).map(Some)
+}
+
+/// Passes each document of an export to `see`, as it was filed.
+pub(super) fn read<E>(
+    lines: &[(u64, String)],
+    record_type: RecordType,
+    mut see: impl FnMut(Result<Record, Refused>) -> Result<(), E>,
+) -> Result<Summary, E> {
+    let listed: Vec<_> =
+        lines.iter().map(|(line, text)| (Place::from(*line), Listed::read(text))).collect();
+    // Two members may use one reference.
+    let owners: BTreeSet<&str> =
+        listed.iter().filter_map(|it| Some(it.1.as_ref()?.member.as_str())).collect();
+    let of_owner = |owner: &str| {
+        let own = listed.iter().filter_map(|(place, it)| {
+            Some((*place, it.as_ref()?.document(*place, Some(owner)).ok()?))
+        });
+        rivals(record_type, own)
+    };
+    let rivals: std::collections::BTreeMap<Place, Place> =
+        owners.into_iter().flat_map(of_owner).collect();
+    for (place, line) in &listed {
+        let record = || {
+            let invalid = || {
+                RowError::of_row(
+                    *place,
+                    "the line is not a record of an export",
+                    "export the records again",
+                )
+            };
+            if let Some(other) = rivals.get(place) {
+                let reason =
+                    format!("the different document on line {other} has the same reference");
+                return Err(RowError::of_row(*place, reason, "keep only one of the lines")
+                    .coded("contradiction"));
+            }
+            let line = line.as_ref().ok_or_else(invalid)?;
+            let document =
+                serde_json::from_str(line.document(*place, None)?).map_err(|_| invalid())?;
+            let (owner, tree) = (Some(line.member.clone()), Tree::new());
+            Ok(Record {
+                place: *place,
+                lines: vec![place.line],
+                document,
+                owner,
+                tree,
+                columns: [].into(),
+            })
+        };
+        see(record().map_err(Refused::of))?;
+    }
+    Ok(Summary {
+        head: Head { format: Format::JsonLines, line: 1, ..Head::default() },
+        columns: Vec::new(),
+        unread: Vec::new(),
+        notices: Vec::new(),
+        rows: lines.len() as u64,
+        spoiled: BTreeSet::new(),
+    })
+}

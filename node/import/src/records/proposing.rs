@@ -1,0 +1,426 @@
+//! What a [draft](crate::draft) proposes for a table of records.
+
+use precinto_records::RecordType;
+use precinto_tabular::{Error, fold};
+
+use super::{
+    declarations,
+    layout::{self, key_of},
+    shape::{Shape, name},
+    units,
+    value::Kind,
+};
+use crate::{
+    Mapping, Notice, RowError, Rule, currency,
+    draft::{
+        DraftField, Input, Reading, Sources, State, Subject,
+        columns::Column,
+        labels::{Labels, country},
+    },
+    mapping::code_key,
+    steps::Class,
+};
+
+const HS: &str = "lines/0/hs";
+const FINDING: &str = "irregularities/0/type";
+const DRUG: &str = "irregularities/0/drug/type";
+
+/// The values of a control result's field that require further fields. A field precedes those that it requires.
+pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
+    ("kind", &["dismissal"], &["selection/suspicions/0/type", "selection/suspicions/0/verdict"]),
+    ("selection/reason", &["risk-rule"], &["selection/rule"]),
+    ("selection/reason", &["model"], &["selection/model"]),
+    ("result", &["A4", "A5", "B1", "B3"], &[FINDING, "irregularities/0/severity"]),
+    (FINDING, &["drugs"], &[DRUG, "irregularities/0/drug/form"]),
+];
+
+/// The rules between the fields of a control result that a choice of constants can break.
+const NOTES: [(&str, &str); 5] = [
+    (
+        "result",
+        "a record with an irregularity has A5 or B1, or A4 if it is minor; A1 needs a control from 40 to 45",
+    ),
+    (
+        "author/method",
+        "goods and laboratory need a control from 40 to 45, and images needs the control 30",
+    ),
+    ("controls/0", "a dismissal has none"),
+    ("hs_edition", "the year of the edition, such as 2022"),
+    ("controlled", "a date or a time"),
+];
+
+pub(crate) struct Records {
+    record_type: RecordType,
+    shape: Shape,
+}
+
+/// Whether a text has the form of a reference.
+fn is_reference(text: &str) -> bool {
+    text.len() <= 64 && text.bytes().all(|it| it.is_ascii_alphanumeric() || b"./_:-".contains(&it))
+}
+
+/// Whether a field is too special for a proposal by its label, such as `Type` or `Identifier`.
+fn is_remote(field: &str) -> bool {
+    ["/checked/", "/suspicions/", "identifiers/", "operators/", "author/", "entered"]
+        .iter()
+        .any(|it| field.contains(it))
+}
+
+impl Records {
+    pub(crate) fn new(record_type: RecordType) -> Records {
+        Records { record_type, shape: Shape::of(record_type) }
+    }
+
+    fn kind(&self, field: &str) -> Option<&Kind> {
+        self.shape.find(field).map(|it| it.1)
+    }
+
+    fn labels(&self, field: &str) -> Option<&'static Labels> {
+        match self.kind(field)? {
+            Kind::Choice(codes) => {
+                Labels::of_codes(&codes.values().map(String::as_str).collect::<Vec<_>>())
+            }
+            Kind::Capitals(list) => Labels::named(list),
+            _ => None,
+        }
+    }
+
+    /// Whether a column can hold a field's values, possibly after a translation.
+    fn fits(&self, field: &str, column: &Column) -> bool {
+        match self.kind(field) {
+            None => false,
+            Some(Kind::Time | Kind::Date) => column.has_dates(),
+            Some(Kind::Decimal(_) | Kind::Integer) => column.has_numbers(),
+            Some(Kind::Hs | Kind::TariffLine) => {
+                column.is_mostly(|it| !it.contains(char::is_alphabetic))
+            }
+            Some(Kind::Capitals(list)) if list == "countries" => {
+                column.is_mostly(|it| country(it).is_some())
+            }
+            Some(Kind::Capitals(list)) if list == "places" => {
+                column.is_mostly(|it| it.replace(' ', "").len() == 5)
+            }
+            Some(_) if field == "reference" => {
+                !column.has_gaps
+                    && !column.counts_rows()
+                    && column.share(|it| is_reference(it.text())) > 0.9
+            }
+            Some(Kind::Choice(_) | Kind::Capitals(_)) => !column.is_cut,
+            Some(_) => true,
+        }
+    }
+
+    /// Returns the fields that a heading may name: as in a table of declarations, or by the explorer's label.
+    fn named(&self, heading: &str, fields: &[String]) -> Vec<String> {
+        let declared = declarations::field(heading)
+            .map(|it| if it == "accepted" { "controlled".into() } else { it });
+        let keys = Labels::named("field").map_or(&[][..], |it| it.all(heading));
+        let has_label = |field: &&String| {
+            let steps: Vec<&str> = field.split('/').filter(|it| *it != "0").collect();
+            let path = format!(".{}", steps.join("."));
+            keys.iter().any(|key| path.ends_with(&format!(".{key}")))
+        };
+        declared
+            .into_iter()
+            .filter(|it| fields.contains(it))
+            .chain(fields.iter().filter(has_label).cloned())
+            .collect()
+    }
+
+    /// Proposes the columns whose heading, or with `by_word` a word of whose heading, names a field.
+    fn by_headings(&self, sources: &mut Sources<'_>, fields: &[String], by_word: bool) {
+        for column in sources.free.clone() {
+            let parts = if by_word {
+                currency::words(&column.heading)
+            } else {
+                vec![column.heading.clone()]
+            };
+            let mut named: Vec<String> =
+                parts.iter().flat_map(|it| self.named(it, fields)).collect();
+            // Free text fits anything, and a vague label such as `Type` fits several lists.
+            let is_vague = by_word || named.iter().any(|it| it == "kind");
+            named.retain(|field| {
+                !sources.has(field)
+                    && self.fits(field, column)
+                    && (!is_vague || self.is_evident(field, column))
+            });
+            let of_finding = named.iter().find(|it| {
+                it.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
+            });
+            let of_line = named.iter().find(|it| it.starts_with("lines/"));
+            if let Some(field) = of_finding.or(of_line).or(named.first()) {
+                sources.assign(field, column);
+            }
+        }
+    }
+
+    /// Whether the values of a column support a weak hint at a field.
+    fn is_evident(&self, field: &str, column: &Column) -> bool {
+        match self.kind(field) {
+            Some(Kind::Time | Kind::Date | Kind::Decimal(Class::Number)) => true,
+            Some(Kind::Choice(_) | Kind::Capitals(_)) => self.named_share(field, column) > 0.0,
+            _ => field == "office" && !column.is_cut,
+        }
+    }
+
+    /// Returns the share of a column's values that are names of a field's codes. A number could be any code.
+    fn named_share(&self, field: &str, column: &Column) -> f64 {
+        column.share(|cell| {
+            let is_word = cell.text().contains(char::is_alphabetic) && fold(cell.text()) != "other";
+            is_word && self.translation(field, cell.text()).is_some()
+        })
+    }
+
+    /// Returns the code that a value of a coded field stands for.
+    fn translation(&self, field: &str, value: &str) -> Option<String> {
+        let labelled = || self.labels(field)?.code(value);
+        let code = match self.kind(field)? {
+            Kind::Choice(codes) => {
+                codes.get(&code_key(value)).map(String::as_str).or_else(labelled)
+            }
+            Kind::Capitals(list) if list == "countries" => country(value),
+            Kind::Capitals(list) if list == "currencies" => {
+                currency::named(value).or(units::code(value).and_then(currency::named))
+            }
+            Kind::Capitals(list) if list == "units" => {
+                let known =
+                    || self.labels(field)?.codes.iter().map(|it| it.0).find(|it| *it == value);
+                let symbol = units::code(value.trim_end_matches('.'))
+                    .filter(|it| currency::named(it).is_none());
+                symbol.or_else(labelled).or_else(known)
+            }
+            _ => None,
+        };
+        code.map(str::to_owned)
+    }
+
+    fn propose_results(&self, sources: &mut Sources<'_>) {
+        let mut fields: Vec<String> =
+            self.shape.names().into_iter().filter(|it| !is_remote(it)).collect();
+        self.by_headings(sources, &[HS.to_owned()], false);
+        if let Some(it) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
+            let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
+            it.rule.take = it.column.is_some_and(|column| column.is_mostly(is_long)).then_some(6);
+        }
+        // A declaration line needs an HS code.
+        fields.retain(|it| sources.has(HS) || !it.starts_with("lines/"));
+        self.by_headings(sources, &[DRUG.to_owned()], false);
+        sources.find(DRUG, |it| !it.is_cut && self.named_share(DRUG, it) > 0.5);
+        self.by_headings(sources, &fields, false);
+        self.by_headings(sources, &fields, true);
+        sources.find("controlled", Column::has_dates);
+        let goods =
+            if sources.has(HS) && !sources.has(DRUG) { "lines/0" } else { "irregularities/0" };
+        let (unit, amount) = (format!("{goods}/quantity/unit"), format!("{goods}/quantity/amount"));
+        let coded = [
+            "route/departure",
+            "route/destination",
+            &unit,
+            "direction",
+            "transport_mode",
+            "result",
+            FINDING,
+            "irregularities/0/concealment",
+        ];
+        for field in coded {
+            // Two or three letters are often a country's code by chance.
+            let is_named =
+                |it: &Column| !field.starts_with("route/") || it.is_mostly(|it| it.len() > 3);
+            sources
+                .find(field, |it| !it.is_cut && is_named(it) && self.named_share(field, it) > 0.5);
+        }
+        if let Some(at) = sources.fields.get(&unit).and_then(|it| it.column).map(|it| it.at) {
+            sources.find(&amount, |it| it.at + 1 == at && it.has_numbers());
+            sources.find(&amount, |it| it.at == at + 1 && it.has_numbers());
+        }
+        if sources.has(DRUG) {
+            sources.set(
+                FINDING,
+                Rule {
+                    value: Some("drugs".into()),
+                    when: anchor(sources, FINDING),
+                    ..Rule::default()
+                },
+            );
+        }
+        for (column, role) in sources.free.clone().into_iter().filter_map(|it| {
+            Some((it, declarations::field(&it.heading)?.strip_suffix("/value")?.to_owned()))
+        }) {
+            let entry = (0..)
+                .map(|at| format!("operators/{at}"))
+                .find(|it| !sources.has(&format!("{it}/value")))
+                .unwrap_or_default();
+            // A column of names holds no identifiers.
+            if column.is_mostly(|it| it.contains(|it: char| it.is_ascii_digit())) {
+                sources.assign(&format!("{entry}/value"), column);
+                let name = format!("{entry}/role");
+                sources.set(
+                    &name,
+                    Rule {
+                        value: Some(role.into()),
+                        when: anchor(sources, &name),
+                        ..Rule::default()
+                    },
+                );
+            }
+        }
+    }
+}
+
+/// Returns the nearest field of the same object or entry whose column has gaps. A constant must be left out with it.
+fn anchor(sources: &Sources<'_>, field: &str) -> Option<String> {
+    let is_optional = |parent: &&str| !["selection", "author", "controls"].contains(parent);
+    let parents = field.rmatch_indices('/').map(|it| &field[..it.0]).filter(is_optional);
+    // An entry of a list ends the search: the other entries describe other things.
+    let parents =
+        parents.filter(|it| !field[it.len() + 1..].starts_with(|it: char| it.is_ascii_digit()));
+    let within = |parent: &str| {
+        let mut own: Vec<_> = sources
+            .fields
+            .iter()
+            .filter(|it| it.0.starts_with(&format!("{parent}/")) && it.1.column.is_some())
+            .collect();
+        // The column with the fewest gaps decides whether the entry exists.
+        own.sort_by_key(|it| (it.1.column.is_some_and(|it| it.has_gaps), it.0 != DRUG));
+        own.first().map(|(name, it)| {
+            ((*name).clone(), it.column.is_some_and(|it| it.has_gaps) && it.rule.when.is_none())
+        })
+    };
+    parents.into_iter().find_map(within).and_then(|(name, has_gaps)| has_gaps.then_some(name))
+}
+
+impl Subject for Records {
+    fn field(&self, heading: &str) -> Option<String> {
+        self.shape.find(heading).map(|it| name(&it.0))
+    }
+
+    fn propose(&self, sources: &mut Sources<'_>) {
+        if self.record_type == RecordType::ControlResult {
+            self.propose_results(sources);
+        }
+        // Partners see a reference, and could test guesses of a private value against its digest.
+        let is_public =
+            |name: &str| !["operators/", "author/", "/note"].iter().any(|it| name.contains(it));
+        let mut columns: Vec<&Column> = sources
+            .fields
+            .iter()
+            .filter(|it| is_public(it.0))
+            .filter_map(|it| it.1.column)
+            .collect();
+        columns.sort_by_key(|it| it.at);
+        columns.dedup_by_key(|it| it.at);
+        if key_of(self.record_type) == "reference" && !columns.is_empty() {
+            let digest = columns.iter().map(|it| it.name.clone()).collect();
+            sources.set("reference", Rule { digest, ..Rule::default() });
+        }
+    }
+
+    fn required(
+        &self,
+        sources: &Sources<'_>,
+        values: &dyn Fn(&str) -> Option<Vec<String>>,
+    ) -> Vec<DraftField> {
+        let paths: Vec<_> =
+            sources.fields.keys().filter_map(|it| self.shape.find(it)).map(|it| it.0).collect();
+        let mut missing = layout::missing(
+            self.record_type,
+            &self.shape,
+            &paths.iter().map(Vec::as_slice).collect::<Vec<_>>(),
+        );
+        let is_result = self.record_type == RecordType::ControlResult;
+        let is_dismissal = values("kind").is_some_and(|all| all.iter().all(|it| it == "dismissal"));
+        if is_result
+            && !is_dismissal
+            && !sources.has("controls/0")
+            && !missing.iter().any(|it| it == "controls/0")
+        {
+            missing.push("controls/0".into());
+        }
+        let field = |name: String| DraftField {
+            note: NOTES.iter().find(|it| is_result && it.0 == name).map(|it| it.1),
+            when: anchor(sources, &name),
+            name,
+            ..DraftField::default()
+        };
+        let mut open: Vec<DraftField> = missing.into_iter().map(field).collect();
+        for (cause, codes, required) in CONDITIONS.into_iter().filter(|_| is_result) {
+            let state = match values(cause) {
+                Some(all) if all.iter().any(|it| codes.contains(&it.as_str())) => State::Required,
+                None if sources.has(cause) || open.iter().any(|it| it.name == cause) => {
+                    State::Conditional
+                }
+                _ => continue,
+            };
+            // A constant would apply to the rows with other values too.
+            let is_uniform =
+                values(cause).is_none_or(|all| all.iter().all(|it| codes.contains(&it.as_str())));
+            let state = if is_uniform { state } else { State::Conditional };
+            for name in required {
+                if !sources.has(name) && open.iter().all(|it| it.name != *name) {
+                    let condition =
+                        Some((cause.into(), codes.iter().map(|it| (*it).into()).collect()));
+                    open.push(DraftField { state, condition, ..field((*name).into()) });
+                }
+            }
+        }
+        open
+    }
+
+    fn allowed(&self, field: &str) -> Vec<(String, String)> {
+        let labels = self.labels(field).map_or(&[][..], |it| &it.codes);
+        let mut codes: Vec<&str> = match self.kind(field) {
+            Some(Kind::Choice(codes)) => codes.values().map(String::as_str).collect(),
+            Some(Kind::Capitals(list)) if list == "units" => labels.iter().map(|it| it.0).collect(),
+            Some(Kind::Boolean) => vec!["yes", "no"],
+            _ => Vec::new(),
+        };
+        codes.sort_by_key(|code| {
+            (labels.iter().position(|it| it.0 == *code).unwrap_or(usize::MAX), *code)
+        });
+        codes.dedup();
+        let named = |code: &str| {
+            labels.iter().find(|it| it.0 == code && fold(it.1) != fold(code)).map_or("", |it| it.1)
+        };
+        codes.into_iter().map(|code| (code.into(), named(code).into())).collect()
+    }
+
+    fn read(&self, field: &str, value: &str) -> Option<Reading> {
+        let is_code = |lengths: &[usize]| {
+            lengths.contains(&value.len())
+                && value.bytes().all(|it| it.is_ascii_uppercase() || it.is_ascii_digit())
+        };
+        Some(match (self.kind(field)?, self.translation(field, value)) {
+            (Kind::Choice(codes), _) if codes.contains_key(&code_key(value)) => Reading::Understood,
+            (_, Some(code)) if code.eq_ignore_ascii_case(value) => Reading::Understood,
+            (_, Some(code)) => Reading::Translated(code),
+            // The members' own tables may have further codes.
+            (Kind::Capitals(list), None) if list == "countries" && is_code(&[2]) => {
+                Reading::Understood
+            }
+            (Kind::Capitals(list), None) if list != "countries" && is_code(&[2, 3]) => {
+                Reading::Understood
+            }
+            (Kind::Capitals(list), None) if list == "places" => return None,
+            (Kind::Choice(_) | Kind::Capitals(_), None) => Reading::Unknown,
+            _ if field != "office" => return None,
+            _ if is_reference(value) => Reading::Understood,
+            _ => match currency::words(value).join("-") {
+                code if is_reference(&code) && !code.is_empty() => Reading::Translated(code),
+                _ => Reading::Unknown,
+            },
+        })
+    }
+
+    fn try_reading(
+        &self,
+        input: &mut dyn Input,
+        mapping: &Mapping,
+        see: &mut dyn FnMut(RowError),
+    ) -> Result<Vec<Notice>, Error> {
+        let summary = super::read::<Error>(input, self.record_type, mapping, |record| {
+            record.err().into_iter().flat_map(|it| it.errors).for_each(&mut *see);
+            Ok(())
+        });
+        summary.map(|it| it.notices)
+    }
+}

@@ -1,0 +1,221 @@
+//! A completed draft imports its file, and an export imports as it was filed.
+
+use std::{collections::BTreeSet, io::Cursor};
+
+use precinto_import::{
+    Error, Mapping,
+    aeo::List,
+    draft::{Draft, Kind, State},
+    records,
+};
+use precinto_records::{Checker, RecordType, Schema, Tables, complete};
+use precinto_tabular::Format;
+use serde_json::{Value, json};
+
+use crate::{
+    decisions::{book, sheet},
+    import_results,
+};
+
+const RESULTS: Kind = Kind::Records(RecordType::ControlResult);
+
+const SEIZURES: [&str; 5] = [
+    "Aduana|Fecha|Procedencia|Droga|Cantidad|Unidad|Sumario",
+    "Río Branco|18/03/2026|Brasil|cocaína|1.027,5|gramos|a",
+    "Carrasco|04/05/2026|España|éxtasis|350|comprimidos|b",
+    "Rivera|04/05/2026|UK|marihuana|12,4|kg|c",
+    "Rivera|04/05/2026|UK|marihuana|12,4|kg|d",
+];
+
+fn named(draft: &Draft, state: State) -> Vec<&str> {
+    draft.fields.iter().filter(|it| it.state == state).map(|it| it.name.as_str()).collect()
+}
+
+fn asked(draft: &Draft) -> Vec<&str> {
+    draft.questions.iter().map(|it| &*it.remedy.option).collect()
+}
+
+/// Confirms a draft, with a constant for exactly its required fields.
+fn confirmed(draft: &Draft, options: Value, constants: &Value) -> Mapping {
+    let mut mapping = json!(draft.mapping);
+    mapping.as_object_mut().unwrap().extend(options.as_object().unwrap().clone());
+    mapping["draft"] = false.into();
+    for field in draft.fields.iter().filter(|it| it.state == State::Required) {
+        let value =
+            constants[&field.name].as_str().unwrap_or_else(|| panic!("{} is required", field.name));
+        assert!(
+            field.allowed.is_empty() || field.allowed.iter().any(|it| it.0 == value),
+            "{field:?}"
+        );
+        mapping["fields"][&field.name] = json!({ "value": value, "when": field.when });
+    }
+    serde_json::from_value(mapping).unwrap()
+}
+
+fn seizures() -> Mapping {
+    let draft = Draft::new(Cursor::new(SEIZURES.join("\n")), RESULTS, &Mapping::default()).unwrap();
+    assert_eq!(
+        import_results(SEIZURES.join("\n").as_bytes(), &draft.mapping).unwrap_err().code,
+        "bad-mapping"
+    );
+    assert_eq!(asked(&draft), ["zone"]);
+    let codes = draft.fields.iter().flat_map(|it| &it.codes);
+    assert_eq!(Vec::from_iter(codes.filter(|it| it.1.is_none()).map(|it| &it.0)), ["comprimidos"]);
+    let constants = json!({
+        "kind": "control", "direction": "import", "transport_mode": "4", "selection/reason": "officer", "result": "B1",
+        "controls/0": "40", "author/method": "goods", "irregularities/0/severity": "serious", "irregularities/0/drug/form": "other",
+    });
+    let mut mapping = confirmed(&draft, json!({ "zone": "America/Montevideo" }), &constants);
+    mapping
+        .fields
+        .get_mut("irregularities/0/quantity/unit")
+        .unwrap()
+        .0
+        .codes
+        .insert("comprimidos".into(), "NAR".into());
+    mapping
+}
+
+#[test]
+fn a_table_of_seizures_is_valid_with_its_completed_draft() {
+    let (documents, errors, _) =
+        import_results(SEIZURES.join("\n").as_bytes(), &seizures()).unwrap();
+    assert_eq!(errors, []);
+    let (checker, schema) =
+        (Checker::new(Tables::default()), Schema::newest(RecordType::ControlResult));
+    for document in &documents {
+        let text = complete(&document.to_string(), "2026-06-01T00:00:00Z", &"0".repeat(32));
+        checker.check(schema, text.as_bytes(), u64::MAX / 2).unwrap();
+    }
+    let values = |pointer: &str| {
+        Vec::from_iter(documents.iter().map(|it| it.pointer(pointer).unwrap().as_str().unwrap()))
+    };
+    assert_eq!(values("/office"), ["rio-branco", "Carrasco", "Rivera", "Rivera"]);
+    assert_eq!(values("/controlled")[1], "2026-05-04T00:00:00-03:00");
+    assert_eq!(values("/route/departure"), ["BR", "ES", "GB", "GB"]);
+    assert_eq!(
+        values("/irregularities/0/drug/type"),
+        ["cocaine", "mdma", "cannabis-herb", "cannabis-herb"]
+    );
+    assert_eq!(values("/irregularities/0/quantity/amount"), ["1027.5", "350", "12.4", "12.4"]);
+    assert_eq!(values("/irregularities/0/quantity/unit"), ["GRM", "NAR", "KGM", "KGM"]);
+}
+
+#[test]
+fn a_derived_reference_survives_sorting_and_another_format() {
+    let references = |file: &[u8]| {
+        let documents = import_results(file, &seizures()).unwrap().0;
+        BTreeSet::from_iter(documents.iter().map(|it| it["reference"].as_str().unwrap().to_owned()))
+    };
+    let first = references(SEIZURES.join("\n").as_bytes());
+    // Records that were filed under these references must be found again by every later release.
+    assert!(first.len() == 4 && first.contains("dc06a598d6e1fca4c0989-2"), "{first:?}");
+    let typed = [
+        SEIZURES[0],
+        "Rivera|@2026-05-04|UK|marihuana|=12.4|kg|e",
+        "Río Branco|@2026-03-18|Brasil|cocaína|=1027.5|gramos|a",
+    ];
+    let later = references(&sheet(Format::Xlsx, &typed));
+    assert!(later.len() == 2 && later.is_subset(&first), "{later:?}");
+}
+
+#[test]
+fn each_condition_of_a_draft_is_a_rule_of_the_checker() {
+    let draft =
+        Draft::new(Cursor::new("Fecha,Acta\n2026-03-14,X-77\n"), RESULTS, &Mapping::default())
+            .unwrap();
+    let (checker, schema) =
+        (Checker::new(Tables::default()), Schema::newest(RecordType::ControlResult));
+    assert_eq!(named(&draft, State::Conditional).len(), 8);
+    for field in draft.fields.iter().filter(|it| it.state == State::Conditional) {
+        let (cause, values) = field.condition.as_ref().unwrap();
+        for value in values {
+            let mut document =
+                json!({ "kind": "control", "result": "A2", "selection": { "reason": "random" } });
+            if cause.starts_with("irregularities") {
+                document["irregularities"] = json!([{ "type": "other" }]);
+            }
+            *document.pointer_mut(&format!("/{cause}")).unwrap() = json!(value);
+            let problems = checker.check(schema, document.to_string().as_bytes(), 0).unwrap_err();
+            let is_missing = |pointer: &str| {
+                pointer.len() > 1 && format!("/{}", field.name).starts_with(pointer)
+            };
+            assert!(
+                problems.iter().any(|it| is_missing(&it.pointer)),
+                "{}: {problems:?}",
+                field.name
+            );
+        }
+    }
+}
+
+#[test]
+fn a_national_list_gets_all_its_questions_at_once() {
+    let rows: &[&str] = &[
+        "N|Empresa|RUT|Certificado|Desde|Hasta|Actividad|Observaciones",
+        "1|Lanas del Sur S.A.|216601000012|OEA-1|04/05/2026|03/05/2031|Exportador|",
+        "2|Molino Norte S.A.|216601010018|OEA-2|02/11/2026|01/11/2031|Importador/Exportador|multa cancelada",
+        "Nota: el listado no incluye operadores suspendidos.",
+    ];
+    let file = book(&[("Lista", rows), ("Otra", &["x|y"])]);
+    let draft = Draft::new(Cursor::new(&file), Kind::Authorizations, &Mapping::default()).unwrap();
+    assert_eq!(
+        named(&draft, State::Proposed),
+        ["name", "identifier", "number", "valid_from", "valid_until", "roles", "scheme"]
+    );
+    assert_eq!(BTreeSet::from_iter(asked(&draft)), ["days", "harmless", "ignore", "sheet"].into());
+    let answers = draft.questions.iter().map(|it| {
+        let remedy = &it.remedy;
+        (
+            remedy.option.to_string(),
+            if remedy.is_list() { json!(remedy.values) } else { json!(remedy.values[0]) },
+        )
+    });
+    let mapping = confirmed(
+        &draft,
+        answers.collect(),
+        &json!({ "types": "AEOS", "consent": "no", "publish": "no" }),
+    );
+    let list = List::read(Cursor::new(&file), &mapping, false).unwrap();
+    let row = list.rows[1].understood();
+    assert_eq!(
+        [&row["identifier"], &row["valid_from"], &row["roles"]],
+        ["uy-rut 216601010018", "2026-11-02", "importer+exporter"]
+    );
+}
+
+#[test]
+fn an_export_as_json_lines_yields_only_the_members_standing_documents() {
+    let document = json!({ "reference": "R-1", "controls": [], "lines": [{ "net_mass": "1.50" }] });
+    let line = |member: &str, more: Value| {
+        let mut line =
+            json!({ "member": member, "transaction": "00", "public": {}, "record": document });
+        line.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+        line.to_string() + "\n"
+    };
+    let lines = [
+        line("uy-dna", json!({})),
+        line("br-rfb", json!({})),
+        line("uy-dna", json!({ "withdrawn": "mistake" })),
+        line("uy-dna", json!({ "record": null })),
+    ];
+    let mut read = Vec::new();
+    records::read::<Error>(
+        Cursor::new(lines.concat()),
+        RecordType::ControlResult,
+        &Mapping::default(),
+        |record| {
+            read.push(
+                record
+                    .and_then(|it| it.of_member("uy-dna"))
+                    .map_or_else(|it| json!(it.errors[0].code), |it| it.document),
+            );
+            Ok(())
+        },
+    )
+    .unwrap();
+    assert_eq!(
+        read,
+        [document, "other-member".into(), "record-withdrawn".into(), "no-document".into()]
+    );
+}

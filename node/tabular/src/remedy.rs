@@ -1,0 +1,36 @@
+//! The option that settles an error, as data.
+
+use std::borrow::Cow;
+
+use serde::{Deserialize, Serialize};
+
+/// An option with which the user can settle an error or check a notice. Each client shows it in its own way: as a flag,
+/// or as a field of a form.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remedy {
+    /// Key of the option in a mapping or in the request of a preview, such as `days`.
+    pub option: Cow<'static, str>,
+    /// The values to choose from. For an option that is a list, the entries to add. Empty if the user supplies the value.
+    pub values: Vec<String>,
+}
+
+impl Remedy {
+    /// Creates a remedy. It is boxed, because errors and rows are moved often and few have one.
+    pub fn new(option: &'static str, values: &[impl AsRef<str>]) -> Box<Remedy> {
+        let values = values.iter().map(|it| it.as_ref().to_owned()).collect();
+        Box::new(Remedy { option: option.into(), values })
+    }
+
+    /// Creates a remedy whose value the user supplies.
+    pub fn open(option: &'static str) -> Box<Remedy> {
+        Box::new(Remedy { option: option.into(), values: Vec::new() })
+    }
+
+    /// Whether the option is a list, to which all values are added.
+    pub fn is_list(&self) -> bool {
+        matches!(
+            &*self.option,
+            "accept_rows" | "defaults" | "empty" | "fields" | "harmless" | "ignore"
+        )
+    }
+}

@@ -1,0 +1,216 @@
+//! Finds the columns of a workbook that a spreadsheet converted only in part.
+//!
+//! A spreadsheet that opens a text file of another locale converts the values that fit its own conventions, with the
+//! wrong meaning, and leaves the others as text: `04/05/2026` becomes 5 April, but `14/03/2026` stays.
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Finding, Misread, ascii,
+    evidence::{Witness, text_of},
+    is_digits, number, typed_number,
+};
+use crate::{Cell, Error, Remedy};
+
+/// The user's decision about typed dates in which day and month may be swapped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TypedDates {
+    /// The dates are right.
+    Keep,
+    /// Day and month are swapped back, in each column that has no typed day above 12.
+    Swap,
+}
+
+/// The user's decision about typed numbers whose decimal sign may have separated thousands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum TypedNumbers {
+    /// The numbers are right.
+    Keep,
+    /// The number 24.5 is 24500, in each column that also has numbers as text.
+    Thousands,
+}
+
+/// The text and the typed cells of one column of dates or numbers.
+#[derive(Clone, Debug, Default)]
+pub struct Mixture {
+    /// A text whose meaning depends on a convention: a date that ends with its year, or a number with a decimal sign.
+    text: Option<Witness>,
+    /// A typed value that has another meaning under the other convention.
+    typed: Option<Witness>,
+    /// A typed whole number, which may have been `12.000` or `1,250`.
+    whole: Option<Witness>,
+    /// The days of the month that typed dates have, as bits.
+    days: u32,
+    /// Whether a date that a spreadsheet would have converted is text.
+    has_convertible_text: bool,
+    /// Whether the typed cells are converted back.
+    is_repaired: bool,
+}
+
+/// Returns the year, month, day and time of a typed date.
+fn parts(cell: &Cell) -> Option<(&str, u8, u8, &str)> {
+    let Cell::Time(text) = cell else { return None };
+    Some((
+        text.get(..4)?,
+        text.get(5..7)?.parse().ok()?,
+        text.get(8..10)?.parse().ok()?,
+        text.get(10..)?,
+    ))
+}
+
+/// Returns the stored value of a typed number that no format scales.
+fn stored(cell: &Cell) -> Option<&str> {
+    match cell {
+        Cell::Number(value) => Some(value),
+        Cell::Shown(it) if it.scale == 0 => Some(&it.value),
+        _ => None,
+    }
+}
+
+fn keep(witness: &mut Option<Witness>, text: &str, line: u64) {
+    witness.get_or_insert_with(|| Witness(text.into(), line));
+}
+
+impl Mixture {
+    /// Adds a cell of a column of dates or times.
+    pub fn date(&mut self, cell: &Cell, line: u64) {
+        if let Some((_, month, day, _)) = parts(cell) {
+            self.days |= 1 << day.min(31);
+            if month != day {
+                keep(&mut self.typed, cell.text(), line);
+            }
+        }
+        let Some(text) = text_of(cell) else { return };
+        let plain = ascii(text);
+        let numbers = plain.splitn(3, ['/', '.', '-']).collect::<Vec<_>>();
+        if let [first, second, _] = numbers[..]
+            && [first, second].iter().all(|it| it.len() <= 2 && is_digits(it))
+        {
+            keep(&mut self.text, text, line);
+            self.has_convertible_text |=
+                [first, second].iter().all(|it| it.len() == 1 || *it <= "12");
+        }
+    }
+
+    /// Adds a cell of a column of numbers.
+    pub fn number(&mut self, cell: &Cell, line: u64) {
+        match stored(cell).map(|it| (it, it.split_once('.'))) {
+            Some((value, Some((_, decimals)))) if decimals.len() <= 3 => {
+                keep(&mut self.typed, value, line)
+            }
+            Some((value, None)) if value != "0" => keep(&mut self.whole, value, line),
+            _ => {}
+        }
+        let Some(text) = text_of(cell) else { return };
+        // Numbers with a decimal point are often stored as text, so such a text counts only if commas group it.
+        let readings = number::readings(&ascii(text));
+        if readings == [false, true] || (readings == [true, false] && text.contains(',')) {
+            keep(&mut self.text, text, line);
+        }
+    }
+
+    fn may_be_swapped(&self) -> bool {
+        self.typed.is_some() && self.days >> 13 == 0
+    }
+
+    /// Settles the columns of dates of one file, each with its heading. Returns what the user should check.
+    ///
+    /// # Errors
+    /// `mixed-cells`, if typed dates may be swapped and the user has not decided.
+    pub fn settle_dates(
+        columns: &mut [(&str, &mut Mixture)],
+        decision: Option<TypedDates>,
+    ) -> Result<Vec<Finding>, Error> {
+        // First days of months are all converted, while their last days all stay text in the next column.
+        let left_over =
+            columns.iter().filter(|it| !it.1.has_convertible_text).find_map(|it| it.1.text.clone());
+        let mut findings = Vec::new();
+        for (heading, column) in columns.iter_mut().filter(|it| it.1.may_be_swapped()) {
+            let elsewhere = left_over.as_ref().filter(|_| column.days.count_ones() > 1);
+            match (decision, &column.typed, column.text.as_ref().or(elsewhere)) {
+                (None, Some(typed), Some(text)) => {
+                    let message = format!(
+                        "the column {heading:?} has the typed date {typed} and no typed day above 12, but {text} is \
+                         text: a spreadsheet may have swapped day and month"
+                    );
+                    let hint = "import the original text file, or compare the typed date with its source and decide";
+                    return Err(Error::new("mixed-cells", message, hint)
+                        .with(Remedy::new("typed_dates", &["keep", "swap"])));
+                }
+                (Some(TypedDates::Swap), Some(typed), _) => {
+                    let detail = format!(
+                        "day and month are swapped in the typed dates of {heading:?}, such as {typed}"
+                    );
+                    findings.push(typed.finding("swapped-dates", detail));
+                    column.is_repaired = true;
+                }
+                _ => {}
+            }
+        }
+        Ok(findings)
+    }
+
+    /// Settles a column of numbers. Returns what the user should check.
+    ///
+    /// # Errors
+    /// `mixed-cells`, if typed numbers may have lost their thousands and the user has not decided.
+    pub fn settle_numbers(
+        &mut self,
+        heading: &str,
+        decision: Option<TypedNumbers>,
+    ) -> Result<Option<Finding>, Error> {
+        let Some(text) = &self.text else { return Ok(None) };
+        let mixed = |typed: &Witness| {
+            format!(
+                "the column {heading:?} has the typed number {typed}, but {text} is text: a spreadsheet may have \
+                 confused the decimal sign with the sign between thousands"
+            )
+        };
+        match (decision, &self.typed) {
+            (Some(TypedNumbers::Keep), _) => Ok(None),
+            (Some(TypedNumbers::Thousands), typed) => {
+                self.is_repaired = true;
+                let detail = |it| {
+                    format!(
+                        "the typed numbers of {heading:?}, such as {it}, are multiplied by 1000"
+                    )
+                };
+                Ok(typed.as_ref().map(|it| it.finding("restored-thousands", detail(it))))
+            }
+            (None, Some(typed)) => {
+                let hint = "import the original text file, or compare the typed number with its source and decide";
+                let remedy = Remedy::new("typed_numbers", &["keep", "thousands"]);
+                Err(Error::new("mixed-cells", mixed(typed), hint).with(remedy))
+            }
+            (None, None) => Ok(self.whole.as_ref().map(|it| it.finding("mixed-cells", mixed(it)))),
+        }
+    }
+
+    /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell stays as it is.
+    ///
+    /// # Errors
+    /// If the conversion of a number cannot be undone: 12 may have been `12` or `12.000`.
+    pub fn original(&self, cell: &Cell) -> Result<Option<Cell>, Misread> {
+        if !self.is_repaired {
+            return Ok(None);
+        }
+        if let Some((year, month, day, time)) = parts(cell).filter(|_| self.days != 0) {
+            return Ok(Some(Cell::Time(format!("{year}-{day:02}-{month:02}{time}"))));
+        }
+        let Some(value) = stored(cell).filter(|it| self.days == 0 && *it != "0") else {
+            return Ok(None);
+        };
+        match value.trim_start_matches('-').split_once('.') {
+            Some((whole, decimals)) if whole != "0" && whole.len() <= 3 && decimals.len() <= 3 => {
+                Ok(Some(typed_number(&format!("{value}e3"))))
+            }
+            _ => {
+                let hint = "import the original text file, or enter the value again as text";
+                Err(Misread::new("is a typed number whose original text is unknown", hint)
+                    .coded("changed-by-spreadsheet"))
+            }
+        }
+    }
+}
