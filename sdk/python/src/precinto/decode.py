@@ -17,7 +17,7 @@ from enum import Enum
 from functools import cache
 from typing import Any, TypeVar
 
-from precinto.errors import PrecintoError, Retry
+from precinto.errors import PrecintoError, Remedy, Retry
 
 T = TypeVar("T")
 Reader = Callable[[Any], Any]
@@ -99,6 +99,7 @@ def problem_error(
         status=status or problem.get("status"),
         transaction=problem.get("transaction"),
         maybe_done=code in _OUTCOME_OPEN,
+        remedy=read(Remedy, problem["remedy"]) if problem.get("remedy") else None,
     )
 
 

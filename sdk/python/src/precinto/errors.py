@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import shlex
+from dataclasses import dataclass
 from enum import StrEnum
 
 
@@ -14,6 +16,26 @@ class Retry(StrEnum):
     """It may succeed later: the node or the network is busy, electing or away."""
     AFTER = "after"
     """The same, and the node said after how many seconds (`PrecintoError.retry_after`)."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Remedy:
+    """The option that settles an error of an import."""
+
+    option: str
+    """Key of the option in the mapping, such as `days`."""
+    values: tuple[str, ...]
+    """The values to choose from; with `all`, the entries to add. Empty if the user supplies the value."""
+    all: bool
+
+    def flags(self) -> str:
+        """Returns the option as flags of `python -m precinto.records import`."""
+        if self.option == "fields":
+            return "--mapping FILE"
+        flag = "--ignore-column" if self.option == "ignore" else "--" + self.option.replace("_", "-")
+        printable = ("".join(it if it.isprintable() else " " for it in value) for value in self.values)
+        words = [f"{flag}{'=' if it.startswith('-') else ' '}{shlex.quote(it)}" for it in printable]
+        return (" " if self.all else " or ").join(words) or flag
 
 
 class PrecintoError(Exception):
@@ -37,6 +59,7 @@ class PrecintoError(Exception):
         status: int | None = None,
         transaction: str | None = None,
         maybe_done: bool = False,
+        remedy: Remedy | None = None,
     ) -> None:
         super().__init__(f"{detail} [{code}] {hint}")
         self.code = code
@@ -54,6 +77,8 @@ class PrecintoError(Exception):
         """The transaction that was executed and refused, or expired."""
         self.maybe_done = maybe_done
         """Whether the request may have taken effect all the same: look before repeating a command."""
+        self.remedy = remedy
+        """With `bad-file`: the reading option to which `hint` refers."""
 
     def __reduce__(self) -> tuple[object, ...]:
         # By default, unpickling would call the constructor with the message as its only argument.

@@ -258,6 +258,7 @@ class Tables:
         heading_row: int | None = None,
         encoding: str | None = None,
         separator: str | None = None,
+        accept_rows: Sequence[int] = (),
     ) -> Transaction:
         """Publishes a file as a version of a table, and shares it with its `receivers`.
 
@@ -267,15 +268,19 @@ class Tables:
         and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the
-        codes) and the arguments after it override the detection.
+        codes) and the arguments after it override the detection. `accept_rows` are the lines of bad rows that
+        are published without their codes.
         """
         content = file.read_bytes()
         options = {"sheet": sheet, "heading_row": heading_row, "encoding": encoding, "separator": separator}
         mapping = {key: it for key, it in options.items() if it is not None}
         table = {"kind": kind, "name": name, "label": label}
         named = [columns] if isinstance(columns, str) else list(columns)
-        preview = self._check(content, table=table | {"source": source, "columns": named}, mapping=mapping)
-        if preview is None and (columns or mapping):
+        choices: dict[str, object] = {"source": source, "columns": named}
+        if accept_rows:
+            choices["accept_rows"] = list(accept_rows)
+        preview = self._check(content, table=table | choices, mapping=mapping)
+        if preview is None and (columns or mapping or accept_rows):
             hint = "Use `precinto table publish`, which reads larger files and works with older nodes."
             raise PrecintoError("bad-file", "the node cannot read this file with a layout", hint)
         if preview := preview or self._check(content, table=table):

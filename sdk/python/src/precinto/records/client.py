@@ -7,6 +7,7 @@ import warnings
 from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
@@ -20,8 +21,18 @@ from precinto.records.arrival import (
     wait_for_arrival,
 )
 from precinto.records.preview import Preview, request_preview
+from precinto.records.rivals import without_rivals
 from precinto.records.sharing import AccessReport, Coverage, Holder
-from precinto.records.types import ControlResult, Filing, Listing, Pending, Record, RecordQuestion, Version
+from precinto.records.types import (
+    ControlResult,
+    Fault,
+    Filing,
+    Listing,
+    Pending,
+    Record,
+    RecordQuestion,
+    Version,
+)
 from precinto.transport import Transport
 from precinto.waiting import wait_query
 
@@ -199,15 +210,15 @@ class Records(Generic[R]):
         """Files any number of documents, or only checks them: what became of each, in order.
 
         One whose `reference` is known becomes a new version of that record, and the same document
-        again changes nothing: who was interrupted files all of them again. No two of them may have the
-        same one. `BatchMode.STRICT` holds for each request of its own, of up to 250 documents; to file
+        again changes nothing: who was interrupted files all of them again. Different documents
+        with the same one are all refused. `BatchMode.STRICT` holds for each request of its own, of up to 250 documents; to file
         nothing unless all are good, check them all first.
 
         `follows` has, for each document, the version on which it is based: 0 if the record must be new,
         `None` for any version. The node refuses a document with `not-newest` if the record has changed, and
         with `earlier-version` if the document names no version and repeats a replaced one.
         """
-        return list(self.file_each(documents, mode=mode, wait=wait, follows=follows))
+        return list(self.file_each(list(documents), mode=mode, wait=wait, follows=follows))
 
     def file_each(
         self,
@@ -221,7 +232,8 @@ class Records(Generic[R]):
         """The same, as the answers come.
 
         With `complete`, the node fills in `entered` and `author.pseudonym` where a control result omits
-        them.
+        them. Pass a list: in an iterator, the first of two different documents with one reference is sent
+        before the second is known.
         """
 
         def send(batch: bytes, versions: list[int | None]) -> list[Filing]:
@@ -239,17 +251,21 @@ class Records(Generic[R]):
             )
             return [read(Filing, it) for it in answer["results"]]
 
-        pairs = (
-            ((it, None) for it in documents) if follows is None else zip(documents, follows, strict=True)
-        )
-        under_way: deque[Future[list[Filing]]] = deque()
-        with ThreadPoolExecutor(REQUESTS) as senders:
-            for batch, versions in _batches(pairs):
-                under_way.append(senders.submit(send, batch, versions))
-                if len(under_way) == REQUESTS:
-                    yield from under_way.popleft().result()
-            for sent in under_way:
-                yield from sent.result()
+        def results() -> Iterator[Filing]:
+            sent = without_rivals(self._path[-1], documents, rivals)
+            pairs = ((it, None) for it in sent) if follows is None else zip(sent, follows, strict=True)
+            under_way: deque[Future[list[Filing]]] = deque()
+            with ThreadPoolExecutor(REQUESTS) as senders:
+                for batch, versions in _batches(pairs):
+                    under_way.append(senders.submit(send, batch, versions))
+                    if len(under_way) == REQUESTS:
+                        yield from under_way.popleft().result()
+                for request in under_way:
+                    yield from request.result()
+
+        rivals: dict[int, Fault] = {}
+        for number, filing in enumerate(results(), 1):
+            yield replace(filing, faults=(rivals.pop(number),)) if number in rivals else filing
 
     def withdraw(
         self, id: str, reason: str, *, wait: float | None = WAIT, follows: int | None = None

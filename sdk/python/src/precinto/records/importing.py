@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import sys
 import tomllib
 from argparse import Namespace
@@ -14,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from precinto import BatchMode, Client, PrecintoError, Records
+from precinto.errors import Remedy
 from precinto.records.options import READING, TYPES
 from precinto.records.preview import MAX_FILE_BYTES, Preview, place, upload
 from precinto.records.progress import show_problems, shown
@@ -76,7 +76,7 @@ def run_import(client: Client, asked: Namespace) -> int:
         return (
             1 if checked.bad or verdicts["withdrawn"] or (verdicts["earlier"] and not asked.restore) else 0
         )
-    documents = (it.document for it in checked.good)
+    documents = [it.document for it in checked.good]
     follows = (
         it.comparison.follows(restore=asked.restore) if it.comparison else None for it in checked.good
     )
@@ -124,7 +124,11 @@ def _mapping(asked: Namespace) -> dict[str, Any]:
         except ValueError as error:
             raise TableError(f"{asked.mapping}: is not a valid mapping file: {error}") from None
     mapping |= {name: value for name in READING if (value := getattr(asked, name)) is not None}
-    for key, more in (("ignore", asked.ignore_column), ("empty", asked.empty)):
+    for key, more in (
+        ("ignore", asked.ignore_column),
+        ("empty", asked.empty),
+        ("harmless", asked.harmless),
+    ):
         if more and isinstance(listed := mapping.setdefault(key, []), list):
             listed += more
     return mapping
@@ -143,29 +147,21 @@ def _preview(records: Records[Any], file: Path, mapping: dict[str, Any]) -> Prev
             raise _NoPreviewError(error.detail) from None
         if error.code == "bad-file":
             raise PrecintoError(
-                error.code, error.detail, _with_flags(error.hint), status=error.status
+                error.code, error.detail, _advice(error.hint, error.remedy), status=error.status
             ) from None
         raise
 
 
-def _with_flags(text: str) -> str:
-    """Returns a hint of the node with this command's flags in place of the mapping's options."""
-
-    def flag(option: re.Match[str]) -> str:
-        name = "ignore-column" if option[1] == "ignore" else option[1].replace("_", "-")
-        return f"--{name} {option[2] or ''}".rstrip()
-
-    text = text.replace("describe them in a mapping", "describe them in a mapping file (--mapping)")
-    text = text.replace(
-        "an export of whole records", "the table of `python -m precinto.records export --records`"
-    )
-    return re.sub(r"the option `(\w+)(?: = ([^`]*))?`", flag, text)
+def _advice(text: str, remedy: Remedy | None) -> str:
+    """Returns a hint or a notice, followed by the flags of its remedy."""
+    return f"{text}: {remedy.flags()}" if remedy else text
 
 
 def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, Any]) -> _Checked:
     preview = _preview(records, asked.file, mapping)
     if problem := preview.problem:
-        raise TableError(f"{asked.file}: {problem.detail} [{problem.code}] {_with_flags(problem.hint)}")
+        advice = _advice(problem.hint, problem.remedy)
+        raise TableError(f"{asked.file}: {problem.detail} [{problem.code}] {advice}")
     if asked.dry_run:
         sheet = preview.sheet and f"sheet {preview.sheet}"
         parts = (preview.format, preview.encoding, sheet, f"headings on line {preview.heading_line}")
@@ -174,11 +170,11 @@ def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, A
             if field.column not in (None, field.name):
                 print(f"{field.name}: from column {field.column}")
     for notice in preview.notices:
-        print(f"{asked.file}: {_with_flags(notice.detail)}", file=sys.stderr)
+        print(f"{asked.file}: {_advice(notice.detail, notice.remedy)}", file=sys.stderr)
     if preview.unread:
         print(f"{asked.file}: columns that are not read: {', '.join(preview.unread)}", file=sys.stderr)
     show_problems(
-        [str(replace(it, hint=_with_flags(it.hint))) for row in preview.rows for it in row.errors]
+        [str(replace(it, hint=_advice(it.hint, it.remedy))) for row in preview.rows for it in row.errors]
     )
     good = [
         _Record(place(it.lines[0], it.position), it.document, comparison=it.comparison)
@@ -191,7 +187,7 @@ def _check_at_node(records: Records[Any], asked: Namespace, mapping: dict[str, A
 
 def _check_locally(records: Records[Any], file: Path) -> _Checked:
     rows = [_Record(place(it.number, None), it.document, it.column) for it in read_table(file)]
-    checking = records.file_each((it.document for it in rows), mode=BatchMode.CHECK)
+    checking = records.file_each([it.document for it in rows], mode=BatchMode.CHECK)
     checked = list(shown("Checking", checking, len(rows)))
     good = [
         replace(row, comparison=it.comparison)

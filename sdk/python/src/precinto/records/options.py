@@ -32,6 +32,8 @@ READING = (
     "date_format",
     "zone",
     "decimal",
+    "typed_dates",
+    "typed_numbers",
     "hidden_rows",
     "struck_rows",
     "equal_rows",
@@ -120,6 +122,20 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         action="append",
         metavar="TEXT",
         help="text that means no value, such as NULL; repeatable",
+    )
+    reading.add_argument(
+        "--harmless",
+        action="append",
+        metavar="TEXT",
+        help="skip the subheading with this text; repeatable",
+    )
+    reading.add_argument(
+        "--typed-dates",
+        choices=("keep", "swap"),
+        help="keep a workbook's typed dates, or swap day and month",
+    )
+    reading.add_argument(
+        "--typed-numbers", choices=("keep", "thousands"), help="keep typed numbers, or read 24.5 as 24500"
     )
     for name, rows in (
         ("hidden", "hidden rows of a workbook"),

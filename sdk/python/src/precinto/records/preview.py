@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from precinto.decode import read
-from precinto.errors import PrecintoError
+from precinto.errors import PrecintoError, Remedy
 from precinto.records.tables import TableError, is_parquet, plain_number, read_cells
 from precinto.records.types import Comparison
 from precinto.transport import Transport
@@ -44,6 +44,7 @@ class RowProblem:
     """Stable code of the cause. A node of an earlier release has one only for validation errors."""
     position: int | None = None
     """Number of the row, from 1, in a file whose rows share a line, such as compact JSON."""
+    remedy: Remedy | None = None
 
     def __str__(self) -> str:
         cell = place(self.line, self.position) + (f", {self.field}" if self.field else "")
@@ -72,6 +73,7 @@ class Notice:
 
     code: str
     detail: str
+    remedy: Remedy | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -84,11 +86,12 @@ class PreviewField:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ColumnsProblem:
-    """The reason why the columns do not fit the record type."""
+    """The reason why the columns do not fit the record type, or a decision that the file needs."""
 
     code: str
     detail: str
     hint: str
+    remedy: Remedy | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,0 +1,49 @@
+"""Different documents of one call that have the same reference. The node sees only those of one request."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from typing import Any
+
+from precinto.records.types import Fault
+
+_KEYS = {"aeo": ("number",), "document": ("file", "sha256"), "reference-table": ("file", "sha256")}
+
+
+def _reference(record_type: str, document: object) -> str | None:
+    for key in _KEYS.get(record_type, ("reference",)):
+        document = document.get(key) if isinstance(document, Mapping) else None
+    return document if isinstance(document, str) else None
+
+
+def without_rivals(
+    record_type: str, documents: Iterable[Mapping[str, Any]], faults: dict[int, Fault]
+) -> Iterator[Mapping[str, Any]]:
+    """Yields the documents, and adds the error of each rival to `faults`, by its number from 1.
+
+    An empty document takes a rival's place, so that the node refuses it and applies the request's mode.
+
+    In a collection, all rivals are refused. An iterator is read only once, so its first rival is sent.
+    """
+    versions: dict[str, dict[bytes, int]] = {}
+
+    def note(number: int, document: Mapping[str, Any]) -> int | None:
+        if (reference := _reference(record_type, document)) is None:
+            return None
+        digest = hashlib.sha256(json.dumps(document, sort_keys=True, default=str).encode()).digest()
+        known = versions.setdefault(reference, {})
+        known.setdefault(digest, number)
+        return next((other for it, other in known.items() if it != digest), None)
+
+    if isinstance(documents, Collection):
+        for number, document in enumerate(documents, 1):
+            note(number, document)
+    for number, document in enumerate(documents, 1):
+        if (other := note(number, document)) is None:
+            yield document
+            continue
+        hint = f"has the same reference as the different document {other}; keep only one"
+        faults[number] = Fault(pointer="", code="contradiction", hint=hint)
+        yield {}
