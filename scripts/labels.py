@@ -18,7 +18,7 @@ LANGUAGES = ("en", "es", "pt", "fr")
 NOT_COUNTRIES = {"AC", "CP", "CQ", "DG", "EA", "EU", "EZ", "IC", "QO", "TA", "UN", "XA", "XB", "ZZ"}
 
 
-def read(file: Path) -> Any:  # noqa: ANN401
+def read(file: Path) -> Any:
     """Returns the content of a JSON file."""
     return json.loads(file.read_bytes())
 

@@ -1,8 +1,8 @@
 """Collects the licence texts of the third-party code in the binary: licences.py DIRECTORY
 
 Covers the crates of the node and the contracts, the C libraries that crates bundle, the Rust standard
-library, the country names of CLDR, and the npm packages and fonts of the web pages, which must be installed.
-Fails if a package has no licence text.
+library, the country names of CLDR, and the npm packages and fonts of the web pages, which must be
+installed. Fails if a package has no licence text.
 """
 
 import json

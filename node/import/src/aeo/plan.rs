@@ -151,7 +151,7 @@ impl Plan {
 
     /// Returns the request that the import sends first, if the row writes.
     pub fn first_request(&self) -> Option<&Value> {
-        self.request.as_ref().or(self.status.as_ref()?.request.as_ref())
+        self.request.as_ref().or_else(|| self.status.as_ref()?.request.as_ref())
     }
 
     /// Whether the ledger has the row's authorization after the import, so that the row's name can be filed.

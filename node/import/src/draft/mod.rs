@@ -45,6 +45,8 @@ pub struct Draft {
     pub fields: Vec<DraftField>,
     /// The open decisions, beginning with those about the whole file.
     pub questions: Vec<Question>,
+    /// Whether a field has a source that the import would not find without the draft.
+    adds_sources: bool,
 }
 
 /// A column of the file.
@@ -330,7 +332,9 @@ impl Draft {
             }
         };
         let mut sources = Sources::new(&head, &columns, &questions.answers, subject)?;
+        let found = sources.fields.len();
         subject.propose(&mut sources);
+        let adds_sources = sources.fields.len() > found;
         let (mut mapping, mut fields) = (Mapping { draft: true, ..given.clone() }, Vec::new());
         for (name, sourced) in &mut sources.fields {
             let codes = translate(subject, name, sourced);
@@ -389,6 +393,7 @@ impl Draft {
             mapping,
             columns: columns.iter().map(column).collect(),
             fields,
+            adds_sources,
             questions: questions.open,
         })
     }
@@ -399,6 +404,6 @@ impl Draft {
             it.codes.iter().any(|(value, to)| to.as_ref().is_some_and(|it| it != value))
         };
         let is_open = |it: &DraftField| it.state == State::Required || translates(it);
-        self.questions.len() > 1 || self.fields.iter().any(is_open)
+        self.adds_sources || self.questions.len() > 1 || self.fields.iter().any(is_open)
     }
 }

@@ -268,8 +268,8 @@ class Tables:
         and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the
-        codes) and the arguments after it override the detection. `accept_rows` are the lines of bad rows that
-        are published without their codes.
+        codes) and the arguments after it override the detection. `accept_rows` are the lines of bad rows
+        that are published without their codes.
         """
         content = file.read_bytes()
         options = {"sheet": sheet, "heading_row": heading_row, "encoding": encoding, "separator": separator}

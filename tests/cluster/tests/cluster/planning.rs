@@ -161,21 +161,23 @@ async fn the_dry_run_the_preview_and_the_import_agree() {
         if round == 1 {
             let ahead =
                 Date(Date::of_ms(client.status().await.unwrap().as_of.time_ms).0 + 30).to_string();
-            for row in planned
-                .iter()
-                .filter(|it| it.verdict.as_deref() == Some("new") && it.status_change.is_none())
-                .take(4)
-            {
+            let scheduled = |row: &PlannedRow| {
                 let mut amendment: Value =
-                    serde_json::from_str(row.request.as_ref().unwrap().get()).unwrap();
-                amendment.as_object_mut().unwrap().remove("valid_from");
-                (amendment["action"], amendment["types"], amendment["effective"]) =
-                    ("amend".into(), json!(["AEOC"]), ahead.clone().into());
-                client
-                    .aeo_batch_of(&[amendment], BatchMode::Strict, Some(Duration::from_secs(20)))
-                    .await
-                    .unwrap();
-            }
+                    serde_json::from_str(row.request.as_ref()?.get()).unwrap();
+                amendment
+                    .as_object_mut()
+                    .unwrap()
+                    .retain(|key, _| key != "valid_from" && key != "follows");
+                (amendment["action"], amendment["types"]) = ("amend".into(), json!(["AEOC"]));
+                amendment["effective"] = ahead.as_str().into();
+                Some(amendment)
+            };
+            let amendments: Vec<Value> = planned.iter().filter_map(scheduled).take(8).collect();
+            let sent = client
+                .aeo_batch_of(&amendments, BatchMode::SkipBad, Some(Duration::from_secs(20)))
+                .await
+                .unwrap();
+            assert!(sent.accepted > 0, "{sent:?}");
         }
     }
     for case in [

@@ -59,7 +59,7 @@ async fn tables_are_filed_once_and_never_misread() {
     let (status, report) = import(&network, &table, &[]);
     assert_eq!((status, counts(&report)), (Some(1), [0, 4, 0, 0]), "{report}");
     let errors = report["errors"].to_string();
-    assert!(errors.contains("--zone"), "{errors}");
+    assert!(errors.contains(r#""option":"zone""#), "{errors}");
     assert!(report["notices"].to_string().contains("decimal comma"), "{report}");
     assert_eq!(
         (&report["errors"][0]["field"], &report["errors"][0]["count"]),

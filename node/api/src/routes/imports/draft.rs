@@ -72,7 +72,7 @@ pub(crate) struct ImportDraftConditionAnswer {
 impl ImportDraftAnswer {
     /// Returns the draft for a file, unless the file is not a table, which the preview itself reports.
     pub(super) fn of(file: &[u8], kind: Kind, mapping: &Mapping) -> Option<ImportDraftAnswer> {
-        let Draft { mapping, columns, fields, questions } =
+        let Draft { mapping, columns, fields, questions, .. } =
             Draft::new(Cursor::new(file), kind, mapping).ok()?;
         let field = |it: DraftField| ImportDraftFieldAnswer {
             name: it.name,

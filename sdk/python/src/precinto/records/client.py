@@ -211,8 +211,8 @@ class Records(Generic[R]):
 
         One whose `reference` is known becomes a new version of that record, and the same document
         again changes nothing: who was interrupted files all of them again. Different documents
-        with the same one are all refused. `BatchMode.STRICT` holds for each request of its own, of up to 250 documents; to file
-        nothing unless all are good, check them all first.
+        with the same one are all refused. `BatchMode.STRICT` holds for each request of its own, of up to
+        250 documents; to file nothing unless all are good, check them all first.
 
         `follows` has, for each document, the version on which it is based: 0 if the record must be new,
         `None` for any version. The node refuses a document with `not-newest` if the record has changed, and

@@ -163,7 +163,9 @@ impl Import {
         let (mut input, mapping, record_type) =
             (input.try_clone()?, mapping.clone(), self.record_type);
         input.rewind()?;
-        let member = client.status().await?.member;
+        // The errors of a file need no node, so a failure of this request waits until the file is read.
+        let status = client.status().await;
+        let member = status.as_ref().map(|it| it.member.clone()).unwrap_or_default();
         let reader =
             spawn_blocking(move || read(input, record_type, &member, &mapping, skipped, &sender));
         let send = |batch: Batch| async move {
@@ -193,11 +195,12 @@ impl Import {
                 report.add(record, filing, mode)?;
             }
         }
-        reader
+        let summary = reader
             .await
             .context("failed to read the table")?
-            .map(|summary| (summary, seen))
-            .map_err(|it| reading::failure(&self.file, it))
+            .map_err(|it| reading::failure(&self.file, it))?;
+        status?;
+        Ok((summary, seen))
     }
 }
 
