@@ -174,6 +174,13 @@ fn text(draft: &Draft) -> String {
             &format!("  {}: {}", toml(&column.name.as_str().into()), toml(&json!(column.samples))),
         );
     }
+    if !draft.optional.is_empty() {
+        out.push('\n');
+        comment(
+            &mut out,
+            &format!("Optional fields that you can add below: {}", draft.optional.join(", ")),
+        );
+    }
     out += "\n[fields]\n";
     // In TOML, the keys of a table precede its own tables.
     let (coded, plain): (Vec<_>, Vec<_>) = draft.fields.iter().partition(|it| !it.codes.is_empty());
@@ -229,7 +236,11 @@ fn field(out: &mut String, draft: &Draft, field: &DraftField) {
             );
             comment(
                 out,
-                "A row whose value in these columns changes becomes a new record. Keep the list as it is after the first import.",
+                "A row whose value in these columns changes becomes a new record. Remove the columns with personal data, and",
+            );
+            comment(
+                out,
+                "those that change later and are not read. Keep the list as it is after the first import.",
             );
         }
         (State::Proposed, ..) => comment(out, "PROPOSED"),

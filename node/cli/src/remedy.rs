@@ -7,7 +7,8 @@ pub fn with_flags(text: &str, remedy: Option<&Remedy>) -> String {
     remedy.map_or_else(|| text.into(), |it| format!("{text}: {}", flags(it)))
 }
 
-fn flags(remedy: &Remedy) -> String {
+/// Returns the flags of a remedy.
+pub fn flags(remedy: &Remedy) -> String {
     let (flag, placeholder) = match &*remedy.option {
         "fields" => return "--mapping FILE".into(),
         "defaults" => return "--mapping FILE, --direction, --transport-mode, --hs-edition, --currency or --operator-scheme".into(),

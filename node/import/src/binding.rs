@@ -42,6 +42,8 @@ pub struct Binding {
     shares_lines: bool,
     /// The text and the typed cells of each column of dates or numbers, with its name.
     mixtures: BTreeMap<usize, (String, Class, Mixture)>,
+    /// The other cells of a workbook; `None` for a file that no spreadsheet has converted.
+    others: Option<Mixture>,
 }
 
 /// A field with its source.
@@ -193,6 +195,7 @@ impl Mapping {
                 is_exact: false,
                 shares_lines: head.shares_lines,
                 mixtures,
+                others: head.format.is_workbook().then(Mixture::default),
             },
             problems,
         ))
@@ -323,15 +326,14 @@ impl Binding {
     /// # Errors
     /// If the user must decide.
     pub(crate) fn settle_typed(&mut self) -> Result<Vec<Finding>, Error> {
-        let columns = self.mixtures.values_mut();
-        let (dates, numbers): (Vec<_>, Vec<_>) = columns.partition(|it| it.1 == Class::Date);
-        let mut dates: Vec<_> =
-            dates.into_iter().map(|(name, _, it)| (name.as_str(), it)).collect();
-        let mut findings = Mixture::settle_dates(&mut dates, self.mapping.typed_dates)?;
-        for (name, _, column) in numbers {
-            findings.extend(column.settle_numbers(name, self.mapping.typed_numbers)?);
+        let Some(others) = &self.others else { return Ok(Vec::new()) };
+        let (mut dates, mut numbers) = (Vec::new(), Vec::new());
+        for (name, class, column) in self.mixtures.values_mut() {
+            if *class == Class::Date { &mut dates } else { &mut numbers }
+                .push((name.as_str(), column));
         }
-        Ok(findings)
+        let findings = Mixture::settle_dates(&mut dates, others, self.mapping.typed_dates)?;
+        Ok([findings, Mixture::settle_numbers(&mut numbers, self.mapping.typed_numbers)?].concat())
     }
 
     /// Returns a cell as it was before a spreadsheet converted it, if the user decided so.
@@ -344,14 +346,11 @@ impl Binding {
     /// Returns a cell in a form that does not depend on the file's format: dates and numbers as they are understood.
     pub(crate) fn canonical(&self, row: &Row, at: usize) -> String {
         let cell = self.original(row, at).unwrap_or(Cow::Borrowed(&row.cells[at]));
-        let understood = self.mixtures.get(&at).and_then(|it| match it.1 {
-            Class::Date => self.spelling.local_time(&cell),
-            _ => self.spelling.decimal(&cell).ok().map(|number| match number.contains('.') {
-                true => number.trim_end_matches('0').trim_end_matches('.').into(),
-                false => number,
-            }),
+        let number = self.spelling.decimal(&cell).ok().map(|number| match number.contains('.') {
+            true => number.trim_end_matches('0').trim_end_matches('.').into(),
+            false => number,
         });
-        understood.unwrap_or_else(|| {
+        number.or_else(|| self.spelling.local_time(&cell)).unwrap_or_else(|| {
             composed(cell.text()).split_whitespace().collect::<Vec<_>>().join(" ")
         })
     }
@@ -359,10 +358,13 @@ impl Binding {
     /// Takes note of a row in the first pass.
     pub(crate) fn observe(&mut self, row: &Row, evidence: &mut Evidence) {
         row.cells.iter().for_each(|cell| evidence.other(cell, row.line));
-        for (at, (_, class, mixture)) in &mut self.mixtures {
-            match class {
-                Class::Date => mixture.date(&row.cells[*at], row.line),
-                _ => mixture.number(&row.cells[*at], row.line),
+        if let Some(others) = &mut self.others {
+            for (at, cell) in row.cells.iter().enumerate() {
+                match self.mixtures.get_mut(&at) {
+                    Some((_, Class::Date, column)) => column.date(cell, row.line),
+                    Some((.., column)) => column.number(cell, row.line),
+                    None => others.other(cell, row.line),
+                }
             }
         }
         for BoundField { origin, steps, .. } in &mut self.fields {

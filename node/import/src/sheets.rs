@@ -27,8 +27,11 @@ fn choice(head: &Head) -> Box<Remedy> {
 pub(crate) fn notice(head: &Head) -> Option<Notice> {
     let sheet = head.sheet.as_ref().filter(|_| !head.other_sheets.is_empty())?;
     let others = describe(head.other_sheets.iter());
-    let detail = format!("only the sheet {:?} is read, and not {others}", shortened(sheet));
-    Some(Notice { value: Some(others), ..Notice::new("other-sheets", detail) })
+    let detail = format!(
+        "only the sheet {:?} is read, and not {others}; a run reads one sheet",
+        shortened(sheet)
+    );
+    Some(Notice { value: Some(others), ..Notice::new("other-sheets", detail).with(choice(head)) })
 }
 
 /// Stops a command that writes, unless the user chose the sheet or the other sheets have only prose. `matters` says

@@ -58,7 +58,7 @@ impl<R: Read + Seek> Table<'_, R> {
         let (binding, (spelling, reasons)) = (columns.as_mut(), evidence.decide());
         binding.spelling = spelling;
         let mut notices = seen.notices(&head, binding);
-        let typed = if head.format.is_workbook() { binding.settle_typed()? } else { Vec::new() };
+        let typed = binding.settle_typed()?;
         notices.extend(reasons.into_iter().chain(typed).map(Notice::from));
         Ok((head, columns, notices))
     }

@@ -174,6 +174,7 @@ fn check_count(errors: &[RowError]) -> Result<(), Error> {
 }
 
 /// Turns each row into an error whose number an earlier row has, for the same operator also with other leading zeros.
+/// The earlier row becomes one too, unless the two are equal.
 fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<(), Error> {
     // Sorted indexes take far less memory than a map of the numbers without their zeros.
     let key = |at: usize| (&rows[at].identifier, rows[at].operator);
@@ -204,6 +205,22 @@ fn remove_repeated(rows: &mut Vec<Row>, errors: &mut Vec<RowError>) -> Result<()
             false => format!("differs only by leading zeros from {number} on line {place}"),
         };
         let hint = "remove one of the two rows; authorization numbers must be unique";
+        // Neither of two rows that contradict each other can be trusted.
+        if is_first[first]
+            && (Row { place: *place, number: number.clone(), ..row.clone() }) != rows[first]
+        {
+            is_first[first] = false;
+            let error = RowError::of_row(
+                *place,
+                format!("is also on line {}, with other values", row.place),
+                hint,
+            );
+            errors.push(RowError {
+                field: "number".into(),
+                value: number.clone(),
+                ..error.coded("repeated-number")
+            });
+        }
         let error = RowError::of_row(row.place, reason, hint).coded("repeated-number");
         errors.push(RowError { field: "number".into(), value: row.number.clone(), ..error });
         check_count(errors)?;

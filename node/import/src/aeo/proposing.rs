@@ -76,7 +76,10 @@ impl Subject for Lists {
             dates.remove(0);
         }
         let first_year = sources.fields.get("valid_from").and_then(|it| it.column?.year());
-        if let Some(last) = dates.last().filter(|it| it.year() > first_year) {
+        // Among several later dates, any may be the last day.
+        if let [last] = dates[..]
+            && last.year() > first_year
+        {
             sources.assign("valid_until", last);
         }
         for field in ["scheme", "types", "roles", "status"] {
@@ -127,20 +130,28 @@ impl Subject for Lists {
                     || (sources.has("operator") && matches!(name, "scheme" | "identifier")));
             is_optional || sources.has(name) || sources.has(&format!("{name}/0"))
         };
-        let field = |name: &str| {
-            let note = match name {
-                "valid_until" => Some("the last day, or an empty text if no authorization has one"),
-                "identifier" | "number" => Some("needs a column"),
-                "consent" => Some("whether the holder consents to benefits abroad"),
-                "publish" => {
-                    Some("whether the identifier is on the ledger in plaintext, permanently")
-                }
-                "roles" => Some("one or more, joined by +"),
-                _ => None,
-            };
-            DraftField { name: name.into(), note, ..DraftField::default() }
-        };
+        let field = |name: &str| DraftField { name: name.into(), ..DraftField::default() };
         COLUMNS.into_iter().filter(|it| !is_given(it)).map(field).collect()
+    }
+
+    fn note(&self, field: &str) -> Option<&'static str> {
+        Some(match field {
+            "valid_until" => {
+                r#"the last day of validity; { value = "" } if no authorization has one"#
+            }
+            "identifier" | "number" => "needs a column",
+            "consent" => "whether the holder consents to benefits abroad",
+            "publish" => "whether the identifier is on the ledger in plaintext, permanently",
+            "roles" => "one or more, joined by +",
+            "status" => {
+                "a row that is suspended or has ended is imported only with the option `statuses`"
+            }
+            _ => return None,
+        })
+    }
+
+    fn optional(&self) -> &'static [&'static str] {
+        &["name", "city", "country", "status", "status_since", "check_digit"]
     }
 
     fn allowed(&self, field: &str) -> Vec<(String, String)> {

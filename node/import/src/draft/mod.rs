@@ -19,7 +19,10 @@ use precinto_tabular::{DayOrder, DecimalSign, Error, Head, fold};
 pub use self::questions::Question;
 use self::{columns::Column, questions::Questions};
 use crate::{
-    Mapping, Notice, RowError, Rule, Source, aeo::Lists, mapping::code_key, records::Records,
+    Mapping, Notice, RowError, Rule, Source,
+    aeo::Lists,
+    mapping::code_key,
+    records::{self, Records},
 };
 
 /// Values of a column that a draft shows.
@@ -45,6 +48,8 @@ pub struct Draft {
     pub fields: Vec<DraftField>,
     /// The open decisions, beginning with those about the whole file.
     pub questions: Vec<Question>,
+    /// The usual optional fields that have no source.
+    pub optional: Vec<&'static str>,
     /// Whether a field has a source that the import would not find without the draft.
     adds_sources: bool,
 }
@@ -141,6 +146,12 @@ pub(crate) trait Subject {
     /// Returns the allowed values of a field with their English names, if they are few.
     fn allowed(&self, field: &str) -> Vec<(String, String)>;
 
+    /// Returns a rule that a field's value must meet.
+    fn note(&self, field: &str) -> Option<&'static str>;
+
+    /// Returns the usual optional fields.
+    fn optional(&self) -> &'static [&'static str];
+
     /// Reads a value of a field; `None` if the field has no codes.
     fn read(&self, field: &str, value: &str) -> Option<Reading>;
 
@@ -171,6 +182,7 @@ impl Sourced<'_> {
 /// The sources of the fields, while a draft is built.
 pub(crate) struct Sources<'a> {
     pub head: &'a Head,
+    pub columns: &'a [Column],
     pub fields: BTreeMap<String, Sourced<'a>>,
     /// The columns with values that supply no field and are not ignored.
     pub free: Vec<&'a Column>,
@@ -219,7 +231,7 @@ impl<'a> Sources<'a> {
             };
             fields.insert(bound.name.clone(), sourced);
         }
-        Ok(Sources { head, fields, free })
+        Ok(Sources { head, columns, fields, free })
     }
 
     pub(crate) fn has(&self, field: &str) -> bool {
@@ -311,9 +323,14 @@ impl Draft {
     /// # Errors
     /// If the file is not a readable table, or an option is invalid.
     pub fn new(mut input: impl Read + Seek, kind: Kind, mapping: &Mapping) -> Result<Draft, Error> {
-        let input: &mut dyn Input = &mut input;
+        let mut input: &mut dyn Input = &mut input;
         match kind {
             Kind::Authorizations => Draft::of(input, &Lists, mapping),
+            Kind::Records(_) if records::is_export(&mut input)? => Err(Error::new(
+                "bad-option",
+                "the file is an export of records",
+                "import it without a mapping",
+            )),
             Kind::Records(record_type) => Draft::of(input, &Records::new(record_type), mapping),
         }
     }
@@ -363,7 +380,7 @@ impl Draft {
             };
         fields.extend(subject.required(&sources, &values));
         for field in &mut fields {
-            field.allowed = subject.allowed(&field.name);
+            (field.allowed, field.note) = (subject.allowed(&field.name), subject.note(&field.name));
         }
         questions.answers.fields.clone_from(&mapping.fields);
         let required =
@@ -393,6 +410,7 @@ impl Draft {
             mapping,
             columns: columns.iter().map(column).collect(),
             fields,
+            optional: subject.optional().iter().copied().filter(|it| !sources.has(it)).collect(),
             adds_sources,
             questions: questions.open,
         })

@@ -1,11 +1,11 @@
 //! References for a table that has none.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::hash::sha256;
 use precinto_tabular::{Cell, Row};
 
-use crate::Binding;
+use crate::{Binding, mapping::label};
 
 /// Hexadecimal digits of a reference: 80 bits, so that two different rows never share one in practice.
 const DIGITS: usize = 20;
@@ -15,6 +15,25 @@ const DIGITS: usize = 20;
 pub(super) struct Derived {
     columns: Vec<usize>,
     counts: BTreeMap<[u8; DIGITS / 2], u32>,
+}
+
+/// Whether partners may be denied a field. They see a reference, and could test guesses of such a value against its digest.
+pub(super) fn is_private(field: &str) -> bool {
+    field.starts_with("operators/") || field.ends_with("/remarks") || field.ends_with("/note")
+}
+
+/// Returns the problem of a digest that lacks a column which the records have. Two different rows could then get one
+/// reference, and the second would replace the first.
+pub(super) fn check(binding: &Binding, headings: &[String]) -> Option<String> {
+    let digested = binding.fields.iter().find_map(|it| it.digested())?;
+    let read = binding.fields.iter().filter(|it| !is_private(&it.name)).flat_map(|it| it.columns());
+    let lacking: BTreeSet<String> =
+        read.filter(|at| !digested.contains(at)).map(|at| label(*at, &headings[*at])).collect();
+    let problem = format!(
+        "the `digest` of the reference lacks the columns {:?}, which the records have",
+        Vec::from_iter(&lacking)
+    );
+    (!lacking.is_empty()).then_some(problem)
 }
 
 impl Derived {

@@ -5,6 +5,7 @@ use precinto_tabular::{Cell, Error, Head, Misread, Remedy, Row};
 use serde_json::Value;
 
 use super::{
+    derived,
     exported::{self, MARKER},
     shape::{Shape, Step, name},
     tree::{Origin, Source, Tree},
@@ -115,7 +116,7 @@ impl Layout {
         let names = shape.names();
         let unknown: Vec<_> =
             unknown.map(|(_, heading)| unknown_column(heading, &names)).take(MAX_NAMED).collect();
-        let mut problems = Vec::new();
+        let mut problems = Vec::from_iter(derived::check(&binding, &head.headings));
         if !unknown.is_empty() {
             problems.push(format!("unknown columns: {}", unknown.join(", ")));
         }

@@ -157,6 +157,11 @@ pub struct Summary {
     pub spoiled: BTreeSet<Place>,
 }
 
+/// Whether a file holds the JSON Lines of an export, which take no mapping.
+pub(crate) fn is_export(input: &mut (impl Read + Seek)) -> Result<bool, Error> {
+    Ok(listing::documents(input)?.is_some())
+}
+
 /// Returns the fields of a record type, each with whether a table must supply it.
 pub fn fields(record_type: RecordType) -> Vec<(String, bool)> {
     let shape = Shape::of(record_type);

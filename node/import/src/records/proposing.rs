@@ -4,7 +4,7 @@ use precinto_records::RecordType;
 use precinto_tabular::{Error, fold};
 
 use super::{
-    declarations,
+    declarations, derived,
     layout::{self, key_of},
     shape::{Shape, name},
     units,
@@ -35,7 +35,7 @@ pub(super) const CONDITIONS: [(&str, &[&str], &[&str]); 5] = [
 ];
 
 /// The rules between the fields of a control result that a choice of constants can break.
-const NOTES: [(&str, &str); 5] = [
+const NOTES: [(&str, &str); 4] = [
     (
         "result",
         "a record with an irregularity has A5 or B1, or A4 if it is minor; A1 needs a control from 40 to 45",
@@ -46,8 +46,32 @@ const NOTES: [(&str, &str); 5] = [
     ),
     ("controls/0", "a dismissal has none"),
     ("hs_edition", "the year of the edition, such as 2022"),
-    ("controlled", "a date or a time"),
 ];
+
+/// The optional fields of a control result that tables often have.
+const USUAL: [&str; 10] = [
+    "office",
+    "route/departure",
+    "route/destination",
+    HS,
+    "lines/0/origin",
+    "lines/0/net_mass",
+    "irregularities/0/goods",
+    "irregularities/0/quantity/amount",
+    "irregularities/0/quantity/unit",
+    "irregularities/0/note",
+];
+
+/// The kinds of match between a heading and a field, from the strongest.
+#[derive(Clone, Copy, PartialEq)]
+enum Pass {
+    /// The heading names the field, and a coded field knows some of the values.
+    Known,
+    /// A word of the heading names the field, and the values support that.
+    Word,
+    /// The heading names the field.
+    Heading,
+}
 
 pub(crate) struct Records {
     record_type: RecordType,
@@ -127,8 +151,9 @@ impl Records {
             .collect()
     }
 
-    /// Proposes the columns whose heading, or with `by_word` a word of whose heading, names a field.
-    fn by_headings(&self, sources: &mut Sources<'_>, fields: &[String], by_word: bool) {
+    /// Proposes the columns whose heading names a field.
+    fn by_headings(&self, sources: &mut Sources<'_>, fields: &[String], pass: Pass) {
+        let by_word = pass == Pass::Word;
         for column in sources.free.clone() {
             let parts = if by_word {
                 currency::words(&column.heading)
@@ -139,10 +164,14 @@ impl Records {
                 parts.iter().flat_map(|it| self.named(it, fields)).collect();
             // Free text fits anything, and a vague label such as `Type` fits several lists.
             let is_vague = by_word || named.iter().any(|it| it == "kind");
+            let is_coded = |field: &str| {
+                pass == Pass::Known
+                    && matches!(self.kind(field), Some(Kind::Choice(_) | Kind::Capitals(_)))
+            };
             named.retain(|field| {
                 !sources.has(field)
                     && self.fits(field, column)
-                    && (!is_vague || self.is_evident(field, column))
+                    && (!(is_vague || is_coded(field)) || self.is_evident(field, column))
             });
             let of_finding = named.iter().find(|it| {
                 it.starts_with("irregularities/") && (sources.has(DRUG) || !sources.has(HS))
@@ -166,8 +195,12 @@ impl Records {
     /// Returns the share of a column's values that are names of a field's codes. A number could be any code.
     fn named_share(&self, field: &str, column: &Column) -> f64 {
         column.share(|cell| {
-            let is_word = cell.text().contains(char::is_alphabetic) && fold(cell.text()) != "other";
-            is_word && self.translation(field, cell.text()).is_some()
+            let text = cell.text();
+            let is_word = text.contains(char::is_alphabetic) && fold(text) != "other";
+            is_word
+                && self
+                    .translation(field, text)
+                    .is_some_and(|code| code == text || !text.contains(char::is_numeric))
         })
     }
 
@@ -197,17 +230,17 @@ impl Records {
     fn propose_results(&self, sources: &mut Sources<'_>) {
         let mut fields: Vec<String> =
             self.shape.names().into_iter().filter(|it| !is_remote(it)).collect();
-        self.by_headings(sources, &[HS.to_owned()], false);
+        self.by_headings(sources, &[HS.to_owned()], Pass::Known);
         if let Some(it) = sources.fields.get_mut(HS).filter(|it| it.is_proposed()) {
             let is_long = |text: &str| text.bytes().filter(u8::is_ascii_digit).count() > 6;
             it.rule.take = it.column.is_some_and(|column| column.is_mostly(is_long)).then_some(6);
         }
         // A declaration line needs an HS code.
         fields.retain(|it| sources.has(HS) || !it.starts_with("lines/"));
-        self.by_headings(sources, &[DRUG.to_owned()], false);
+        self.by_headings(sources, &[DRUG.to_owned()], Pass::Heading);
         sources.find(DRUG, |it| !it.is_cut && self.named_share(DRUG, it) > 0.5);
-        self.by_headings(sources, &fields, false);
-        self.by_headings(sources, &fields, true);
+        self.by_headings(sources, &fields, Pass::Known);
+        self.by_headings(sources, &fields, Pass::Word);
         sources.find("controlled", Column::has_dates);
         let goods =
             if sources.has(HS) && !sources.has(DRUG) { "lines/0" } else { "irregularities/0" };
@@ -229,6 +262,7 @@ impl Records {
             sources
                 .find(field, |it| !it.is_cut && is_named(it) && self.named_share(field, it) > 0.5);
         }
+        self.by_headings(sources, &fields, Pass::Heading);
         if let Some(at) = sources.fields.get(&unit).and_then(|it| it.column).map(|it| it.at) {
             sources.find(&amount, |it| it.at + 1 == at && it.has_numbers());
             sources.find(&amount, |it| it.at == at + 1 && it.has_numbers());
@@ -298,17 +332,22 @@ impl Subject for Records {
         if self.record_type == RecordType::ControlResult {
             self.propose_results(sources);
         }
-        // Partners see a reference, and could test guesses of a private value against its digest.
-        let is_public =
-            |name: &str| !["operators/", "author/", "/note"].iter().any(|it| name.contains(it));
-        let mut columns: Vec<&Column> = sources
-            .fields
+        // The user may still assign any column, and every further one tells more rows apart. A count of rows changes with sorting.
+        let is_private = |at: usize| {
+            sources.fields.iter().any(|(name, it)| {
+                derived::is_private(name) && it.column.is_some_and(|it| it.at == at)
+            })
+        };
+        let is_read =
+            |at: usize| sources.fields.values().any(|it| it.column.is_some_and(|it| it.at == at));
+        let is_count = |it: &Column| {
+            it.values.len() > 1 && it.is_unique() && it.counts_rows() && !is_read(it.at)
+        };
+        let columns = sources
+            .columns
             .iter()
-            .filter(|it| is_public(it.0))
-            .filter_map(|it| it.1.column)
-            .collect();
-        columns.sort_by_key(|it| it.at);
-        columns.dedup_by_key(|it| it.at);
+            .filter(|it| !is_private(it.at) && !is_count(it) && !it.heading.is_empty());
+        let columns: Vec<&Column> = columns.collect();
         if key_of(self.record_type) == "reference" && !columns.is_empty() {
             let digest = columns.iter().map(|it| it.name.clone()).collect();
             sources.set("reference", Rule { digest, ..Rule::default() });
@@ -337,7 +376,6 @@ impl Subject for Records {
             missing.push("controls/0".into());
         }
         let field = |name: String| DraftField {
-            note: NOTES.iter().find(|it| is_result && it.0 == name).map(|it| it.1),
             when: anchor(sources, &name),
             name,
             ..DraftField::default()
@@ -364,6 +402,17 @@ impl Subject for Records {
             }
         }
         open
+    }
+
+    fn note(&self, field: &str) -> Option<&'static str> {
+        NOTES
+            .iter()
+            .find(|it| self.record_type == RecordType::ControlResult && it.0 == field)
+            .map(|it| it.1)
+    }
+
+    fn optional(&self) -> &'static [&'static str] {
+        if self.record_type == RecordType::ControlResult { &USUAL } else { &[] }
     }
 
     fn allowed(&self, field: &str) -> Vec<(String, String)> {

@@ -67,7 +67,8 @@ impl Groups {
             has_decimals && !longer.is_some_and(|it| it.starts_with(digits))
         });
         let cut = numbers.into_iter().map(move |(place, digits)| {
-            let error = misread("is stored as a number, and may have lost zeros", RESTORE_DECIMALS);
+            let error = misread("is stored as a number, and may have lost zeros", RESTORE_DECIMALS)
+                .coded("changed-by-spreadsheet");
             RowError::of_cell(place, column, &digits, error)
         });
         let odd = candidates.into_iter().filter_map(move |Candidate { place, cell, .. }| {

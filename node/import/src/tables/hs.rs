@@ -59,7 +59,8 @@ pub(super) fn digits(text: &str) -> Result<String, Misread> {
             return Err(misread(
                 "has an odd number of digits, so a zero may have been lost",
                 "write all digits, as in 0803.90; in a spreadsheet, format the column as text",
-            ));
+            )
+            .coded("changed-by-spreadsheet"));
         }
         start = end;
     }

@@ -5,6 +5,7 @@
 //! default reading is that of the releases without layouts, and never changes. Publishing is strict ([`prepare`],
 //! [`Table::refusal`]). Loading is lenient ([`load`]), because earlier releases published tables without checking them.
 
+mod advice;
 mod contents;
 mod correlation;
 mod description;
@@ -21,6 +22,7 @@ use std::{
     hash::{DefaultHasher, Hash, Hasher},
 };
 
+pub use advice::{Advice, advise};
 pub use contents::Contents;
 pub use correlation::{Correlation, codes_of_line};
 pub use description::describe;

@@ -243,7 +243,10 @@ fn read(bytes: &[u8], layout: Option<&Layout>) -> Result<(ExchangeRates, Example
         mixture.number(&row.cells[columns.rate], row.line);
     }
     if columns.head.format.is_workbook() {
-        let settled = mixture.settle_numbers(&columns.head.headings[columns.rate], None);
+        let settled = Mixture::settle_numbers(
+            &mut [(&columns.head.headings[columns.rate], &mut mixture)],
+            None,
+        );
         settled.map_err(|it| {
             unusable(it.message, "publish the original text file, or enter all rates as numbers")
         })?;

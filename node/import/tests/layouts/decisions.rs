@@ -93,10 +93,12 @@ fn first_days(file: &[u8], options: &str) -> Vec<String> {
 fn masses(format: Format, cells: &[&str], options: &str) -> Result<(Vec<String>, String), Error> {
     let rows: Vec<String> =
         cells.iter().enumerate().map(|(at, it)| format!("R-{at}|{it}")).collect();
-    let rows: Vec<&str> =
-        ["reference|lines/0/net_mass"].into_iter().chain(rows.iter().map(String::as_str)).collect();
+    let rows: Vec<&str> = ["reference|lines/0/net_mass|lines/0/quantity/amount"]
+        .into_iter()
+        .chain(rows.iter().map(String::as_str))
+        .collect();
     let constants = "kind=control controlled=2026-03-14T09:30:00Z direction=import transport_mode=1 hs_edition=2022 \
-                     selection/reason=random result=A2 author/method=documents lines/0/hs=220421";
+                     selection/reason=random result=A2 author/method=documents lines/0/hs=220421 lines/0/quantity/unit=LTR";
     let (documents, errors, notices) =
         import_results(&sheet(format, &rows), &mapping(options, constants))?;
     let masses =
@@ -141,13 +143,61 @@ fn first_days_of_months_beside_last_days_as_text_need_a_decision() {
     );
     assert_asks(list(&file, ""), "typed_dates", &["keep", "swap"]);
     assert_eq!(first_days(&file, "typed_dates = 'swap'"), ["2026-03-01", "2026-07-01"]);
+    let file = sheet(
+        Format::Xlsx,
+        &[
+            &format!("{HEADINGS}|Decision"),
+            "UY1|A-1|@2026-01-03||28/02/2026",
+            "UY2|A-2|@2026-01-07",
+        ],
+    );
+    assert_asks(list(&file, ""), "typed_dates", &["keep", "swap"]);
+}
+
+#[test]
+fn a_column_in_which_only_some_typed_dates_can_be_swapped_is_refused() {
+    let file = sheet(
+        Format::Xlsx,
+        &[HEADINGS, "UY1|A-1|14/03/2026", "UY2|A-2|@2026-04-05", "UY3|A-3|@2026-06-25"],
+    );
+    assert_asks(list(&file, "typed_dates = 'swap'"), "typed_dates", &["keep"]);
+}
+
+#[test]
+fn of_two_different_rows_with_one_number_neither_is_imported() {
+    let rows = [
+        &format!("{HEADINGS}|status"),
+        "UY1|A-1|2026-03-14||valid",
+        "UY1|A-1|2026-03-14||suspended",
+        "UY2|A-2|2026-03-14||valid",
+        "UY2|A-2|2026-03-14||valid",
+    ];
+    let read = list(rows.join("\n").as_bytes(), "").unwrap();
+    assert_eq!(
+        (Vec::from_iter(read.errors.iter().map(|it| it.line)), read.rows.len()),
+        (vec![2, 3, 5], 1)
+    );
+}
+
+#[test]
+fn one_run_finds_all_options_of_a_publication() {
+    let file = book(&[
+        ("HSN", &["Text|HSNCode", "Cod|030551", "Other|30559", "Fins|030571"]),
+        ("SAC", &["Text|SAC", "Law|998211"]),
+    ]);
+    let advice =
+        tables::advise(&file, (TableKind::Nomenclature, "hs", "2022"), &tables::Choices::default())
+            .unwrap();
+    let options = advice.remedies.iter().map(|it| format!("{} {}", it.option, it.values.join(" ")));
+    assert_eq!(Vec::from_iter(options), ["sheet HSN", "columns HSNCode", "accept_rows 3"]);
 }
 
 #[test]
 fn typed_dates_without_a_sign_of_conversion_are_read_as_they_are() {
     for (rows, options) in [
+        (["UY1|A-1|@2026-03-14|", "UY2|A-2|@2026-04-05|", "UY3|A-3|25/06/2026|"], ""),
         (
-            ["UY1|A-1|@2026-03-14|", "UY2|A-2|@2026-04-05|", "UY3|A-3|25/06/2026|"],
+            ["UY1|A-1|@2026-03-14|", "UY2|A-2|@2026-04-05|", "UY3|A-3|@2026-06-25|"],
             "typed_dates = 'swap'",
         ),
         (["UY1|A-1|@2026-03-02|", "UY2|A-2|@2026-04-05|", "UY3|A-3|2026-06-25|"], ""),
@@ -179,7 +229,13 @@ fn numbers_that_a_spreadsheet_converted_in_part_need_a_decision() {
         restored == ["310.5", "24500"] && problems.contains("original text is unknown"),
         "{restored:?} {problems}"
     );
-    assert!(masses(Format::Xlsx, &["310,5", "=12"], "").unwrap().1.contains("mixed-cells"));
+    assert_asks(masses(Format::Xlsx, &["310,5", "=12"], ""), "typed_numbers", &["keep"]);
+    assert_asks(
+        masses(Format::Xlsx, &["=24.5|310,5"], ""),
+        "typed_numbers",
+        &["keep", "thousands"],
+    );
+    assert_eq!(masses(Format::Xlsx, &["=24.5|310,5", "=0.5"], "").unwrap().0, ["24.5", "0.5"]);
     assert_eq!(
         masses(Format::Xlsx, &["310.5", "=24.5"], "").unwrap(),
         (vec!["310.5".into(), "24.5".into()], "[] []".into())

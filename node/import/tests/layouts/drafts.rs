@@ -24,7 +24,7 @@ const SEIZURES: [&str; 5] = [
     "Río Branco|18/03/2026|Brasil|cocaína|1.027,5|gramos|a",
     "Carrasco|04/05/2026|España|éxtasis|350|comprimidos|b",
     "Rivera|04/05/2026|UK|marihuana|12,4|kg|c",
-    "Rivera|04/05/2026|UK|marihuana|12,4|kg|d",
+    "Rivera|04/05/2026|UK|marihuana|12,4|kg|c",
 ];
 
 fn named(draft: &Draft, state: State) -> Vec<&str> {
@@ -109,14 +109,24 @@ fn a_derived_reference_survives_sorting_and_another_format() {
     };
     let first = references(SEIZURES.join("\n").as_bytes());
     // Records that were filed under these references must be found again by every later release.
-    assert!(first.len() == 4 && first.contains("dc06a598d6e1fca4c0989-2"), "{first:?}");
+    assert!(first.len() == 4 && first.contains("d19728d88f3f1749ee3bc-2"), "{first:?}");
     let typed = [
         SEIZURES[0],
-        "Rivera|@2026-05-04|UK|marihuana|=12.4|kg|e",
+        "Rivera|@2026-05-04|UK|marihuana|=12.4|kg|c",
         "Río Branco|@2026-03-18|Brasil|cocaína|=1027.5|gramos|a",
     ];
     let later = references(&sheet(Format::Xlsx, &typed));
     assert!(later.len() == 2 && later.is_subset(&first), "{later:?}");
+
+    // Without its amount in the digest, a further seizure of the same day would replace an earlier one.
+    let mut narrow = seizures();
+    narrow.fields.get_mut("reference").unwrap().0.digest.retain(|it| it != "Cantidad");
+    assert!(
+        import_results(SEIZURES.join("\n").as_bytes(), &narrow)
+            .unwrap_err()
+            .message
+            .contains(r#"["Cantidad"]"#)
+    );
 }
 
 #[test]

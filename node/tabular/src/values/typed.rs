@@ -28,7 +28,7 @@ pub enum TypedDates {
 pub enum TypedNumbers {
     /// The numbers are right.
     Keep,
-    /// The number 24.5 is 24500, in each column that also has numbers as text.
+    /// The number 24.5 is 24500, in each column that shows the conversion.
     Thousands,
 }
 
@@ -45,6 +45,8 @@ pub struct Mixture {
     days: u32,
     /// Whether a date that a spreadsheet would have converted is text.
     has_convertible_text: bool,
+    /// A typed value that no conversion can have produced: a day above 12, or a number such as 0.5.
+    genuine: Option<Witness>,
     /// Whether the typed cells are converted back.
     is_repaired: bool,
 }
@@ -69,6 +71,27 @@ fn stored(cell: &Cell) -> Option<&str> {
     }
 }
 
+/// Returns a date that is text and ends with its year; whether it has two readings; and whether its year has four digits.
+fn text_date(cell: &Cell) -> Option<(&str, bool, bool)> {
+    let text = text_of(cell)?;
+    let plain = ascii(text);
+    let mut parts = plain.splitn(3, ['/', '.', '-']);
+    let mut number =
+        || parts.next().filter(|it| it.len() <= 2 && is_digits(it))?.parse::<u8>().ok();
+    let (first, second, year) = (number()?, number()?, parts.next()?);
+    Some((
+        text,
+        first <= 12 && second <= 12,
+        year.split(' ').next().is_some_and(|it| it.len() == 4 && is_digits(it)),
+    ))
+}
+
+/// Whether a number with decimals may have been one with a sign between its thousands.
+fn may_be_thousands(value: &str) -> bool {
+    let parts = value.trim_start_matches('-').split_once('.');
+    parts.is_some_and(|(whole, decimals)| whole != "0" && whole.len() <= 3 && decimals.len() <= 3)
+}
+
 fn keep(witness: &mut Option<Witness>, text: &str, line: u64) {
     witness.get_or_insert_with(|| Witness(text.into(), line));
 }
@@ -78,19 +101,23 @@ impl Mixture {
     pub fn date(&mut self, cell: &Cell, line: u64) {
         if let Some((_, month, day, _)) = parts(cell) {
             self.days |= 1 << day.min(31);
+            if day > 12 {
+                keep(&mut self.genuine, cell.text(), line);
+            }
             if month != day {
                 keep(&mut self.typed, cell.text(), line);
             }
         }
-        let Some(text) = text_of(cell) else { return };
-        let plain = ascii(text);
-        let numbers = plain.splitn(3, ['/', '.', '-']).collect::<Vec<_>>();
-        if let [first, second, _] = numbers[..]
-            && [first, second].iter().all(|it| it.len() <= 2 && is_digits(it))
-        {
+        if let Some((text, is_convertible, _)) = text_date(cell) {
             keep(&mut self.text, text, line);
-            self.has_convertible_text |=
-                [first, second].iter().all(|it| it.len() == 1 || *it <= "12");
+            self.has_convertible_text |= is_convertible;
+        }
+    }
+
+    /// Adds a cell of a column that is not read as dates. A date that stayed text there shows a conversion too.
+    pub fn other(&mut self, cell: &Cell, line: u64) {
+        if text_date(cell).is_some_and(|(_, _, has_year)| has_year) {
+            self.date(cell, line);
         }
     }
 
@@ -103,6 +130,9 @@ impl Mixture {
             Some((value, None)) if value != "0" => keep(&mut self.whole, value, line),
             _ => {}
         }
+        if let Some(value) = stored(cell).filter(|it| it.contains('.') && !may_be_thousands(it)) {
+            keep(&mut self.genuine, value, line);
+        }
         let Some(text) = text_of(cell) else { return };
         // Numbers with a decimal point are often stored as text, so such a text counts only if commas group it.
         let readings = number::readings(&ascii(text));
@@ -111,40 +141,46 @@ impl Mixture {
         }
     }
 
-    fn may_be_swapped(&self) -> bool {
-        self.typed.is_some() && self.days >> 13 == 0
-    }
-
-    /// Settles the columns of dates of one file, each with its heading. Returns what the user should check.
+    /// Settles the columns of dates of one file, each with its heading. `others` has the file's other cells. Returns what the
+    /// user should check.
     ///
     /// # Errors
-    /// `mixed-cells`, if typed dates may be swapped and the user has not decided.
+    /// `mixed-cells`, if typed dates may be swapped and the user has not decided, or if only some of them can be swapped.
     pub fn settle_dates(
         columns: &mut [(&str, &mut Mixture)],
+        others: &Mixture,
         decision: Option<TypedDates>,
     ) -> Result<Vec<Finding>, Error> {
         // First days of months are all converted, while their last days all stay text in the next column.
-        let left_over =
-            columns.iter().filter(|it| !it.1.has_convertible_text).find_map(|it| it.1.text.clone());
+        let all = columns.iter().map(|it| &*it.1).chain([others]);
+        let left_over = all.filter(|it| !it.has_convertible_text).find_map(|it| it.text.clone());
         let mut findings = Vec::new();
-        for (heading, column) in columns.iter_mut().filter(|it| it.1.may_be_swapped()) {
+        for (heading, column) in columns {
+            let Some(typed) = &column.typed else { continue };
             let elsewhere = left_over.as_ref().filter(|_| column.days.count_ones() > 1);
-            match (decision, &column.typed, column.text.as_ref().or(elsewhere)) {
-                (None, Some(typed), Some(text)) => {
+            match (decision, &column.genuine, column.text.as_ref().or(elsewhere)) {
+                (None, None, Some(text)) => {
                     let message = format!(
-                        "the column {heading:?} has the typed date {typed} and no typed day above 12, but {text} is \
-                         text: a spreadsheet may have swapped day and month"
+                        "the column {heading:?} has the typed date {typed} and no typed day above 12, but {text} is text: a \
+                     spreadsheet may have swapped day and month"
                     );
-                    let hint = "import the original text file, or compare the typed date with its source and decide";
-                    return Err(Error::new("mixed-cells", message, hint)
-                        .with(Remedy::new("typed_dates", &["keep", "swap"])));
+                    return Err(undecided(message, "typed_dates", &["keep", "swap"]));
                 }
-                (Some(TypedDates::Swap), Some(typed), _) => {
+                (Some(TypedDates::Swap), None, _) => {
                     let detail = format!(
                         "day and month are swapped in the typed dates of {heading:?}, such as {typed}"
                     );
                     findings.push(typed.finding("swapped-dates", detail));
                     column.is_repaired = true;
+                }
+                (Some(TypedDates::Swap), Some(genuine), _) => {
+                    let detail = format!(
+                        "the typed dates of {heading:?} cannot be swapped, because {genuine} has a day above 12"
+                    );
+                    if column.text.is_some() {
+                        return Err(undecided(detail, "typed_dates", &["keep"]));
+                    }
+                    findings.push(genuine.finding("kept-dates", detail));
                 }
                 _ => {}
             }
@@ -152,40 +188,47 @@ impl Mixture {
         Ok(findings)
     }
 
-    /// Settles a column of numbers. Returns what the user should check.
+    /// Settles the columns of numbers of one file, each with its heading. Returns what the user should check.
     ///
     /// # Errors
     /// `mixed-cells`, if typed numbers may have lost their thousands and the user has not decided.
     pub fn settle_numbers(
-        &mut self,
-        heading: &str,
+        columns: &mut [(&str, &mut Mixture)],
         decision: Option<TypedNumbers>,
-    ) -> Result<Option<Finding>, Error> {
-        let Some(text) = &self.text else { return Ok(None) };
-        let mixed = |typed: &Witness| {
-            format!(
-                "the column {heading:?} has the typed number {typed}, but {text} is text: a spreadsheet may have \
-                 confused the decimal sign with the sign between thousands"
-            )
-        };
-        match (decision, &self.typed) {
-            (Some(TypedNumbers::Keep), _) => Ok(None),
-            (Some(TypedNumbers::Thousands), typed) => {
-                self.is_repaired = true;
-                let detail = |it| {
-                    format!(
-                        "the typed numbers of {heading:?}, such as {it}, are multiplied by 1000"
-                    )
-                };
-                Ok(typed.as_ref().map(|it| it.finding("restored-thousands", detail(it))))
+    ) -> Result<Vec<Finding>, Error> {
+        let (left_over, mut findings) =
+            (columns.iter().find_map(|it| it.1.text.clone()), Vec::new());
+        for (heading, column) in columns {
+            let elsewhere =
+                left_over.as_ref().filter(|_| column.typed.is_some() && column.genuine.is_none());
+            let Some(typed) = column.typed.as_ref().or(column.whole.as_ref()) else { continue };
+            match (decision, column.text.as_ref().or(elsewhere)) {
+                (None, Some(text)) => {
+                    let message = format!(
+                        "the column {heading:?} has the typed number {typed}, but {text} is text: a spreadsheet may have confused \
+                     the decimal sign with the sign between thousands"
+                    );
+                    let choices: &[&str] =
+                        if column.typed.is_some() { &["keep", "thousands"] } else { &["keep"] };
+                    return Err(undecided(message, "typed_numbers", choices));
+                }
+                (Some(TypedNumbers::Thousands), Some(_)) => {
+                    let detail = format!(
+                        "the typed numbers of {heading:?}, such as {typed}, are multiplied by 1000"
+                    );
+                    findings.push(typed.finding("restored-thousands", detail));
+                    column.is_repaired = true;
+                }
+                (Some(TypedNumbers::Thousands), None) if column.typed.is_some() => {
+                    let detail = format!(
+                        "the typed numbers of {heading:?}, such as {typed}, stay as they are: nothing shows a conversion"
+                    );
+                    findings.push(typed.finding("kept-numbers", detail));
+                }
+                _ => {}
             }
-            (None, Some(typed)) => {
-                let hint = "import the original text file, or compare the typed number with its source and decide";
-                let remedy = Remedy::new("typed_numbers", &["keep", "thousands"]);
-                Err(Error::new("mixed-cells", mixed(typed), hint).with(remedy))
-            }
-            (None, None) => Ok(self.whole.as_ref().map(|it| it.finding("mixed-cells", mixed(it)))),
         }
+        Ok(findings)
     }
 
     /// Returns the value that a cell had before the spreadsheet converted it, or `None` if the cell stays as it is.
@@ -202,15 +245,17 @@ impl Mixture {
         let Some(value) = stored(cell).filter(|it| self.days == 0 && *it != "0") else {
             return Ok(None);
         };
-        match value.trim_start_matches('-').split_once('.') {
-            Some((whole, decimals)) if whole != "0" && whole.len() <= 3 && decimals.len() <= 3 => {
-                Ok(Some(typed_number(&format!("{value}e3"))))
-            }
-            _ => {
-                let hint = "import the original text file, or enter the value again as text";
-                Err(Misread::new("is a typed number whose original text is unknown", hint)
-                    .coded("changed-by-spreadsheet"))
-            }
+        if may_be_thousands(value) {
+            return Ok(Some(typed_number(&format!("{value}e3"))));
         }
+        let hint = "import the original text file, or enter the value again as text";
+        Err(Misread::new("is a typed number whose original text is unknown", hint)
+            .coded("changed-by-spreadsheet"))
     }
+}
+
+fn undecided(message: String, option: &'static str, choices: &[&str]) -> Error {
+    let hint =
+        "import the original text file, or compare the typed cells with their source and decide";
+    Error::new("mixed-cells", message, hint).with(Remedy::new(option, choices))
 }

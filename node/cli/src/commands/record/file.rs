@@ -377,7 +377,8 @@ fn print(refused: &[Refused]) {
     for Refused { place, faults, error } in refused.iter().take(MAX_SHOWN) {
         for fault in faults {
             let Fault { pointer, code, hint } = fault;
-            output::notice(format_args!("line {place}: {pointer} {hint} [{code}]"));
+            let text = format!("{pointer} {hint}");
+            output::notice(format_args!("line {place}: {} [{code}]", text.trim_start()));
         }
         if let Some(error) = error {
             output::notice(format_args!("line {place}: {error}"));

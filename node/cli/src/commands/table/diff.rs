@@ -42,6 +42,8 @@ struct Rows {
     rows: Vec<Vec<String>>,
     /// Position of the only code column.
     code: Option<usize>,
+    /// Positions of the subtitles, notes and accepted bad rows, in ascending order.
+    remarks: Vec<usize>,
 }
 
 impl From<Contents> for Rows {
@@ -53,7 +55,12 @@ impl From<Contents> for Rows {
         let named = |(at, heading): (usize, String)| {
             if heading.is_empty() { format!("#{}", at + 1) } else { heading }
         };
-        Rows { columns: contents.headings.into_iter().enumerate().map(named).collect(), rows, code }
+        Rows {
+            columns: contents.headings.into_iter().enumerate().map(named).collect(),
+            rows,
+            code,
+            remarks: contents.remarks,
+        }
     }
 }
 
@@ -205,9 +212,14 @@ fn default_key(old: &Rows, new: &Rows) -> anyhow::Result<Vec<String>> {
 }
 
 impl Rows {
-    /// Removes the rows whose code is empty, and returns their number.
+    /// Removes the remarks and the rows whose code is empty, and returns their number.
     fn drop_uncoded(&mut self) -> usize {
-        self.rows.extract_if(.., |row| self.code.is_some_and(|at| row[at].is_empty())).count()
+        let (remarks, mut positions) = (std::mem::take(&mut self.remarks), 0..);
+        let is_uncoded = |row: &mut Vec<String>| {
+            positions.next().is_some_and(|at| remarks.binary_search(&at).is_ok())
+                || self.code.is_some_and(|at| row[at].is_empty())
+        };
+        self.rows.extract_if(.., is_uncoded).count()
     }
 
     /// The rows by the fields of these columns.

@@ -5,8 +5,8 @@ use std::{io::Cursor, path::PathBuf};
 use clap::Args;
 use precinto_client::types::{PublishRequest, TableReceivers};
 use precinto_import::{
-    Mapping, RowError,
-    tables::{self, Choices, List, Publication},
+    Error, Mapping, RowError,
+    tables::{self, Advice, Choices, List, Publication},
 };
 use precinto_protocol::{
     aeo::Date,
@@ -27,8 +27,11 @@ use crate::{
 /// A file is read whole; the largest tariffs have some ten megabytes.
 const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
 
-/// Number of codes, and of errors, that are printed.
+/// Number of codes that are printed.
 const MAX_SHOWN: usize = 10;
+
+/// Number of errors that are printed: as many as a publisher can accept.
+const MAX_ERRORS: usize = 20;
 
 /// `table publish`.
 #[derive(Debug, Args)]
@@ -94,8 +97,14 @@ impl Publish {
             columns: self.column.clone(),
             accept_rows: self.accept_row.clone(),
         };
-        let publication = tables::prepare(&bytes, (self.kind, &self.name, &self.label), &choices)
-            .map_err(failed)?;
+        let version = (self.kind, self.name.as_str(), self.label.as_str());
+        let refused = |error: Error| {
+            if let Some(advice) = tables::advise(&bytes, version, &choices).filter(|_| !json) {
+                print_advice(&advice, &error);
+            }
+            failed(error)
+        };
+        let publication = tables::prepare(&bytes, version, &choices).map_err(refused)?;
         let table = &publication.table;
         let digest = sha256(&[&bytes]);
         if self.dry_run {
@@ -105,7 +114,7 @@ impl Publish {
             print_problems(&publication);
         }
         if let Some(error) = table.refusal() {
-            return Err(failed(error));
+            return Err(refused(error));
         }
         let source = publication.source(&self.source).map_err(failed)?;
         if self.dry_run {
@@ -225,7 +234,27 @@ fn print_problems(Publication { table, notices, .. }: &Publication) {
             crate::remedy::with_flags(&notice.detail, notice.remedy.as_deref())
         ));
     }
-    for error @ RowError { field, value, reason, .. } in table.errors.iter().take(MAX_SHOWN) {
+    print_errors(&table.errors);
+}
+
+/// Prints all options that the file needs, unless its error already names them.
+fn print_advice(Advice { remedies, errors }: &Advice, error: &Error) {
+    if let ([only], Some(named)) = (&remedies[..], &error.remedy)
+        && only.option == named.option
+        && !named.values.is_empty()
+    {
+        return;
+    }
+    let flags: Vec<String> = remedies.iter().map(crate::remedy::flags).collect();
+    output::notice(format_args!(
+        "note: the file can be published with these options, if they are right: {}",
+        flags.join(" ")
+    ));
+    print_errors(errors);
+}
+
+fn print_errors(errors: &[RowError]) {
+    for error @ RowError { field, value, reason, .. } in errors.iter().take(MAX_ERRORS) {
         let cell = if field.is_empty() { String::new() } else { format!("{field} {value:?} ") };
         output::notice(format_args!("line {}: {cell}{reason}", error.place()));
     }

@@ -1,0 +1,82 @@
+//! All choices that a refused file needs for its publication, found in one run.
+
+use std::io::Cursor;
+
+use precinto_protocol::tables::TableKind;
+use precinto_tabular::{Error, Remedy};
+
+use super::{Choices, List, layout::is_default_heading, prepare};
+use crate::RowError;
+
+/// Rows by which the column of the codes is recognized.
+const SAMPLE_ROWS: usize = 500;
+
+/// Choices with which a file can be published. The publisher must check them.
+#[derive(Debug)]
+pub struct Advice {
+    /// The options to add, each with the values to pass.
+    pub remedies: Vec<Remedy>,
+    /// The errors of the rows that would be accepted.
+    pub errors: Vec<RowError>,
+}
+
+/// Tries a publication with the first sheet that could hold the table, the column that has the most codes, and its bad
+/// rows accepted. Returns `None` unless that succeeds.
+pub fn advise(bytes: &[u8], version: (TableKind, &str, &str), given: &Choices) -> Option<Advice> {
+    let (mut choices, mut advice) =
+        (given.clone(), Advice { remedies: Vec::new(), errors: Vec::new() });
+    loop {
+        let (error, errors) = match prepare(bytes, version, &choices) {
+            Ok(publication) => match publication.table.refusal() {
+                Some(error) => (error, publication.table.errors),
+                None => return Some(advice),
+            },
+            Err(error) => (error, Vec::new()),
+        };
+        let remedy = match error.remedy.map(|it| *it) {
+            Some(it) if it.option == "sheet" && choices.options.sheet.is_none() => {
+                choices.options.sheet = Some(it.values.first()?.clone());
+                *Remedy::new("sheet", &it.values[..1])
+            }
+            Some(it)
+                if it.option == "accept_rows" && advice.errors.is_empty() && !errors.is_empty() =>
+            {
+                choices.accept_rows =
+                    it.values.iter().filter_map(|line| line.parse().ok()).collect();
+                advice.errors = errors;
+                it
+            }
+            _ if choices.columns.is_empty() => {
+                choices.columns =
+                    vec![code_column(bytes, List::of(version.0, version.1)?, &choices)?];
+                *Remedy::new("columns", &choices.columns)
+            }
+            _ => return None,
+        };
+        advice.remedies.push(remedy);
+    }
+}
+
+/// Returns the heading of the column with the most codes in its first rows, if most of its values are codes.
+fn code_column(bytes: &[u8], list: List, choices: &Choices) -> Option<String> {
+    let (mut headings, mut counts, mut rows) = (Vec::new(), Vec::new(), 0);
+    let is_known = |heading: &str| is_default_heading(Some(list), heading);
+    let start = |head: precinto_tabular::Head| {
+        headings = head.headings;
+        Ok::<(), Option<Error>>(())
+    };
+    // The sample ends with an error.
+    let _ =
+        precinto_tabular::read(Cursor::new(bytes), &choices.options, is_known, start, |(), row| {
+            counts.resize(row.cells.len(), 0);
+            for (count, cell) in counts.iter_mut().zip(&row.cells) {
+                *count += usize::from(list.codes(cell.text()).is_ok_and(|it| !it.is_empty()));
+            }
+            rows += 1;
+            if rows < SAMPLE_ROWS { Ok(()) } else { Err(None) }
+        });
+    let (at, count) = counts.into_iter().enumerate().rev().max_by_key(|it| it.1)?;
+    (count * 2 > rows).then(|| {
+        if headings[at].is_empty() { (at + 1).to_string() } else { headings.swap_remove(at) }
+    })
+}
