@@ -46,8 +46,8 @@ export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknow
   const { code = "", hint = "" } = error instanceof ApiError ? error : {};
   const known = t.has(`error.${code}`);
   const mistake = useMistake(error);
-  // The translation replaces a detail that gives advice for the command line.
-  const detail = mistake && /\s--[a-z]/.test(error.message) ? "" : error.message;
+  // The detail of this cause names an option of the API and of the command line. The form has its own box for it.
+  const detail = error instanceof ApiError && error.mistake.cause === "irregular-rfc" ? "" : error.message;
   return (
     <div className={css.note} data-tone="ended" role="alert">
       <p>{mistake ?? (known ? t.code("error", code) : error.message)}</p>
