@@ -2,6 +2,7 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../api/client";
+import { useSession } from "../api/session";
 import { useText } from "../text";
 import { Status, type Tone } from "../ui/marks";
 
@@ -12,6 +13,13 @@ export const SCHEMES =
 
 const schemeText = (scheme: string): string => scheme.toUpperCase().replace("-", " ");
 export const SCHEME_OPTIONS = SCHEMES.map((it) => [it, schemeText(it)] as const);
+
+/** Returns the country of the node's member, and its tax register; empty if there is none. */
+export function useHome(): { country: string; scheme: string } {
+  const { member, members } = useSession();
+  const country = members.find((it) => it.id === member)?.country ?? "";
+  return { country, scheme: SCHEMES.find((it) => it.startsWith(`${country.toLowerCase()}-`)) ?? "" };
+}
 
 export type Authorization = Schemas["AuthorizationRow"];
 

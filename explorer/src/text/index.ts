@@ -69,6 +69,27 @@ export function useFormat(): Format {
   };
 }
 
+/** The regions that browsers name, but that are not countries of ISO 3166-1. Kosovo's XK is in common use. */
+const OTHER_REGIONS = "AC CP CQ DG EA EU EZ IC QO TA UN XA XB ZZ".split(" ");
+const LETTERS = [..."ABCDEFGHIJKLMNOPQRSTUVWXYZ"];
+const countryLists = new Map<string, [code: string, name: string][]>();
+
+/** Returns the countries that the browser can name, in the order of their names. */
+export function useCountries(): [code: string, name: string][] {
+  const tag = useLanguage().locale;
+  const known = countryLists.get(tag);
+  if (known) return known;
+  const names = new Intl.DisplayNames(tag, { type: "region", fallback: "none" });
+  // A withdrawn code has the name of its successor.
+  const isCurrent = (code: string): boolean => new Intl.Locale(`und-${code}`).region === code;
+  const list = LETTERS.flatMap((first) => LETTERS.map((second) => first + second))
+    .map((code): [string, string] => [code, names.of(code) ?? ""])
+    .filter(([code, name]) => name && !OTHER_REGIONS.includes(code) && isCurrent(code))
+    .sort((a, b) => a[1].localeCompare(b[1], tag));
+  countryLists.set(tag, list);
+  return list;
+}
+
 /** The UTC day of a time, as YYYY-MM-DD. */
 export const isoDay = (time: number = Date.now()): string => new Date(time).toISOString().slice(0, 10);
 

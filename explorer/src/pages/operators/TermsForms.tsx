@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { api, committed, filed, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { operatorPath, SCHEME_OPTIONS, SCHEMES } from "../../shared/operators";
+import { operatorPath, SCHEME_OPTIONS, useHome } from "../../shared/operators";
 import { isoDay, useFormat, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Check, Checks, Input, Select } from "../../ui/fields";
@@ -52,13 +52,13 @@ interface Renewal {
 
 export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => void }): ReactElement {
   const [company, format] = [useText("company"), useFormat()];
-  const [t, { member, members }, [, navigate]] = [useText("operators", "common"), useSession(), useLocation()];
-  const country = members.find((it) => it.id === member)?.country ?? "";
+  const [t, { member }, [, navigate]] = [useText("operators", "common"), useSession(), useLocation()];
+  const { country, scheme } = useHome();
   const draft = useDraft(renews ? `renewal:${renews.old.number}` : "certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
     ...{ types: [] as string[], roles: [] as string[], consent: false, publish: false, granted: false },
     irregular: false,
-    scheme: SCHEMES.find((it) => it.startsWith(`${country.toLowerCase()}-`)) ?? "",
+    scheme,
     ...renews?.values,
   });
   const { name, street, city, granted, irregular, ...form } = draft.value;
