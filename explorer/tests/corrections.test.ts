@@ -60,7 +60,10 @@ async function preview(page: Page, ...references: string[]): Promise<void> {
   const buffer = Buffer.from([HEADINGS, ...rows].join("\n"));
   await page.goto("/controls/import");
   await page.locator("input[type=file]").first().setInputFiles({ name: "results.csv", mimeType: "text/csv", buffer });
-  await page.getByLabel("Another field").waitFor();
+  // The draft proposes the code KGM, and this story needs the unit as it is written.
+  await press(page, /^Edit the conversion: .*Unit$/);
+  await page.getByLabel("Read as 1").fill("kg");
+  await press(page, "Apply");
   await press(page, "Show the preview");
 }
 

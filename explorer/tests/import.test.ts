@@ -14,11 +14,10 @@ const follow = (page: Page, name: string): Promise<void> => page.getByRole("link
 const rowOf = (page: Page, line: number): Locator =>
   page.getByRole("row").filter({ has: page.getByRole("cell", { name: String(line), exact: true }) });
 
-async function map(page: Page, field: string, source: { column: string } | { value: string }): Promise<void> {
-  const label = "column" in source ? source.column : "The same value in every row";
-  await page.getByLabel(`Source of ${field}`, { exact: true }).selectOption({ label });
-  if ("value" in source) await page.getByLabel(`Constant for ${field}`, { exact: true }).fill(source.value);
-}
+const fieldOf = (page: Page, column: string): Locator =>
+  page.getByLabel(`Field of the column ${column}`, { exact: true });
+const constant = (page: Page, field: string): Locator => page.getByLabel(`Constant for ${field}`, { exact: true });
+const translation = (page: Page, value: string): Locator => page.getByLabel(`Read “${value}” as`);
 
 async function saved(page: Page, button: string): Promise<string> {
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
@@ -45,24 +44,28 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await see(officer.getByRole("alert"), /cannot read this file/);
     await see(officer.getByRole("alert"), "PDF");
     await choose(officer, "lista.csv", list);
-    for (const text of ["CSV (semicolons)", "windows-1252", "The columns do not fit yet"]) await see(officer, text);
-    await see(officer, /Fields without a column: Kind of identifier/);
-    await map(officer, "Kind of identifier", { value: "duns" });
+    for (const text of ["CSV (semicolons)", "windows-1252", "Does the day or the month"]) await see(officer, text);
+    assert.equal(await fieldOf(officer, "Razón social").inputValue(), "name");
+    await press(officer, "Confirm the proposals and show the preview");
+    await see(officer, /Fields without a column: .*Publish the identifier/);
+    await constant(officer, "Publish the identifier permanently").selectOption("No");
     await officer.getByText("The columns do not fit yet").waitFor({ state: "detached" });
-    await map(officer, "Identifier", { column: "DUNS" });
-    await map(officer, "Authorization no.", { column: "Certificado" });
-    await map(officer, "Roles in the supply chain", { column: "Actividad" });
-    await map(officer, "Publish the identifier permanently", { value: "no" });
+    await constant(officer, "Kind of identifier").selectOption("DUNS");
+    await fieldOf(officer, "DUNS").selectOption("identifier");
+    await fieldOf(officer, "Certificado").selectOption("number");
+    await fieldOf(officer, "Actividad").selectOption("roles");
     await press(officer, "Convert values: Roles in the supply chain");
     await press(officer, "Add the sample values");
     await officer.getByLabel("Read as 1").fill("importer");
     await inspect(officer, "import-conversion");
     await press(officer, "Apply");
-    await officer.getByLabel("Order in dates").selectOption("day-first");
+    await officer.getByLabel("Order in dates").first().selectOption("day-first");
     await officer.reload();
     await choose(officer, "lista.csv", list);
     await see(officer, "windows-1252");
     await inspect(officer, "import-columns");
+    assert.match(await saved(officer, "Download this mapping"), /^draft = true$/m);
+    await press(officer, "Confirm the proposals");
   });
 
   await step("the preview marks the bad row, and the command line takes the mapping", async () => {
@@ -135,8 +138,8 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await officer.waitForURL(`**/operators/pe-sunat/MX-${id}-26`);
   });
 
+  const inspector = await open("pe-sunat", "inspector", "/operators/import");
   await step("an inspector imports a national table of control results with a mapping file", async () => {
-    const inspector = await open("pe-sunat", "inspector", "/operators/import");
     await see(inspector.getByRole("alert"), "[role-required]");
     await follow(inspector, "Controls");
     await follow(inspector, "Import results");
@@ -147,7 +150,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       `${id}-2;05/03/2026;10:00;6403.99.90;cn;80;En trámite`,
     ];
     await choose(inspector, "actas.csv", Buffer.from(table.join("\n")));
-    await see(inspector, "The columns do not fit yet");
+    await see(inspector, "Columns of the file");
     const load = (text: string): Promise<void> =>
       inspector
         .locator("input[accept='.toml']")
@@ -172,14 +175,12 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
       "lines/hs" = { column = "Partida", take = 6 }
       "lines/origin" = "País"`);
     await see(inspector, "Mapping loaded");
-    await inspector.getByLabel("Another field").selectOption("lines/0/net_mass");
-    await press(inspector, "Add the field");
-    await inspector.getByLabel(/^Source of .*Net mass/).selectOption({ label: "Kilos" });
-    const time = inspector.getByRole("row").filter({ has: inspector.getByText("controlled", { exact: true }) });
-    await time.getByRole("button").click();
+    await fieldOf(inspector, "Kilos").selectOption("lines/0/net_mass");
+    await press(inspector, "Convert values: End of the control");
     await inspector.getByLabel("Column to join as part 2").selectOption("Hora");
     await press(inspector, "Apply");
-    await inspect(inspector, "import-columns-results");
+    await see(inspector, "1 value needs a translation.");
+    await inspector.locator("[aria-busy=true]").waitFor({ state: "detached" });
     await press(inspector, "Show the preview");
     await see(inspector, "2 of 3 rows can be imported: 2 new.");
     for (const text of ["4 Mar 2026, 14:30 UTC", "0901.11 · Colombia · 24,000 kg", "1801.00 · Ecuador · 310.5 kg"])
@@ -197,34 +198,90 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     assert.deepEqual(masses, ["24000", "310.5"]);
   });
 
-  await step("a reference table with a bad code is refused, and a good table is published", async () => {
-    await follow(officer, "Tables");
-    await follow(officer, "Publish a version");
-    await choose(officer, "paises.csv", Buffer.from("Código;Nombre\npe;Perú\nUruguay;Uruguay\n"));
-    await officer.getByLabel("Name of the table").fill("countries");
-    await officer.getByLabel("Content").selectOption("codes");
-    await officer.getByLabel("Version", { exact: true }).fill("2026");
-    await inspect(officer, "import-table");
-    await press(officer, "Show the preview");
-    await see(officer, "This file cannot be published.");
-    await see(rowOf(officer, 3), "Invalid");
-    await inspect(officer, "import-table-refused");
-
-    // The file is longer than one chunk of an upload.
-    const offices = `code,text\n${Array.from({ length: 12_000 }, (_, at) => `${at},Office ${id} ${at}\n`).join("")}`;
-    await press(officer, "Back");
-    await choose(officer, "aduanas.csv", Buffer.from(offices));
-    await see(officer, "aduanas.csv");
-    await officer.getByLabel("Name of the table").fill(`offices-${id.toLowerCase()}`);
-    await officer.getByText("Sheet and columns").click();
-    await officer.getByLabel("Column of the codes").fill("code");
-    await press(officer, "Show the preview");
-    await see(officer, "can be published, with 12,000 rows.");
-    await press(officer, "Publish this version");
-    await see(officer, "No agreement shares it with another administration.");
-    await see(officer, "Version 2026 is in force today.");
-    await see(officer, "columns: [1]");
-    assert.equal(await saved(officer, "Download this version"), offices);
+  await step("a table of seizures without references is filed from its draft", async () => {
+    const office = `Rivera${id}`;
+    const table = [
+      "Aduana;Fecha;Procedencia;Droga;Cantidad;Unidad",
+      `${office};18/03/2026;Brasil;cocaína;1.027,5;gramos`,
+      `${office};04/05/2026;España;éxtasis;350;pastillitas`,
+      ...Array(2).fill(`${office};04/05/2026;Paraguay;marihuana;12,4;kg`),
+    ];
+    await follow(inspector, "Import results");
+    await choose(inspector, "incautaciones.csv", Buffer.from(table.join("\n")));
+    await press(inspector, "Reset the mapping");
+    await see(inspector, "In which time zone");
+    await inspector.getByLabel("Time zone", { exact: true }).first().selectOption("America/Lima");
+    await see(inspector, "Derive the reference from these columns");
+    assert.equal(await translation(inspector, "España").inputValue(), "=ES");
+    await translation(inspector, "pastillitas").selectOption("Items");
+    const constants = {
+      Kind: "control",
+      Direction: "import",
+      "Mode of transport": "3",
+      "Selection › Reason for selection": "risk-rule",
+      "Controls performed": "40",
+      Result: "B1",
+      "Assessment › Based on": "goods",
+      "Irregularity 1 › Severity": "serious",
+      "Irregularity 1 › Drug › Form": "other",
+    };
+    for (const [field, code] of Object.entries(constants)) await constant(inspector, field).selectOption(`=${code}`);
+    await constant(inspector, "Selection › Risk rule").fill("R-7");
+    await inspect(inspector, "import-draft");
+    await press(inspector, "Confirm the proposals and show the preview");
+    await press(inspector, "Import 4 rows");
+    await see(inspector, "4 rows were imported.");
+    const found = await inspector.request.get(
+      "/v1/records/control-result?member=pe-sunat&irregularity=drugs&limit=100",
+    );
+    const records: ReturnType<typeof JSON.parse>[] = (await found.json()).records;
+    const stored = records.flatMap(({ record }) => {
+      if (record.office !== office) return [];
+      const [{ drug, quantity }] = record.irregularities;
+      return [record.controlled, record.route.departure, drug.type, quantity.amount, quantity.unit].join(" ");
+    });
+    assert.deepEqual(stored.sort(), [
+      "2026-03-18T00:00:00-05:00 BR cocaine 1027.5 GRM",
+      "2026-05-04T00:00:00-05:00 ES mdma 350 NAR",
+      ...Array(2).fill("2026-05-04T00:00:00-05:00 PY cannabis-herb 12.4 KGM"),
+    ]);
   });
+
+  await step(
+    "a reference table with a bad code needs the publisher's consent, and a good table is published",
+    async () => {
+      await follow(officer, "Tables");
+      await follow(officer, "Publish a version");
+      await choose(officer, "paises.csv", Buffer.from("Código;Nombre\npe;Perú\nUruguay;Uruguay\n"));
+      await officer.getByLabel("Name of the table").fill("countries");
+      await officer.getByLabel("Content").selectOption("codes");
+      await officer.getByLabel("Version", { exact: true }).fill("2026");
+      await inspect(officer, "import-table");
+      await press(officer, "Show the preview");
+      await see(officer, "This file cannot be published.");
+      await see(rowOf(officer, 3), "Invalid");
+      await inspect(officer, "import-table-refused");
+      await officer.getByLabel("Accept the invalid row on line 3.").check();
+      await press(officer, "Update the preview");
+      await see(officer, "The accepted invalid rows admit no code.");
+      await see(officer, "can be published");
+
+      // The file is longer than one chunk of an upload.
+      const offices = `code,text\n${Array.from({ length: 12_000 }, (_, at) => `${at},Office ${id} ${at}\n`).join("")}`;
+      await press(officer, "Back");
+      await choose(officer, "aduanas.csv", Buffer.from(offices));
+      await see(officer, "aduanas.csv");
+      await officer.getByLabel("Name of the table").fill(`offices-${id.toLowerCase()}`);
+      await officer.getByText("Sheet and columns").click();
+      await officer.getByLabel("Column of the codes").fill("code");
+      await press(officer, "Show the preview");
+      await see(officer, "can be published, with 12,000 rows.");
+      await press(officer, "Publish this version");
+      await see(officer, "No agreement shares it with another administration.");
+      await see(officer, "Version 2026 is in force today.");
+      await see(officer, "columns: [1]");
+      assert.equal(await saved(officer, "Download this version"), offices);
+    },
+  );
   rmSync(directory, { recursive: true });
 });

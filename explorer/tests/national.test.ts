@@ -22,10 +22,11 @@ const list = (statuses: string[], day = "2026-01-01"): string =>
 story("the national list is imported with its statuses", async ({ open, step }) => {
   const page = await open("pe-sunat", "officer", "/operators/import", { timezoneId: "America/Lima" });
   const headers = { Origin: login("pe-sunat", "officer").url };
+  const days = page.getByLabel("Order in dates").first();
   const standing = async (at: number): Promise<string | undefined> =>
     (await (await page.request.get(`/v1/aeo/numbers/pe-sunat/${number(at)}`)).json()).authorization?.standing;
 
-  await step("the template fits, and an error appears at its column and at its option", async () => {
+  await step("the template fits, and an open decision appears as a question and at its column", async () => {
     const [saved] = await Promise.all([page.waitForEvent("download"), press(page, "Download a template (CSV)")]);
     await choose(page, "template.csv", readFileSync(await saved.path(), "utf8"));
     await see(page, "EXAMPLE-1");
@@ -34,10 +35,10 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(page, "still has the template’s example row");
     await press(page, "Back");
     await choose(page, "list.csv", list(["valid", "valid", "valid"], "04/03/2026"));
-    await see(page.getByRole("row", { name: "Valid from" }), "Set the reading option “Order in dates”.");
-    assert.equal(await page.getByLabel("Order in dates").getAttribute("aria-invalid"), "true");
+    await see(page.getByRole("row", { name: /^valid_from/ }), "See the option “Order in dates”.");
+    await see(page, "Does the day or the month come first");
     assert.doesNotMatch(await page.locator("main").innerText(), /--[a-z]/);
-    await page.getByLabel("Order in dates").selectOption("day-first");
+    await days.selectOption("day-first");
   });
 
   await step("a saved mapping replaces a colleague's only after a confirmation", async () => {
@@ -50,9 +51,10 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await press(page, "Replace that mapping");
     await see(page, `Mapping “${id}” saved`);
     await press(page, "Reset the mapping");
-    assert.equal(await page.getByLabel("Order in dates").inputValue(), "");
-    await Promise.all([page.waitForResponse("**/v1/imports/authorizations"), press(page, "Use this mapping")]);
-    assert.equal(await page.getByLabel("Order in dates").inputValue(), "day-first");
+    assert.equal(await days.inputValue(), "");
+    await press(page, "Use this mapping");
+    await see(page, `Mapping “${id}” loaded`);
+    assert.equal(await days.inputValue(), "day-first");
     await press(page, "Delete");
     await press(page.getByRole("dialog"), "Delete");
     await see(page, `Mapping “${id}” deleted`);
@@ -65,7 +67,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await pe(`aeo suspend ${number(1)} --reason security`);
     await press(page, "Import another file");
     await choose(page, "list.csv", list(["suspended", "valid", "revoked", "suspended", "revoked"], "2026-03-04"));
-    await page.getByLabel("Order in dates").waitFor();
+    await see(page, "Columns of the file");
     await press(page, "Show the preview");
     await see(page, "No row can be imported.");
     await see(page, "The status differs from the ledger.");
@@ -140,6 +142,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await form.locator("[aria-invalid=true]").waitFor({ state: "detached" });
     await page.goto("/controls/import");
     await choose(page, "results.csv", "reference,controlled\nA,2026-03-04 09:30");
-    assert.equal(await page.getByLabel("Time zone", { exact: true }).inputValue(), "America/Lima");
+    await see(page, "In which time zone");
+    assert.equal(await page.getByLabel("Time zone", { exact: true }).first().inputValue(), "America/Lima");
   });
 });

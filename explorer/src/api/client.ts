@@ -19,8 +19,8 @@ export class ApiError extends Error {
     detail = "",
     readonly hint = "",
     readonly retryable = false,
-    /** The field or parameter at fault, and the name of its mistake. */
-    readonly mistake: { field?: string | null; cause?: string | null } = {},
+    /** The field or parameter at fault, the name of its mistake, and the option of an import that settles it. */
+    readonly mistake: { field?: string | null; cause?: string | null; remedy?: Schemas["RemedyAnswer"] | null } = {},
   ) {
     super(detail);
   }

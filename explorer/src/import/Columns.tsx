@@ -1,93 +1,100 @@
-/** The source of each field: a column or a constant. */
-import { type ReactElement, useState } from "react";
+/** The column step: the file's columns, the fields that remain, and the values of coded columns. */
+import { type ReactElement, type ReactNode, useState } from "react";
 import { useText } from "../text";
-import { Button, type Options, Select } from "../ui/fields";
-import { Row } from "../ui/layout";
+import { Button } from "../ui/fields";
+import { Section, Stack } from "../ui/layout";
 import { Table } from "../ui/tables";
 import { errorsOf, useCause } from "./causes";
-import { CodeInput, Conversion } from "./Conversion";
+import { Proposed } from "./Choice";
+import { Conversion } from "./Conversion";
 import { useFieldWords } from "./fields";
 import css from "./import.module.css";
-import {
-  columnNames,
-  columnsOf,
-  fieldKey,
-  fold,
-  hasSteps,
-  type Mapping,
-  type Rule,
-  ruleOf,
-  withColumns,
-  withRule,
-} from "./mapping";
-import type { MappedKind, Reading } from "./reading";
+import { columnsOf, hasSteps, type Mapping, type Rule, ruleOf, withColumns, withRule } from "./mapping";
+import { OtherFields } from "./OtherFields";
+import type { MappedKind, RowError } from "./reading";
+import { type Facts, type FileColumn, fileColumns, isNamed, type Source, sourcesOf } from "./sources";
+import { Translations } from "./Translations";
 
-interface Props {
+interface Props extends Facts {
   kind: MappedKind;
-  reading: Reading;
-  /** The mapping with which the node made the reading. */
-  readWith: Mapping;
   /** A field whose errors no longer apply, because an option outside the mapping has changed. */
   outdated?: string;
-  mapping: Mapping;
   onChange: (mapping: Mapping) => void;
+  /** Appears above the columns. */
+  children?: ReactNode;
 }
 
-/** Values of the choice of a source. A column is `=` and its heading, so that no heading is taken for another choice. */
-const [AUTOMATIC, CONSTANT] = ["", "constant"];
+/** The choice that ignores a column. No field has this name. */
+const IGNORED = "-";
 const MAX_UNTRANSLATED = 50;
 
-export function Columns({ kind, reading, readWith, outdated, mapping, onChange }: Props): ReactElement {
-  const [t, words] = [useText("import", "common"), useFieldWords(kind)];
-  const [added, setAdded] = useState<string[]>([]);
+export function Columns({ kind, outdated, onChange, children, ...facts }: Props): ReactElement {
+  const t = useText("import", "common");
+  const words = useFieldWords(kind);
+  const cause = useCause();
   const [converting, setConverting] = useState<string>();
-  const [cause, errors] = [useCause(), errorsOf(reading)];
-  const named = columnNames(reading.columns);
-  const headings = named.map(([name]) => name);
-  const inFile = (heading: string): string | undefined =>
-    headings.find((it) => it === heading) ??
-    headings.find((_, at) => heading === `#${at + 1}`) ??
-    headings.find((it) => fold(it) === fold(heading));
-
-  // A list has few fields, and shows all. A record has many, and shows those that are needed or used.
-  const isShown = ({ name, required, column }: Reading["fields"][number]): boolean =>
-    Boolean(kind === "authorizations" || required || column || ruleOf(mapping, name) || added.includes(name));
-  const known = new Set(reading.fields.map((it) => fieldKey(it.name)));
-  const others = Object.keys(mapping.fields ?? {}).filter((it) => !known.has(fieldKey(it)));
-  const listed = reading.fields.filter(isShown).toSorted((a, b) => Number(b.required) - Number(a.required));
-  const names = listed.map((it) => it.name).filter((it) => !added.includes(it));
-  const shown = [...names, ...others.filter((it) => !added.includes(it)), ...added];
-  const hidden = reading.fields.filter((it) => !isShown(it)).map((it) => [it.name, words.title(it.name)] as const);
-
-  const described = (field: string): Reading["fields"][number] | undefined =>
-    reading.fields.find((it) => it.name === field);
-  /** Returns the column that the node matched to the field by its heading. */
-  function matched(field: string): string | undefined {
-    const column = ruleOf(readWith, field) ? undefined : described(field)?.column;
-    return column && !mapping.ignore?.some((it) => fold(it) === fold(column)) ? column : undefined;
-  }
-  function columnOf(field: string): string | undefined {
-    const rule = ruleOf(mapping, field);
-    const first = rule && columnsOf(rule)[0];
-    return rule ? first && (inFile(first) ?? first) : matched(field);
-  }
-  const samples = (field: string): string[] => reading.columns[headings.indexOf(columnOf(field) ?? "")]?.samples ?? [];
+  const { mapping, readWith, reading } = facts;
+  const columns = fileColumns(facts);
+  const sources = sourcesOf(facts, columns);
+  const titles = new Map(sources.map((it) => [it.field, words.title(it.field)]));
+  const errors = errorsOf(reading);
+  const filledBy = (column: FileColumn): Source[] => sources.filter((it) => it.columns.includes(column));
+  const errorsAt = (column?: FileColumn): RowError[] => errors.filter((it) => column && isNamed(column, it.field));
   const set = (field: string, rule: Rule | undefined): void => onChange(withRule(mapping, field, rule));
 
-  /** Returns the samples, and the values that the node refused. */
-  function values(field: string): string[] {
-    const column = columnOf(field);
-    const refused = errors.filter((it) => it.field === column).map((it) => it.value);
-    return [...new Set([...samples(field), ...refused.filter(Boolean)])].slice(0, MAX_UNTRANSLATED);
+  /** Gives a column to another field, or to none. */
+  function assign(column: FileColumn, before: Source | undefined, choice: string): void {
+    const ignore = (mapping.ignore ?? []).filter((it) => !isNamed(column, it));
+    if (choice === IGNORED) ignore.push(column.name);
+    let next: Mapping = { ...mapping, ignore: ignore.length > 0 ? ignore : undefined };
+    if (before?.rule) {
+      const rest = columnsOf(before.rule).filter((it) => !isNamed(column, it));
+      next = withRule(next, before.field, rest.length > 0 ? withColumns(before.rule, rest) : undefined);
+    }
+    onChange(choice && choice !== IGNORED ? withRule(next, choice, { column: column.name }) : next);
   }
 
-  /** Shows the first error of the field's column, until the user changes how the field or the file is read. */
-  function refusal(field: string): ReactElement | undefined {
-    const inputs = (it: Mapping): string => JSON.stringify([ruleOf(it, field), { ...it, fields: undefined }]);
-    const found =
-      field !== outdated && inputs(mapping) === inputs(readWith)
-        ? errors.filter((it) => it.field === columnOf(field))
-        : [];
+  function choice(column: FileColumn, source: Source | undefined, at: number): ReactElement {
+    const isShared = filledBy(column).length > 1;
+    // The arrow keys pass through the options, and must not take a field from a column that the user chose.
+    const isTaken = (it: Source): boolean => it !== source && it.columns.length > 0 && !!ruleOf(mapping, it.field);
+    const group = (label: string, isRequired: boolean): ReactElement => (
+      <optgroup label={label}>
+        {sources
+          .filter((it) => it.isRequired === isRequired)
+          .map((it) => (
+            <option key={it.field} value={it.field} disabled={isTaken(it)}>
+              {titles.get(it.field)}
+            </option>
+          ))}
+      </optgroup>
+    );
+    return (
+      <div key={at} className={css.choice}>
+        <select
+          aria-label={t("fieldOf", { column: at > 0 ? `${column.label} (${at + 1})` : column.label })}
+          value={source?.field ?? (column.isIgnored ? IGNORED : "")}
+          onChange={(it) => assign(column, source, it.target.value)}
+        >
+          {(!source || isShared) && <option value="">{t("noColumn")}</option>}
+          {!isShared && <option value={IGNORED}>{t("notRead")}</option>}
+          {group(t("requiredFields"), true)}
+          {group(t("optionalFields"), false)}
+        </select>
+        {source?.isProposed && <Proposed />}
+        {source && conversion(source)}
+      </div>
+    );
+  }
+
+  /** Shows the first error of a column, until the user changes how the column or the file is read. */
+  function refusal(column: FileColumn): ReactElement | undefined {
+    const options = (it: Mapping): string => JSON.stringify({ ...it, fields: undefined, draft: undefined });
+    const steps = (rule?: Rule): string => JSON.stringify({ ...rule, column: undefined });
+    const isCurrent = ({ field, rule }: Source): boolean =>
+      field !== outdated && steps(rule) === steps(ruleOf(readWith, field));
+    const isUnchanged = [mapping, facts.shown ?? mapping].some((it) => options(it) === options(readWith));
+    const found = isUnchanged && filledBy(column).some(isCurrent) ? errorsAt(column) : [];
     const [first] = found;
     return (
       first && (
@@ -100,119 +107,69 @@ export function Columns({ kind, reading, readWith, outdated, mapping, onChange }
     );
   }
 
-  function source(field: string): ReactElement {
-    const [rule, column, automatic] = [ruleOf(mapping, field), columnOf(field), matched(field)];
-    function choose(choice: string): void {
-      if (choice === AUTOMATIC) set(field, undefined);
-      else if (choice === CONSTANT) set(field, { value: "", when: rule?.when });
-      else set(field, withColumns(rule ?? {}, [choice.slice(1)]));
-    }
-    const isMissing = rule && column && !inFile(column);
+  function conversion({ field, rule }: Source): ReactElement {
+    const text = t(rule?.value !== undefined ? "condition" : hasSteps(rule) ? "converted" : "convert");
     return (
-      <select
-        aria-label={t("sourceOf", { field: words.title(field) })}
-        aria-invalid={Boolean(isMissing)}
-        value={!rule ? AUTOMATIC : column ? `=${column}` : CONSTANT}
-        onChange={(it) => choose(it.target.value)}
-      >
-        <option value={AUTOMATIC}>{automatic ? t("matched", { column: automatic }) : t("noColumn")}</option>
-        <option value={CONSTANT}>{t("constant")}</option>
-        <optgroup label={t("fileColumns")}>
-          {isMissing && <option value={`=${column}`}>{t("notInFile", { column })}</option>}
-          {named.map(([it, label]) => (
-            <option key={it} value={`=${it}`}>
-              {label}
-            </option>
-          ))}
-        </optgroup>
-      </select>
+      <Button kind="link" aria-label={`${text}: ${titles.get(field)}`} onClick={() => setConverting(field)}>
+        {hasSteps(rule) ? <strong>{text}</strong> : text}
+      </Button>
     );
   }
 
-  function content(field: string): ReactElement {
-    const rule = ruleOf(mapping, field);
-    if (rule?.columns) return <span className={css.samples}>{rule.columns.join(" + ")}</span>;
-    if (!rule || rule.column) return <span className={css.samples}>{samples(field).join(" · ")}</span>;
-    return (
-      <CodeInput
-        label={t("constantOf", { field: words.title(field) })}
-        choices={words.choices(field)}
-        value={String(rule.value ?? "")}
-        onChange={(value) => set(field, { ...rule, value })}
-      />
-    );
+  /** Returns the samples, and the values that the node refused. */
+  function values({ columns: [column] }: Source): string[] {
+    const refused = errorsAt(column).map((it) => it.value);
+    return [...new Set([...(column?.samples ?? []), ...refused.filter(Boolean)])].slice(0, MAX_UNTRANSLATED);
   }
 
-  function conversion(field: string): ReactElement | false {
-    const rule = ruleOf(mapping, field);
-    const text = t(hasSteps(rule) ? "converted" : "convert");
-    return (
-      Boolean(rule ?? matched(field)) && (
-        <Button kind="link" aria-label={`${text}: ${words.title(field)}`} onClick={() => setConverting(field)}>
-          {hasSteps(rule) ? <strong>{text}</strong> : text}
-        </Button>
-      )
-    );
-  }
-
+  const converted = sources.find((it) => it.field === converting);
+  const parts = { sources, words, mapping, onChange: set };
   return (
-    <div className={css.mapping}>
-      <Table<string>
-        label={t("step.columns")}
-        empty={t("noRows")}
-        rows={shown}
-        rowKey={fieldKey}
-        columns={[
-          {
-            title: t("field"),
-            cell: (it) => (
-              <>
-                {words.title(it)} {described(it)?.required && <small>({t("required")})</small>}
-                <code>{it}</code>
-              </>
-            ),
-          },
-          { title: t("source"), cell: source },
-          {
-            title: t("values"),
-            cell: (it) => (
-              <>
-                {content(it)}
-                {refusal(it)}
-              </>
-            ),
-          },
-          { title: t("conversion"), cell: conversion },
-        ]}
-      />
-      {hidden.length > 0 && <AddField options={hidden} onAdd={(it) => setAdded([...added, it])} />}
-      {converting && (
+    <Stack>
+      <Section title={t("fileColumns")}>
+        {children}
+        <div className={css.mapping}>
+          <Table<FileColumn>
+            label={t("step.columns")}
+            empty={t("noRows")}
+            rows={columns}
+            rowKey={(it) => it.name}
+            columns={[
+              { title: t("column"), cell: (it) => <b>{it.label}</b> },
+              {
+                title: t("firstValues"),
+                cell: (it) => (
+                  <>
+                    <span className={css.samples}>{it.samples.join(" · ")}</span>
+                    {refusal(it)}
+                  </>
+                ),
+              },
+              {
+                title: t("field"),
+                cell(it) {
+                  const [first, ...others] = filledBy(it);
+                  return [first, ...others].map((source, at) => choice(it, source, at));
+                },
+              },
+            ]}
+          />
+        </div>
+      </Section>
+      <OtherFields {...parts} columns={columns} conversion={conversion} />
+      <Translations {...parts} />
+      {converted?.rule && (
         <Conversion
-          title={words.title(converting)}
-          rule={ruleOf(mapping, converting) ?? { column: matched(converting) }}
-          columns={named}
-          values={values(converting)}
-          choices={words.choices(converting)}
-          others={shown.filter((it) => it !== converting).map((it) => [it, words.title(it)])}
-          onChange={(rule) => set(converting, rule)}
+          title={words.title(converted.field)}
+          rule={converted.rule}
+          columns={columns.map((it) => [it.name, it.label])}
+          values={values(converted)}
+          choices={words.choices(converted.field, converted.drafted?.allowed)}
+          others={sources.filter((it) => it.rule && it !== converted).map((it) => [it.field, words.title(it.field)])}
+          onChange={(rule) => set(converted.field, rule)}
           onClose={() => setConverting(undefined)}
         />
       )}
-    </div>
-  );
-}
-
-/** Has a button, because the arrow keys change the value of a closed list at each press. */
-function AddField({ options, onAdd }: { options: Options; onAdd: (field: string) => void }): ReactElement {
-  const [t, [field, setField]] = [useText("import"), useState("")];
-  function add(): void {
-    if (field) onAdd(field);
-    setField("");
-  }
-  return (
-    <Row>
-      <Select label={t("otherField")} options={options} value={field} onChange={setField} />
-      <Button onClick={add}>{t("addField")}</Button>
-    </Row>
+    </Stack>
   );
 }

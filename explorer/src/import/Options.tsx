@@ -3,90 +3,54 @@ import { useMutation } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useRef } from "react";
 import { type Key, useText } from "../text";
 import { announce, ErrorNote } from "../ui/feedback";
-import { Button, Checks, Input, Select } from "../ui/fields";
+import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Actions, Stack } from "../ui/layout";
-import { optionFor } from "./causes";
 import css from "./import.module.css";
-import { columnNames, fold, fromToml, type Mapping, toToml } from "./mapping";
+import { fromToml, type Mapping, toToml } from "./mapping";
+import { OptionField } from "./OptionField";
 import { Problem } from "./parts";
-import type { MappedKind, Reading, RowError } from "./reading";
+import type { MappedKind, RowError } from "./reading";
 
 interface Props {
   mapping: Mapping;
   onChange: (mapping: Mapping) => void;
 }
 
-const ENCODINGS = [
-  ...["utf-8", "utf-16le", "windows-1250", "windows-1251", "windows-1252", "windows-1256", "iso-8859-15"],
-  ...["macintosh", "cp437", "cp850", "cp852", "euc-kr", "gb18030", "shift_jis"],
-];
+const OPTIONS = [
+  ...["days", "decimal", "zone", "date_format", "sheet", "encoding", "separator", "heading_row"],
+  ...["hidden_rows", "struck_rows", "equal_rows", "empty"],
+] as const;
+
+/** These options appear only with a value, because the node asks for them when a file needs them. */
+const ANSWERED = ["typed_dates", "typed_numbers", "harmless"] as const;
 
 /** `errors` are those of the last reading. An option that settles some of them says so until it has a value. */
-export function Options({
-  columns,
-  kind,
-  errors,
-  mapping,
-  onChange,
-  children,
-}: Props & { columns: Reading["columns"]; kind: MappedKind; errors: RowError[]; children: ReactNode }): ReactElement {
-  const [t, causes] = [useText("import"), useText("rowErrors")];
-  function errorOf(name: keyof Mapping): string | undefined {
-    const first = mapping[name] === undefined ? errors.find((it) => optionFor(it) === name) : undefined;
+export function Options(props: Props & { kind: MappedKind; errors: RowError[]; children: ReactNode }): ReactElement {
+  const { kind, errors, mapping, onChange, children } = props;
+  const t = useText("import");
+  const causes = useText("rowErrors");
+  function errorOf(option: string): string | undefined {
+    const first = errors.find((it) => it.remedy?.option === option && causes.has(it.code ?? ""));
     return first && `${t("line")} ${first.line}: ${causes(first.code as Key<"rowErrors">)}`;
   }
-  const bind = (name: Exclude<keyof Mapping, "fields" | "ignore" | "empty">) => ({
-    label: t(`option.${name}`),
-    error: errorOf(name),
-    value: String(mapping[name] ?? ""),
-    onChange: (it: string) =>
-      onChange({ ...mapping, [name]: it === "" ? undefined : name === "heading_row" ? Number(it) : it }),
-  });
-  const named = columnNames(columns);
-  const ignored = (mapping.ignore ?? []).map(
-    (name) => named.find(([it], at) => fold(it) === fold(name) || name === `#${at + 1}`)?.[0] ?? name,
+  const field = (option: Exclude<keyof Mapping, "fields">): ReactElement => (
+    <OptionField
+      key={option}
+      option={option}
+      values={option === "harmless" ? mapping.harmless : undefined}
+      value={mapping[option]}
+      error={mapping[option] === undefined ? errorOf(option) : undefined}
+      onChange={(it) => onChange({ ...mapping, [option]: it })}
+    />
   );
-  const suggestions = { zones: ["UTC", ...Intl.supportedValuesOf("timeZone")], encodings: ENCODINGS };
   return (
     <Stack>
       <div className={css.options}>
-        <Select blank={t("unambiguous")} options={t.options("days")} {...bind("days")} />
-        <Select blank={t("unambiguous")} options={t.options("decimal")} {...bind("decimal")} />
-        <Input list="import-zones" {...bind("zone")} />
-        <Input hint={t("dateFormatHint")} {...bind("date_format")} />
-        <Input placeholder={t("automatic")} {...bind("sheet")} />
-        <Input placeholder={t("automatic")} list="import-encodings" {...bind("encoding")} />
-        <Input placeholder={t("automatic")} {...bind("separator")} />
-        <Input placeholder={t("automatic")} type="number" min={1} {...bind("heading_row")} />
-        <Select blank={t("undecided")} options={t.options("decision")} {...bind("hidden_rows")} />
-        <Select blank={t("undecided")} options={t.options("decision")} {...bind("struck_rows")} />
-        {kind !== "authorizations" && (
-          <Select blank={t("undecided")} options={t.options("decision")} {...bind("equal_rows")} />
-        )}
-        <Input
-          label={t("option.empty")}
-          error={errorOf("empty")}
-          value={mapping.empty?.join(";") ?? ""}
-          onChange={(it) => onChange({ ...mapping, empty: it ? it.split(/; */) : undefined })}
-        />
+        {OPTIONS.filter((it) => it !== "equal_rows" || kind !== "authorizations").map(field)}
       </div>
-      {Object.entries(suggestions).map(([name, values]) => (
-        <datalist key={name} id={`import-${name}`}>
-          {values.map((it) => (
-            <option key={it} value={it} />
-          ))}
-        </datalist>
-      ))}
+      {ANSWERED.filter((it) => mapping[it]).map(field)}
       {children}
-      {named.length > 0 && (
-        <Checks
-          label={t("ignore")}
-          options={named}
-          value={ignored}
-          onChange={(it) => onChange({ ...mapping, ignore: it.length > 0 ? it : undefined })}
-        />
-      )}
     </Stack>
   );
 }

@@ -10,9 +10,10 @@ import { Button, Check } from "../ui/fields";
 import { Dialog, Form } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
 import { Day, Status, type Tone, Verdict } from "../ui/marks";
-import { optionFor } from "./causes";
+import { errorsOf } from "./causes";
 import css from "./import.module.css";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
+import { type Answers, Questions, questionsOf, stopOf } from "./Questions";
 import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
 import { CHANGE_CODES, StatusPreview, statusTone } from "./Statuses";
 import { isEarlier, isOpen, plan } from "./writing";
@@ -22,6 +23,10 @@ interface Props {
   reading: Reading;
   /** The reason with which the statuses of the list apply. */
   statuses?: string;
+  /** The options with which the node made the reading. */
+  answers: object;
+  /** Requests the preview again, with changed options. */
+  onSettle: (changes: Answers) => void;
   onBack: () => void;
   onImport: (restore: boolean) => void;
 }
@@ -53,13 +58,37 @@ const EXAMPLE = "EXAMPLE-1";
 
 const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
 
-export function Preview({
-  kind,
-  reading: { rows, unread, unknown = [], notices = [] },
-  statuses,
-  onBack,
-  onImport,
-}: Props): ReactElement {
+/** The options that may settle the errors of rows. */
+function Remedies({ reading, answers, onSettle }: Pick<Props, "reading" | "answers" | "onSettle">): ReactElement {
+  const t = useText("import");
+  const [changes, setChanges] = useState<Answers>();
+  const questions = useMemo(
+    () =>
+      questionsOf(
+        errorsOf(reading)
+          .filter((it) => it.remedy)
+          .map(stopOf),
+      ),
+    [reading],
+  );
+  return (
+    <>
+      <Questions
+        questions={questions}
+        answers={{ ...answers, ...changes }}
+        onChange={(it) => setChanges({ ...changes, ...it })}
+      />
+      {changes && (
+        <Actions>
+          <Button onClick={() => onSettle(changes)}>{t("updatePreview")}</Button>
+        </Actions>
+      )}
+    </>
+  );
+}
+
+export function Preview({ kind, reading, statuses, answers, onSettle, onBack, onImport }: Props): ReactElement {
+  const { rows, unread, unknown = [], notices = [] } = reading;
   const [t, format] = [useText("import"), useFormat()];
   const [skip, setSkip] = useState(false);
   const [restore, setRestore] = useState(false);
@@ -80,7 +109,6 @@ export function Preview({
   }, [rows, tasks]);
   const list = (counts: Count[]): string =>
     counts.map(([name, count]) => t(`count.${name}` as Key<"import">, { count })).join(", ");
-  const undecided = new Set(bad.flatMap((row) => row.errors.flatMap((it) => optionFor(it) ?? [])));
   const hasExample = rows.some((it) => (it.understood?.number ?? textAt(documentOf(it), "/reference")) === EXAMPLE);
   const nameless = rows.filter((it) => it.verdict === "new" && it.understood?.name && !it.document).length;
   const columns = { authorizations: useAuthorizationColumns(), "control-result": useRecordColumns() }[kind];
@@ -95,11 +123,7 @@ export function Preview({
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
       <Notices notices={notices} />
-      {[...undecided].map((name) => (
-        <Note key={name} tone="suspended">
-          {t("decideRows", { back: t("back"), section: t("options"), option: t(`option.${name}`) })}
-        </Note>
-      ))}
+      <Remedies {...{ reading, answers, onSettle }} />
       {[...warnings].map((it) => (
         <Note key={it} tone="suspended">
           {t("warning")} <span lang="en">{it}</span>
@@ -229,7 +253,7 @@ function useAuthorizationColumns(): Understood[] {
             </small>
           ))}
           {row.name_status && <small>{t.code("nameStatus", row.name_status)}</small>}
-          {row.name_status === "not-stored" && <small lang="en">{row.change}</small>}
+          {row.name_refusal && <small lang="en">{`${row.name_refusal.detail}; ${row.name_refusal.hint}`}</small>}
         </>
       ),
     },

@@ -1,107 +1,154 @@
 /** Imports a list of authorizations or a table of control results: file, columns, preview, writing. */
 import { useMutation } from "@tanstack/react-query";
-import { type ReactElement, useState } from "react";
+import { type FocusEvent, type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
+import { useHome } from "../shared/operators";
 import { useFormat, useText } from "../text";
-import { ErrorNote, Loading } from "../ui/feedback";
-import { Button, Check } from "../ui/fields";
-import { Actions, Page, Section, Stack } from "../ui/layout";
+import { announce, ErrorNote, Loading, Note } from "../ui/feedback";
+import { Button } from "../ui/fields";
+import { Actions, Page, Stack } from "../ui/layout";
 import { useDraft } from "../ui/state";
 import { errorsOf } from "./causes";
 import { Columns } from "./Columns";
+import { useDrafting } from "./drafting";
 import { useFieldWords } from "./fields";
-import { forAnyFile, type Mapping, zoned } from "./mapping";
+import { browserZone, forAnyFile, type Mapping } from "./mapping";
+import { OptionField } from "./OptionField";
 import { MappingFile, Options } from "./Options";
 import { FileField, HowRead, Problem, type Step, Steps } from "./parts";
 import { Preview } from "./Preview";
+import { confirmed, withProposals } from "./proposals";
+import { type Answers, isAsked, Questions, questionsOf } from "./Questions";
 import { read, type Reading, type RowKind, type Upload } from "./reading";
 import { Run } from "./Run";
 import { SavedMappings, Template } from "./Saved";
 import { StatusOption } from "./Statuses";
 
-/** A reading, with the file and the mapping from which the node made it. */
-interface Read {
-  file: Upload;
+/** The options of a list that are not in its mapping. Each turns a check off, so none carries over to another file. */
+interface Switches {
+  accept_irregular_rfc?: boolean;
+  restore?: boolean;
+}
+
+interface Settings extends Switches {
   mapping: Mapping;
   /** The reason with which the statuses of the list apply. */
   statuses?: string;
+}
+
+/** A reading, with the file and the settings from which the node made it. */
+interface Read extends Settings {
+  file: Upload;
   reading: Reading;
+}
+
+const SWITCHES = ["accept_irregular_rfc", "restore"] as const;
+const INITIAL = { mapping: {} as Mapping };
+
+/** Divides answers into those of the request and those of the mapping. */
+function divide(answers: Answers): { switches: Switches; options: Mapping } {
+  const part = (isSwitch: boolean): object =>
+    Object.fromEntries(Object.entries(answers).filter(([key]) => SWITCHES.some((it) => it === key) === isSwitch));
+  return { switches: part(true), options: part(false) };
 }
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "center" });
 
-/** The node names the missing fields only in the English detail. Any other detail is shown as it is. */
-const MISSING = /^missing columns: ([^;]+)(?:; |$)/;
-
-function ColumnProblem({ kind, detail }: { kind: RowKind; detail: string }): ReactElement {
-  const [t, format, words] = [useText("import"), useFormat(), useFieldWords(kind)];
-  const missing = MISSING.exec(detail)?.[1]?.split(", ").map(words.title);
+function ColumnProblem({ kind, reading }: { kind: RowKind; reading: Reading }): ReactElement {
+  const t = useText("import");
+  const format = useFormat();
+  const words = useFieldWords(kind);
+  const missing = reading.missing?.map(words.title) ?? [];
   return (
-    <Problem detail={detail.replace(MISSING, "")}>
-      {t("badColumns")} {missing && t("missingFields", { list: format.list(missing) })}
+    <Problem detail={reading.problem?.detail ?? ""}>
+      {t("badColumns")} {missing.length > 0 && t("missingFields", { list: format.list(missing) })}
     </Problem>
   );
 }
 
 export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
-  const [t, c] = [useText("import"), useText("common")];
-  const draft = useDraft(`import:${kind}`, { mapping: {} as Mapping });
-  // The days of authorizations are UTC.
-  const proposed = (it: Mapping): Mapping => (kind === "authorizations" ? it : zoned(it));
-  const mapping = proposed(draft.value.mapping);
+  const t = useText("import", "common");
+  const home = useHome();
+  const stored = useDraft(`import:${kind}`, INITIAL);
+  const { mapping } = stored.value;
   // This option changes statuses, so the user chooses it again for each file.
   const [statuses, setStatuses] = useState<string>();
   const [lacksReason, setLacksReason] = useState(false);
-  // This option turns a check off, so it does not carry over to another file.
-  const [irregular, setIrregular] = useState(false);
-  const [restore, setRestore] = useState(false);
+  const [switches, setSwitches] = useState<Switches>({});
+  const [restoresRecords, setRestoresRecords] = useState(false);
   const [file, setFile] = useState<Upload>();
-  const [last, setLast] = useState<Read>();
+  // Counts the files and the previews. A new one resets the parts that remember the user's answers.
+  const [files, setFiles] = useState(0);
+  const [previews, setPreviews] = useState(0);
+  const [previewed, setPreviewed] = useState<Read>();
   const [step, setStep] = useState<Step>("file");
-  const settings = { mapping, accept_irregular_rfc: irregular || undefined, statuses: statuses || undefined };
+  const [isTyping, setTyping] = useState(false);
 
-  // Only the callback of the latest call runs, so a slow reading of an earlier file is dropped.
+  // Only the callbacks of the latest call run, so a slow reading of an earlier file is dropped.
   const reader = useMutation({
     gcTime: 0,
-    mutationFn: async ({
-      file,
-      ...options
-    }: { file: Upload; mapping: Mapping } & Partial<typeof settings>): Promise<Read> => ({
-      file,
-      ...options,
-      reading: await read(kind, file, options),
-    }),
+    mutationFn: ({ file, ...settings }: Omit<Read, "reading">) => read(kind, file, settings),
   });
+  const drafting = useDrafting(kind, file, mapping, step === "columns" && !reader.isPending && !isTyping);
+  const { drafted } = drafting;
+  const draft = drafted?.reading.draft ?? undefined;
+  // The days of authorizations are UTC.
+  const defaults = { ...home, zone: kind === "authorizations" ? undefined : browserZone() };
+  const shown = withProposals(mapping, drafted?.mapping ?? {}, draft, defaults);
+
+  function change(mapping: Mapping): void {
+    reader.reset();
+    stored.set({ mapping });
+  }
+  function answer(answers: Answers): void {
+    const changes = divide(answers);
+    setSwitches({ ...switches, ...changes.switches });
+    change({ ...mapping, ...changes.options });
+  }
   function choose(chosen: Upload | undefined): void {
     setFile(chosen);
-    setLast(undefined);
-    setIrregular(false);
+    setFiles((it) => it + 1);
+    setPreviewed(undefined);
+    setSwitches({});
     setStatuses(undefined);
     setLacksReason(false);
+    setTyping(false);
     setStep(chosen ? "columns" : "file");
-    reader.reset();
-    const kept = forAnyFile(mapping);
-    draft.set({ mapping: kept });
-    if (chosen) reader.mutate({ file: chosen, mapping: kept }, { onSuccess: setLast });
+    // A chosen sheet would suppress the question about another workbook's sheets.
+    change({ ...forAnyFile(mapping), sheet: undefined });
   }
-  function preview(): void {
+  function preview(request: Omit<Read, "reading">): void {
+    function onSuccess(reading: Reading): void {
+      setPreviewed({ ...request, reading });
+      setPreviews((it) => it + 1);
+      setStep(reading.problem ? "columns" : "preview");
+    }
+    reader.mutate(request, { onSuccess, onError: () => setStep("columns") });
+  }
+  function submit(): void {
     setLacksReason(statuses === "");
     if (!file || reader.isPending || statuses === "") return;
-    const onSuccess = (result: Read): void => {
-      setLast(result);
-      if (!result.reading.problem) setStep("preview");
-    };
-    reader.mutate({ file, ...settings }, { onSuccess });
+    preview({ file, ...switches, statuses, mapping: confirmed(shown) });
   }
-  function load(loaded: Mapping): void {
-    draft.set({ mapping: loaded });
-    // The loaded options may change the headings.
-    if (file) reader.mutate({ file, ...settings, mapping: proposed(loaded) }, { onSuccess: setLast });
+  /** Repeats a preview with further answers. A draft that has arrived since adds nothing unconfirmed. */
+  function settle({ file, mapping, statuses }: Read, answers: Answers): void {
+    const changes = divide(answers);
+    answer(answers);
+    preview({ file, ...switches, ...changes.switches, statuses, mapping: { ...mapping, ...changes.options } });
+  }
+  function confirm(): void {
+    change(confirmed(shown));
+    announce(t("proposalsConfirmed"));
   }
 
+  const isCurrent = (it?: Read): boolean => JSON.stringify(it?.mapping) === JSON.stringify(confirmed(shown));
+  const last: Read | undefined = step !== "columns" || isCurrent(previewed) ? previewed : drafted;
+  const error = reader.error ?? drafting.error;
   // A problem applies only to the mapping with which the node read the file.
-  const isCurrent = last && JSON.stringify(proposed(last.mapping)) === JSON.stringify(mapping);
-  const problem = !reader.isPending && !reader.error && isCurrent && last.reading.problem;
+  const problem = !reader.isPending && !error && isCurrent(last) ? last?.reading.problem : undefined;
+  const questions = questionsOf([error, ...(draft?.questions ?? []), problem]);
+  // A half-typed option would fail, so the next draft waits until the text field loses the focus.
+  const onFocus = ({ target }: FocusEvent): void => setTyping(target.matches("input:not([type=checkbox])"));
   return (
     <Page title={t(`title.${kind}`)} lead={t(`lead.${kind}`)}>
       <Steps steps={["file", "columns", "preview", "write"]} current={step} />
@@ -112,83 +159,112 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
       {last && <HowRead {...last} zone={last.mapping.zone} />}
       {step === "columns" && (
         <>
-          {reader.error && (
+          {error && (
             <div ref={reveal}>
-              {reader.error instanceof ApiError && reader.error.code === "too-many-items" ? (
-                <Problem detail={reader.error.message}>{t("tooManyRows")}</Problem>
+              {error instanceof ApiError && error.code === "too-many-items" ? (
+                <Problem detail={error.message}>{t("tooManyRows")}</Problem>
               ) : (
-                <ErrorNote error={reader.error} />
+                <ErrorNote error={error} />
               )}
             </div>
           )}
-          {problem && (
-            <div ref={reveal}>
-              <ColumnProblem kind={kind} detail={problem.detail} />
+          {last && problem && (last === previewed || !isAsked(problem)) && (
+            <div ref={reveal} key={previews}>
+              {isAsked(problem) ? (
+                <Problem detail="">{t("needsDecision")}</Problem>
+              ) : (
+                <ColumnProblem kind={kind} reading={last.reading} />
+              )}
             </div>
           )}
-          {!last && reader.isPending ? (
+          {!last && !error ? (
             <Loading />
           ) : (
-            <fieldset disabled={reader.isPending}>
+            <fieldset
+              key={files}
+              disabled={reader.isPending}
+              aria-busy={drafting.isStale && !isTyping}
+              onFocus={onFocus}
+              onBlur={() => setTyping(false)}
+            >
               <Stack>
-                <Section title={t("step.columns")}>
-                  <SavedMappings kind={kind} mapping={mapping} onChange={load} />
-                  <MappingFile name={`${kind}.toml`} mapping={mapping} onChange={load} />
-                  {last && (
-                    <Columns
-                      kind={kind}
-                      reading={last.reading}
-                      outdated={(statuses !== undefined) !== (last.statuses !== undefined) ? "status" : undefined}
-                      readWith={last.mapping}
-                      mapping={mapping}
-                      onChange={(mapping) => draft.set({ mapping })}
-                    />
-                  )}
-                </Section>
-                <Section title={t("options")}>
-                  <Options
-                    kind={kind}
-                    columns={last?.reading.columns ?? []}
-                    errors={errorsOf(last?.reading)}
-                    mapping={mapping}
-                    onChange={(mapping) => draft.set({ mapping })}
+                <Questions
+                  questions={questions}
+                  answers={{ ...shown, ...switches }}
+                  proposed={shown.zone === mapping.zone ? [] : ["zone"]}
+                  onChange={answer}
+                />
+                <SavedMappings kind={kind} mapping={shown} onChange={change} />
+                <MappingFile name={`${kind}.toml`} mapping={shown} onChange={change} />
+                {last && (
+                  <Columns
+                    {...{ kind, draft, mapping, shown }}
+                    reading={last.reading}
+                    readWith={last.mapping}
+                    outdated={(statuses !== undefined) !== (last.statuses !== undefined) ? "status" : undefined}
+                    onChange={change}
                   >
-                    {kind === "authorizations" && (
-                      <Check label={t("irregular")} checked={irregular} onChange={setIrregular} />
+                    {shown.draft && (
+                      <Note>
+                        <p>{t("checkProposals")}</p>
+                        <Button onClick={confirm}>{t("confirmProposals")}</Button>
+                      </Note>
                     )}
-                  </Options>
-                </Section>
+                  </Columns>
+                )}
                 {kind === "authorizations" && (
                   <StatusOption value={statuses} onChange={setStatuses} isRefused={lacksReason} />
                 )}
+                <details open={(Boolean(error) && questions.length === 0) || undefined}>
+                  <summary>{t("options")}</summary>
+                  <Options kind={kind} errors={errorsOf(last?.reading)} mapping={mapping} onChange={change}>
+                    {kind === "authorizations" &&
+                      SWITCHES.map((it) => (
+                        <OptionField
+                          key={it}
+                          option={it}
+                          value={switches[it]}
+                          onChange={(on) => answer({ [it]: on })}
+                        />
+                      ))}
+                  </Options>
+                </details>
               </Stack>
             </fieldset>
           )}
           <Actions>
-            <Button kind="primary" aria-disabled={reader.isPending} onClick={preview}>
-              {reader.isPending ? c("working") : t("preview")}
+            <Button kind="primary" aria-disabled={reader.isPending} onClick={submit}>
+              {t(reader.isPending ? "working" : shown.draft ? "confirmAndPreview" : "preview")}
             </Button>
           </Actions>
         </>
       )}
-      {step === "preview" && last && (
-        <Preview
-          kind={kind}
-          reading={last.reading}
-          statuses={last.statuses}
-          onBack={() => setStep("columns")}
-          onImport={(restore) => {
-            setRestore(restore);
-            setStep("write");
-          }}
-        />
+      {step === "preview" && previewed && (
+        <fieldset key={previews} disabled={reader.isPending}>
+          <Stack>
+            <Preview
+              kind={kind}
+              reading={previewed.reading}
+              statuses={previewed.statuses}
+              answers={{ ...previewed.mapping, ...switches }}
+              onSettle={(answers) => settle(previewed, answers)}
+              onBack={() => setStep("columns")}
+              onImport={(restore) => {
+                setRestoresRecords(restore);
+                setStep("write");
+              }}
+            />
+          </Stack>
+        </fieldset>
       )}
-      {step === "write" && last && (
+      {step === "write" && previewed && (
         <Run
           kind={kind}
-          reading={last.reading}
-          restore={restore}
-          readAgain={() => read(kind, last.file, settings)}
+          reading={previewed.reading}
+          restore={restoresRecords}
+          readAgain={() =>
+            read(kind, previewed.file, { ...switches, mapping: previewed.mapping, statuses: previewed.statuses })
+          }
           list={list}
           onRestart={() => choose(undefined)}
         />

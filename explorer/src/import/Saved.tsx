@@ -79,6 +79,7 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
   }
   const found = conflict?.name === name.trim() ? conflict : undefined;
   async function save(): Promise<void> {
+    if (mapping.draft) throw new Error(t("unconfirmed"));
     const body = { name: name.trim(), mapping: forAnyFile(mapping) as never };
     const post = (follows?: number) =>
       send(body.name, ok(api.POST("/v1/mappings/{kind}", { params, body: { ...body, follows } })));

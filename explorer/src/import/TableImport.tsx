@@ -5,15 +5,17 @@ import { api, ApiError, committed, ok, WAIT } from "../api/client";
 import { upload } from "../api/files";
 import { useSession } from "../api/session";
 import { isoDay, useFormat, useText } from "../text";
-import { announce, Note, Progress } from "../ui/feedback";
+import { announce, Progress } from "../ui/feedback";
 import { Button, Check, Input, Select } from "../ui/fields";
 import { Form } from "../ui/forms";
 import { Actions, Facts, Page } from "../ui/layout";
 import { useMembers, Verdict } from "../ui/marks";
 import { useDraft } from "../ui/state";
 import css from "./import.module.css";
-import { FileField, HowRead, Steps } from "./parts";
+import { hasControl } from "./OptionField";
+import { FileField, HowRead, Notices, Steps } from "./parts";
 import { ReadRows } from "./Preview";
+import { asTexts, type Question, Questions, questionsOf } from "./Questions";
 import { countRows, isBad, read, type Reading, type Upload } from "./reading";
 
 const DETECTED = { sheet: "", heading_row: "", encoding: "", separator: "", column: "", newer: "" };
@@ -30,9 +32,13 @@ export default function TableImport(): ReactElement {
   const [reading, setReading] = useState<Reading>();
   const [layout, setLayout] = useState(DETECTED);
   const [refused, setRefused] = useState(false);
+  const [questions, setQuestions] = useState<Question[]>([]);
+  const [files, setFiles] = useState(0);
+  const [accepts, setAccepts] = useState(false);
   const [sent, setSent] = useState<number>();
   const { name, kind, effective, common } = draft.value;
   const label = draft.value.label.trim();
+  const isAnswerable = questions.some((it) => hasControl(it.remedy.option));
 
   async function publish(file: Upload, { digest, source, total_rows }: Reading): Promise<void> {
     if (!digest) throw new ApiError("internal");
@@ -59,7 +65,15 @@ export default function TableImport(): ReactElement {
     draft.clear();
     navigate(`/tables/${common ? "common" : member}/${name}${effective === isoDay() ? "" : `?on=${effective}`}`);
   }
-  async function check(): Promise<void> {
+  function choose(chosen: Upload | undefined): void {
+    setFile(chosen);
+    setFiles((it) => it + 1);
+    setQuestions([]);
+    // A chosen sheet would suppress the question about another workbook's sheets.
+    if (file && layout.sheet) setLayout({ ...layout, sheet: "" });
+  }
+  /** Requests the preview. `accepted` are the lines of the bad rows that the publisher accepts. */
+  async function check(accepted: string[] = []): Promise<void> {
     const columns = [layout.column, kind === "correlation" ? layout.newer : ""].filter(Boolean);
     const mapping = {
       sheet: layout.sheet || undefined,
@@ -67,18 +81,18 @@ export default function TableImport(): ReactElement {
       encoding: layout.encoding || undefined,
       separator: layout.separator || undefined,
     };
-    const version = { kind, name, label, source: draft.value.source, columns };
+    const version = { kind, name, label, source: draft.value.source, columns, accept_rows: accepted.map(Number) };
+    setAccepts(false);
     try {
       setReading(file && (await read("table", file, { table: version, mapping })));
     } catch (error) {
       setRefused(true);
+      setQuestions(questionsOf([error as Error]));
       throw error;
     }
   }
-  /** Each option shows its flag, because the node's hints name the flags. */
-  const option = (key: keyof typeof DETECTED, flag = key.replace("_", "-")) => ({
+  const option = (key: keyof typeof DETECTED) => ({
     placeholder: t("automatic"),
-    hint: `--${flag}`,
     value: layout[key],
     onChange: (it: string) => setLayout({ ...layout, [key]: it }),
   });
@@ -88,18 +102,13 @@ export default function TableImport(): ReactElement {
   }
 
   function preview(file: Upload, reading: Reading): ReactElement {
-    const { rows, columns, total_rows: total } = reading;
+    const { rows, columns, total_rows: total, remedy } = reading;
     const bad = rows.filter(isBad);
     const fields = [...new Set(rows.flatMap((it) => Object.keys(it.understood ?? {})))];
     return (
       <>
         <HowRead file={file} reading={reading} />
-        {reading.notices?.map(({ code, detail }) => (
-          <Note key={code} tone="suspended">
-            <p>{code === "guessed-encoding" ? t("notice.guessed-encoding") : table.code("notice", code)}</p>
-            <small lang="en">{detail}</small>
-          </Note>
-        ))}
+        <Notices notices={reading.notices} />
         {bad.length === 0 ? (
           <>
             <Verdict tone="valid" then={t("tableFrom", { day: format.day(effective) })}>
@@ -111,12 +120,28 @@ export default function TableImport(): ReactElement {
           </>
         ) : (
           <>
-            <Verdict tone="ended" then={t("tableBadRows", { count: countRows(bad) })}>
+            <Verdict tone="ended" then={remedy ? t("correctOrAccept") : t("tableBadRows", { count: countRows(bad) })}>
               {t("tableBad")}
             </Verdict>
-            <Actions>
-              <Button onClick={back}>{t("back")}</Button>
-            </Actions>
+            {remedy?.option === "accept_rows" ? (
+              <Form
+                submit={t("updatePreview")}
+                onSubmit={() => check(remedy.values)}
+                cancel={t("back")}
+                onCancel={back}
+              >
+                <Check
+                  required
+                  label={t("acceptRows", { count: remedy.values.length, lines: format.list(remedy.values) })}
+                  checked={accepts}
+                  onChange={setAccepts}
+                />
+              </Form>
+            ) : (
+              <Actions>
+                <Button onClick={back}>{t("back")}</Button>
+              </Actions>
+            )}
           </>
         )}
         {columns.length > 0 && (
@@ -146,8 +171,8 @@ export default function TableImport(): ReactElement {
       {file && reading ? (
         preview(file, reading)
       ) : (
-        <Form submit={t("preview")} onSubmit={check}>
-          <FileField value={file} onChange={setFile} />
+        <Form submit={t("preview")} onSubmit={() => check()}>
+          <FileField value={file} onChange={choose} />
           <div className={css.options}>
             <Input
               label={t("tableName")}
@@ -161,13 +186,19 @@ export default function TableImport(): ReactElement {
             <Input type="date" label={table("effective")} required {...draft.bind("effective")} />
           </div>
           <Input label={table("source")} hint={t("sourceHint")} optional maxLength={200} {...draft.bind("source")} />
-          <details open={refused || layout !== DETECTED}>
+          <Questions
+            key={files}
+            questions={questions}
+            answers={Object.fromEntries(Object.entries(layout).filter(([, it]) => it))}
+            onChange={(changes) => setLayout({ ...layout, ...asTexts(changes) })}
+          />
+          <details open={!isAnswerable && (refused || layout !== DETECTED)}>
             <summary>{table("layout")}</summary>
             <p>{table("chooseLayout")}</p>
             <div className={css.options}>
               <Input label={t("option.sheet")} {...option("sheet")} />
               <Input label={table(kind === "correlation" ? "olderColumn" : "codeColumn")} {...option("column")} />
-              {kind === "correlation" && <Input label={table("newerColumn")} {...option("newer", "column")} />}
+              {kind === "correlation" && <Input label={table("newerColumn")} {...option("newer")} />}
               <Input label={t("option.heading_row")} type="number" min={1} {...option("heading_row")} />
               <Input label={t("option.encoding")} {...option("encoding")} />
               <Input label={t("option.separator")} {...option("separator")} />

@@ -1,39 +1,30 @@
-/** The causes of row errors in the page's language, and the reading options that settle them. */
+/** The causes of row errors in the page's language, and the labels of the options that settle them. */
 import { type Key, useText } from "../text";
-import type { Mapping } from "./mapping";
 import type { Reading, RowError } from "./reading";
-
-type Option = Exclude<keyof Mapping, "fields" | "ignore">;
-
-/** For these codes, the translated cause and the option's label say all that the node's English text says. */
-const OPTIONS: Partial<Record<string, Option>> = {
-  "ambiguous-date": "days",
-  "ambiguous-number": "decimal",
-  "no-zone": "zone",
-  "two-digit-year": "date_format",
-  "serial-date": "date_format",
-  placeholder: "empty",
-  "hidden-row": "hidden_rows",
-  "struck-row": "struck_rows",
-  "equal-row": "equal_rows",
-};
 
 /** The errors of an identifier or a code that a spreadsheet wrote as, for example, `2.1E+11`. */
 const CODE_ERRORS = ["bad-identifier", "check-digit", "changed-by-spreadsheet"];
 const SCIENTIFIC = /^\s*\d([.,]\d+)?E\+\d+\s*$/i;
 
-export const optionFor = ({ code = "" }: RowError): Option | undefined => OPTIONS[code];
-
 export const errorsOf = (reading?: Reading): RowError[] => reading?.rows.flatMap((row) => row.errors) ?? [];
+
+/** Returns the label of the field that sets an option of a remedy. */
+export function useOptionLabel(): (option: string) => string {
+  const t = useText("import");
+  const statuses = useText("importStatuses");
+  return (option) => (option === "statuses" ? statuses("apply") : t.code("option", option));
+}
 
 /** Returns an error's cause and remedy; undefined for a code without a translation. */
 export function useCause(): (error: RowError) => string | undefined {
   const [t, i] = [useText("rowErrors"), useText("import")];
+  const labelOf = useOptionLabel();
   return (error) => {
+    if (error.cause === "rejected") return t("rejected");
     if (CODE_ERRORS.includes(error.code ?? "") && SCIENTIFIC.test(error.value)) return i("roundedNumber");
     const key = error.cause ? `${error.code}.${error.cause}` : (error.code ?? "");
     if (!t.has(key)) return undefined;
-    const [cause, option] = [t(key as Key<"rowErrors">), optionFor(error)];
-    return option ? `${cause} ${i("setOption", { option: i(`option.${option}`) })}` : cause;
+    const cause = t(key as Key<"rowErrors">);
+    return error.remedy ? `${cause} ${i("setOption", { option: labelOf(error.remedy.option) })}` : cause;
   };
 }

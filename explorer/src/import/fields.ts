@@ -1,34 +1,49 @@
 /** The titles and the usual values of the fields that an import fills. */
+import { ruleAt } from "../records/schema";
 import { useWords } from "../records/words";
-import { SCHEMES } from "../shared/operators";
-import { useText } from "../text";
+import { SCHEME_OPTIONS } from "../shared/operators";
+import { useCountries, useText } from "../text";
 import type { Options } from "../ui/fields";
 import { useDeclarationWords } from "./declarations";
 import type { MappedKind } from "./reading";
 
 export interface FieldWords {
   title: (field: string) => string;
-  /** Suggestions for a constant or a translation. */
-  choices: (field: string) => Options;
+  /** The values for a constant or a translation. `allowed` are those that the node names, if any. */
+  choices: (field: string, allowed?: string[]) => Options;
 }
 
 export function useFieldWords(kind: MappedKind): FieldWords {
   const [t, c, o, words] = [useText("import"), useText("common"), useText("operators"), useWords()];
   const declared = useDeclarationWords();
+  const countries = useCountries();
+  const results = useText("resultFields");
   if (kind === "declarations") return declared;
-  if (kind === "control-result")
-    return { title: (field) => words.path(`/${field}`), choices: (field) => words.options(`/${field}`) ?? [] };
+  if (kind === "control-result") {
+    const choices = (field: string, allowed: string[] = []): Options =>
+      ruleAt(`/${field}`).kind === "country"
+        ? countries
+        : (words.options(`/${field}`) ??
+          allowed.map((it) => [it, results.has(`units.${it}`) ? results.code("units", it) : it]));
+    return { title: (field) => words.path(`/${field}`), choices };
+  }
   const answers: Options = [
     ["yes", c("yes")],
     ["no", c("no")],
   ];
   const choices = new Map<string, Options>([
-    ["scheme", SCHEMES.map((it) => [it, ""])],
+    ["scheme", SCHEME_OPTIONS],
+    ["country", countries],
     ["types", o.options("type")],
     ["roles", o.options("role")],
     ["status", o.options("standing")],
     ["consent", answers],
     ["publish", answers],
   ]);
-  return { title: (field) => t.code("field", field), choices: (field) => choices.get(field) ?? [] };
+  function labelled(field: string, allowed: string[] = []): Options {
+    const known = choices.get(field) ?? [];
+    const labels = new Map(known);
+    return allowed.length > 0 ? allowed.map((it) => [it, labels.get(it) ?? it]) : known;
+  }
+  return { title: (field) => t.code("field", field), choices: labelled };
 }

@@ -6,6 +6,8 @@ export interface Rule {
   column?: string;
   columns?: string[];
   join?: string;
+  /** For the reference of records: the columns from which the node derives it. */
+  digest?: string[];
   value?: string | number | boolean;
   codes?: Record<string, string>;
   pad?: number;
@@ -16,6 +18,8 @@ export interface Rule {
 }
 
 export interface Mapping {
+  /** Marks a mapping with unconfirmed proposals, which no import takes. */
+  draft?: boolean;
   encoding?: string;
   separator?: string;
   sheet?: string;
@@ -24,11 +28,14 @@ export interface Mapping {
   date_format?: string;
   zone?: string;
   decimal?: string;
+  typed_dates?: string;
+  typed_numbers?: string;
   hidden_rows?: string;
   struck_rows?: string;
   equal_rows?: string;
   empty?: string[];
   ignore?: string[];
+  harmless?: string[];
   /** A string is the heading of a column. */
   fields?: Record<string, Rule | string>;
 }
@@ -40,6 +47,9 @@ export const fold = (text: string): string =>
     .replace(/[^\p{L}\p{N}]/gu, "")
     .toLowerCase() || text;
 
+export const sameColumn = (a: string, b: string): boolean =>
+  a.startsWith("#") || b.startsWith("#") ? a === b : fold(a) === fold(b);
+
 /** Returns the name of each column in a mapping: its heading, or its position if the heading is empty or repeated. */
 export function columnNames(columns: { heading: string }[]): [name: string, label: string][] {
   const counts = new Map<string, number>();
@@ -50,7 +60,8 @@ export function columnNames(columns: { heading: string }[]): [name: string, labe
 }
 
 /** Returns the columns of a rule; none for a constant. */
-export const columnsOf = ({ column, columns }: Rule): string[] => columns ?? (column === undefined ? [] : [column]);
+export const columnsOf = ({ column, columns }: Rule = {}): string[] =>
+  columns ?? (column === undefined ? [] : [column]);
 
 export const withColumns = (rule: Rule, columns: string[]): Rule =>
   columns.length > 1
@@ -81,17 +92,21 @@ export function withRule(mapping: Mapping, field: string, rule: Rule | undefined
   return { ...mapping, fields: entries.length > 0 ? Object.fromEntries(entries) : undefined };
 }
 
-/** Removes the decisions about the rows of one file, which do not hold for another. */
+/** Removes the decisions about the rows and cells of one file, which do not hold for another. */
 export const forAnyFile = (mapping: Mapping): Mapping => ({
   ...mapping,
   hidden_rows: undefined,
   struck_rows: undefined,
   equal_rows: undefined,
+  typed_dates: undefined,
+  typed_numbers: undefined,
 });
+
+export const browserZone = (): string => Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** Proposes the browser's zone for times without an offset, unless the mapping names another. */
 export const zoned = (mapping: Mapping): Mapping => ({
-  zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+  zone: browserZone(),
   ...mapping,
 });
 
@@ -106,7 +121,7 @@ const isTexts: Test = (it) => Array.isArray(it) && it.every(isText);
 const isDecision: Test = (it) => it === "read" || it === "skip";
 const RULE: Record<keyof Rule, Test> = {
   ...{ column: isText, prefix: isText, when: isText, pad: isCount, take: isCount, round: isCount },
-  ...{ columns: isTexts, join: isText },
+  ...{ columns: isTexts, digest: isTexts, join: isText },
   value: (it) => ["string", "number", "boolean"].includes(typeof it),
   codes: (it) => isObject(it) && Object.values(it).every(isText),
 };
@@ -115,6 +130,10 @@ const MAPPING: Record<keyof Mapping, Test> = {
   days: (it) => ["year-first", "day-first", "month-first"].includes(it as string),
   decimal: (it) => it === "point" || it === "comma",
   ...{ hidden_rows: isDecision, struck_rows: isDecision, equal_rows: isDecision, empty: isTexts, ignore: isTexts },
+  typed_dates: (it) => it === "keep" || it === "swap",
+  typed_numbers: (it) => it === "keep" || it === "thousands",
+  harmless: isTexts,
+  draft: (it) => typeof it === "boolean",
   fields: isObject,
 };
 

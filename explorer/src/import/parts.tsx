@@ -8,7 +8,7 @@ import { FileDrop } from "../ui/FileDrop";
 import type { Cell } from "../ui/files";
 import { Actions, Facts } from "../ui/layout";
 import { type Column, type Span, Table } from "../ui/tables";
-import { optionFor, useCause } from "./causes";
+import { useCause, useOptionLabel } from "./causes";
 import css from "./import.module.css";
 import { MAX_FILE_MIB, type Reading, type ReadRow, type RowError, type Upload } from "./reading";
 
@@ -100,12 +100,15 @@ export function Problem({ detail, children }: { detail: string; children: ReactN
 }
 
 export function Notices({ notices = [] }: Pick<Reading, "notices">): ReactElement {
-  const t = useText("import");
+  const t = useText("import", "tables");
+  const labelOf = useOptionLabel();
   return (
     <>
-      {notices.map(({ code, detail, cause, value, line }) => (
+      {notices.map(({ code, detail, cause, value, line, remedy }) => (
         <Note key={detail} tone="suspended">
-          <p>{t.code("notice", code)}</p>
+          <p>
+            {t.code("notice", code)} {remedy && t("setOption", { option: labelOf(remedy.option) })}
+          </p>
           {cause && t.has(`spelling.${cause}`) ? (
             <small>{t(`spelling.${cause}` as Key<"import">, { value: value ?? "", line: String(line) })}</small>
           ) : (
@@ -122,15 +125,15 @@ const MAX_ERRORS_SHOWN = 5;
 /** The errors of a row: the column, the value and the cause, and the line if the record has several. */
 export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] }): ReactElement {
   const [t, causeOf] = [useText("import"), useCause()];
-  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it), option: optionFor(it) }));
+  const shown = errors.slice(0, MAX_ERRORS_SHOWN).map((it) => ({ ...it, cause: causeOf(it) }));
   return (
     <ul className={css.errors}>
-      {shown.map(({ line, position, field, value, reason, hint, cause, option }, at) => (
+      {shown.map(({ line, position, field, value, reason, hint, cause }, at) => (
         <li key={at}>
           {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
           {field && <strong>{field} </strong>}
           {value && <q>{value}</q>} {cause ?? <span lang="en">{reason}</span>}
-          {!option && <small lang="en">{[cause && reason, hint].filter(Boolean).join("; ")}</small>}
+          <small lang="en">{[cause && reason, hint].filter(Boolean).join("; ")}</small>
         </li>
       ))}
       {errors.length > MAX_ERRORS_SHOWN && <li>{t("moreErrors", { count: errors.length - MAX_ERRORS_SHOWN })}</li>}
@@ -144,7 +147,7 @@ export function DownloadErrors({ rows }: { rows: readonly Pick<ReadRow, "errors"
     const errors = rows.flatMap(({ errors, reference }) =>
       errors.map((it) => ({ ...it, reference, explanation: cause(it) })),
     );
-    const names: (keyof RowError | "reference" | "explanation")[] = [
+    const names: (Exclude<keyof RowError, "remedy"> | "reference" | "explanation")[] = [
       "line",
       "field",
       "value",

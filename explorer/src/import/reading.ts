@@ -5,6 +5,9 @@ import type { Mapping } from "./mapping";
 export type Reading = Schemas["ImportPreviewAnswer"];
 export type ReadRow = Schemas["ImportRowAnswer"];
 export type RowError = Schemas["ImportErrorAnswer"];
+export type Remedy = Schemas["RemedyAnswer"];
+export type Draft = Schemas["ImportDraftAnswer"];
+export type DraftField = Schemas["ImportDraftFieldAnswer"];
 
 /** The imports that have a mapping, and write rows. */
 export type RowKind = "authorizations" | "control-result";
@@ -35,9 +38,9 @@ export async function read(kind: MappedKind | "table" | "entries", file: Upload,
   const body = { ...settings, file: await base64(file.bytes) };
   return ok(api.POST("/v1/imports/{kind}", { params: { path: { kind } }, body: body as never })).catch(
     (error: unknown) => {
-      // The hint names the option that settles the cause, and pages show only the detail of a translated error.
+      // The hint says what to do, and pages show only the detail of a translated error.
       throw error instanceof ApiError && error.code === "bad-file"
-        ? new ApiError(error.code, `${error.message}; ${error.hint}`)
+        ? new ApiError(error.code, `${error.message}; ${error.hint}`, "", false, error.mistake)
         : error;
     },
   );

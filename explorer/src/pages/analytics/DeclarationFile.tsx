@@ -150,9 +150,10 @@ export function DeclarationFile({ onSubmit, onChange }: SourceProps): ReactEleme
       {reader.error && <ErrorNote error={reader.error} />}
       {reader.isPending && !last && <Loading />}
       {(last ?? reader.error) && (
-        <fieldset disabled={reader.isPending}>
+        <fieldset key={`fields ${inputs}`} disabled={reader.isPending}>
           <Understood
             last={last}
+            error={reader.error}
             settings={settings}
             onChange={change}
             onLoad={(mapping) => {

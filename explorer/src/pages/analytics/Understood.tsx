@@ -6,6 +6,7 @@ import { useDeclarationWords } from "../../import/declarations";
 import { columnsOf, fold, type Mapping, ruleOf } from "../../import/mapping";
 import { MappingFile, Options } from "../../import/Options";
 import { HowRead, Notices, Problem } from "../../import/parts";
+import { isAsked, Questions, questionsOf } from "../../import/Questions";
 import type { Reading, Upload } from "../../import/reading";
 import { SavedMappings } from "../../import/Saved";
 import { useFormat, useText } from "../../text";
@@ -32,6 +33,8 @@ export const isReadWith = (last: Read, { mapping, defaults }: Settings): boolean
 interface Props {
   /** Undefined if the node could not read the file, which a reading option may fix. */
   last: Read | undefined;
+  /** The error of the newest reading. */
+  error: Error | null;
   settings: Settings;
   onChange: (changes: Partial<Settings>) => void;
   onLoad: (mapping: Mapping) => void;
@@ -40,9 +43,9 @@ interface Props {
 /** The fields that are often the same in a whole file. */
 const CONSTANT = /(^direction|^transport_mode|^hs_edition|\/scheme|\/currency|\/unit)$/;
 
-export function Understood({ last, settings: { mapping, defaults }, onChange, onLoad }: Props): ReactElement {
+export function Understood({ last, error, settings: { mapping, defaults }, onChange, onLoad }: Props): ReactElement {
   const [t, i, format, words] = [useText("analytics"), useText("import"), useFormat(), useDeclarationWords()];
-  const { problem, missing = [], unread = [], notices, columns = [], fields = [] } = last?.reading ?? {};
+  const { problem, missing = [], unread = [], notices, fields = [] } = last?.reading ?? {};
   // The node reads the file again only for scoring. Until then, the notes omit what the user has settled.
   const isStale = last && !isReadWith(last, { mapping, defaults });
   function isSupplied(field: string): boolean {
@@ -53,14 +56,15 @@ export function Understood({ last, settings: { mapping, defaults }, onChange, on
   const mapped = Object.keys(mapping.fields ?? {}).flatMap((it) => columnsOf(ruleOf(mapping, it) ?? {}).map(fold));
   const unused = isStale ? unread.filter((it) => !mapped.includes(fold(it))) : unread;
   const props = { kind: "declarations", mapping, onChange: (mapping: Mapping) => onChange({ mapping }) } as const;
-  // The table of columns lists the required fields, and leaves those with a default to the form above it.
+  // The table of columns lists the required fields, and leaves those that a default can fill to the form above it.
   const asked = [...new Set([...Object.keys({ ...last?.defaults, ...defaults }), ...missing])].filter((it) =>
     CONSTANT.test(it),
   );
   const listed = fields.map((it) => ({
     ...it,
-    required: (it.required || missing.includes(it.name)) && !defaults[it.name],
+    required: (it.required || missing.includes(it.name)) && !asked.includes(it.name),
   }));
+  const isUnfit = !!problem && missing.length === 0 && !isAsked(problem);
   function defaultOf(field: string): ReactElement {
     const options = words.choices(field);
     const input = {
@@ -73,12 +77,17 @@ export function Understood({ last, settings: { mapping, defaults }, onChange, on
   return (
     <Stack>
       {last && <HowRead {...last} />}
+      <Questions
+        questions={questionsOf([error, problem])}
+        answers={mapping}
+        onChange={(changes) => onChange({ mapping: { ...mapping, ...changes } })}
+      />
       {problem && lacking.length > 0 && (
         <Problem detail={isStale ? "" : problem.detail}>
           {t("missingFields", { list: lacking.map(words.title).join("; ") })}
         </Problem>
       )}
-      {problem && missing.length === 0 && <Problem detail={problem.detail}>{i("badColumns")}</Problem>}
+      {isUnfit && <Problem detail={problem.detail}>{i("badColumns")}</Problem>}
       {asked.length > 0 && (
         <fieldset>
           <legend>
@@ -87,13 +96,15 @@ export function Understood({ last, settings: { mapping, defaults }, onChange, on
           <div className={css.fields}>{asked.map(defaultOf)}</div>
         </fieldset>
       )}
-      {last && <Columns {...props} reading={{ ...last.reading, fields: listed }} readWith={last.mapping} />}
+      {last && (
+        <Columns {...props} reading={{ ...last.reading, fields: listed, missing: [] }} readWith={last.mapping} />
+      )}
       {unused.length > 0 && <Note tone="suspended">{i("unread", { list: format.list(unused) })}</Note>}
       <Notices notices={notices} />
       {mapping.zone && <small>{t("zoneIs", { zone: mapping.zone })}</small>}
-      <details open={!last || (Boolean(problem) && missing.length === 0)}>
+      <details open={!last || isUnfit}>
         <summary>{t("readingOptions")}</summary>
-        <Options {...props} columns={columns} errors={isStale ? [] : errorsOf(last?.reading)}>
+        <Options {...props} errors={isStale ? [] : errorsOf(last?.reading)}>
           <SavedMappings {...props} onChange={onLoad} />
           <MappingFile name="declarations.toml" mapping={mapping} onChange={onLoad} />
         </Options>

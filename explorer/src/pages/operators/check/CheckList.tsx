@@ -1,7 +1,8 @@
 /** Checks the status and the eligibility of all operators on a pasted list or in a file. */
-import { type ReactElement, useReducer, useRef } from "react";
+import { type ReactElement, useReducer, useRef, useState } from "react";
 import { ApiError, queries } from "../../../api/client";
 import { Notices } from "../../../import/parts";
+import { asTexts, type Question, Questions, questionsOf } from "../../../import/Questions";
 import { MAX_FILE_MIB, read, type Reading, type Upload } from "../../../import/reading";
 import { SCHEME_OPTIONS } from "../../../shared/operators";
 import { useText } from "../../../text";
@@ -22,6 +23,9 @@ const OPTIONS = { sheet: "", encoding: "", separator: "" };
 const withoutBlanks = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).filter(([, it]) => it));
 
+/** The notice about unread sheets appears with the results, because they lack the operators on those sheets. */
+const isOfSheets = ({ code }: { code: string }): boolean => code === "other-sheets";
+
 export function CheckList(): ReactElement {
   const [t, i] = [useText("listCheck", "operators", "common"), useText("import", "common")];
   const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...OPTIONS });
@@ -29,6 +33,8 @@ export function CheckList(): ReactElement {
   const view = useFilters("outcome", "page");
   const [, render] = useReducer((count: number) => count + 1, 0);
   const { file, reading, column, request, problem } = kept;
+  const [asked, setAsked] = useState<Question[]>([]);
+  const otherSheets = reading?.notices?.filter(isOfSheets) ?? [];
   // A slow reading of an earlier input is dropped.
   const edits = useRef(0);
 
@@ -42,6 +48,7 @@ export function CheckList(): ReactElement {
   function choose(chosen: Upload | undefined, problem?: typeof kept.problem): void {
     keep({ file: chosen, problem, reading: undefined, column: undefined });
     draft.set({ text: "", ...OPTIONS });
+    setAsked([]);
   }
   async function take(chosen: File | undefined): Promise<void> {
     if (!chosen) return;
@@ -65,6 +72,7 @@ export function CheckList(): ReactElement {
     const mapping = withoutBlanks({ sheet, encoding, separator });
     const readColumn = (column?: string): Promise<Reading> =>
       read("entries", input, { column, mapping }).catch((error: unknown) => {
+        if (edit === edits.current) setAsked(questionsOf([error as Error]));
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
       });
     const first = await readColumn(column);
@@ -108,13 +116,23 @@ export function CheckList(): ReactElement {
           </div>
         )}
         {reading && <Column reading={reading} value={column} onChange={(column) => keep({ column })} />}
+        {asked.length > 0 && (
+          <Questions
+            questions={asked}
+            answers={withoutBlanks({ sheet, encoding, separator })}
+            onChange={(changes) => {
+              keep({});
+              draft.set(asTexts(changes));
+            }}
+          />
+        )}
         <Row>
           <Input type="date" label={t("asOf")} optional min="1970-01-01" max="9999-12-31" {...bind("date")} />
           <Select label={t("role")} blank={t("any")} options={t.options("role")} {...bind("role")} />
           <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
           <Select label={t("scheme")} blank={i("automatic")} options={SCHEME_OPTIONS} {...bind("scheme")} />
         </Row>
-        <details>
+        <details open={otherSheets.length > 0 || undefined}>
           <summary>{i("options")}</summary>
           <Row>
             {(file ? (["sheet", "encoding", "separator"] as const) : (["separator"] as const)).map((name) => (
@@ -123,7 +141,11 @@ export function CheckList(): ReactElement {
           </Row>
         </details>
       </Form>
-      {request && <Results key={edits.current} />}
+      {request && (
+        <Results key={edits.current}>
+          <Notices notices={otherSheets} />
+        </Results>
+      )}
     </>
   );
 }
@@ -149,7 +171,7 @@ function Column(props: { reading: Reading; value?: string; onChange: (column: st
         </Row>
       )}
       {heading_line > 0 && <small>{t("heading", { line: heading_line })}</small>}
-      <Notices notices={notices} />
+      <Notices notices={notices?.filter((it) => !isOfSheets(it))} />
     </>
   );
 }

@@ -1,6 +1,6 @@
 /** The results of a checked list: totals, rows, and their export and proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { type ReactElement, useEffect, useMemo, useRef } from "react";
+import { type ReactElement, type ReactNode, useEffect, useMemo, useRef } from "react";
 import { queries } from "../../../api/client";
 import { type Authorization, identifierText, OperatorLink, Standing, useFlawText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
@@ -32,7 +32,8 @@ const TONES: Record<Outcome, Tone> = {
 const shortened = (text: string): string =>
   text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
 
-export function Results(): ReactElement {
+/** `children` are the warnings that must be in view with the results. */
+export function Results({ children }: { children: ReactNode }): ReactElement {
   const [t, query, top] = [useText("listCheck"), useQuery(CHECKED), useRef<HTMLDivElement>(null)];
   const wasLoaded = useRef(query.isSuccess);
   useEffect(() => {
@@ -46,6 +47,7 @@ export function Results(): ReactElement {
     <div ref={top} className={css.results} tabIndex={-1}>
       <Section title={t("results")}>
         <Outdated list={CHECKED.queryKey} />
+        {children}
         <Loaded query={query}>
           {(checked) => (
             <Stack>

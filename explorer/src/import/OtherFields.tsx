@@ -1,0 +1,180 @@
+/** The fields that no column of the file fills: required fields, constants and the derived reference. */
+import { type ReactElement, useState } from "react";
+import { useFormat, useText } from "../text";
+import { Button, Check, Checks, type Options, Select } from "../ui/fields";
+import { Row, Section } from "../ui/layout";
+import { Table } from "../ui/tables";
+import { CodeSelect, Proposed } from "./Choice";
+import type { FieldWords } from "./fields";
+import css from "./import.module.css";
+import { columnsOf, type Rule } from "./mapping";
+import { type FileColumn, isNamed, type Source } from "./sources";
+
+interface Props {
+  sources: Source[];
+  columns: FileColumn[];
+  words: FieldWords;
+  /** Returns the button that opens a field's conversion. */
+  conversion: (source: Source) => ReactElement;
+  onChange: (field: string, rule: Rule | undefined) => void;
+}
+
+/** The fields that differ in every row, so that a constant cannot fill them. */
+const KEYS = ["identifier", "number", "reference"];
+
+export function OtherFields({ sources, columns, words, conversion, onChange }: Props): ReactElement {
+  const t = useText("import", "common");
+  const format = useFormat();
+  // A field that the user has added or edited here stays, so that its control keeps the focus.
+  const [kept, setKept] = useState<string[]>([]);
+  const keep = (field: string): void => setKept([...new Set([...kept, field])]);
+  const isFilled = (it: Source): boolean => it.columns.length > 0 && it.columns.length === columnsOf(it.rule).length;
+  const isListed = (it: Source): boolean => kept.includes(it.field) || (!isFilled(it) && (it.isRequired || !!it.rule));
+  const listed = sources.filter(isListed);
+  const others = sources.filter((it) => !it.rule && !isListed(it));
+
+  function title({ field, isRequired, drafted }: Source): ReactElement {
+    const condition = drafted?.state === "conditional" ? drafted.condition : undefined;
+    const labels = new Map(condition && words.choices(condition.field));
+    const values = condition?.values.map((it) => labels.get(it) ?? it) ?? [];
+    return (
+      <>
+        {words.title(field)} {isRequired && <small>({t("required")})</small>}
+        {condition && (
+          <small className={css.condition}>
+            {t("requiredIf", { field: words.title(condition.field), values: format.list(values) })}
+          </small>
+        )}
+      </>
+    );
+  }
+
+  function derivation(field: string, digest: string[]): ReactElement {
+    const isUsed = (column: FileColumn): boolean => digest.some((it) => isNamed(column, it));
+    const inOrder = (names: string[]): string[] => columns.map((it) => it.name).filter((it) => names.includes(it));
+    return (
+      <div className={css.wide}>
+        <Checks
+          label={t("derivedFrom")}
+          options={columns.map((it) => [it.name, it.label])}
+          value={columns.filter(isUsed).map((it) => it.name)}
+          onChange={(it) => it.length > 0 && onChange(field, { digest: inOrder(it) })}
+        />
+        <small>{t("derivedHint")}</small>
+      </div>
+    );
+  }
+
+  function constant({ field, rule, isRequired, drafted }: Source): ReactElement | false {
+    if (rule?.digest) return derivation(field, rule.digest);
+    if (columnsOf(rule).length > 0 || (KEYS.includes(field) && !rule)) return false;
+    const label = t("constantOf", { field: words.title(field) });
+    const options = words.choices(field, drafted?.allowed);
+    const value = rule?.value?.toString();
+    function set(value: string | undefined): void {
+      if (!drafted?.condition) keep(field);
+      onChange(field, value === undefined ? undefined : { when: drafted?.when ?? undefined, ...rule, value });
+    }
+    if (field === "roles") {
+      const roles = value ? value.split("+") : [];
+      return (
+        <div className={css.wide}>
+          <Checks label={label} options={options} value={roles} onChange={(it) => set(it.join("+") || undefined)} />
+        </div>
+      );
+    }
+    if (options.length > 0) {
+      // A cleared proposal returns with the next draft, so the user declines it with an empty constant.
+      const all: Options = isRequired ? options : [...options, ["", t("leaveEmpty")]];
+      return <CodeSelect isClearable {...{ label, value }} options={all} onChange={set} />;
+    }
+    return (
+      <>
+        <input
+          aria-label={label}
+          autoComplete="off"
+          value={value ?? ""}
+          onChange={(it) => set(it.target.value || undefined)}
+        />
+        {field === "valid_until" && (
+          <Check label={t("noEnd")} checked={value === ""} onChange={(it) => set(it ? "" : undefined)} />
+        )}
+      </>
+    );
+  }
+
+  function column(source: Source): ReactElement {
+    const { field, rule } = source;
+    const absent = columnsOf(rule).find((name) => !columns.some((it) => isNamed(it, name)));
+    function choose(name: string): void {
+      keep(field);
+      const steps = columnsOf(rule).length > 0 ? rule : {};
+      onChange(field, name ? { ...steps, columns: undefined, join: undefined, column: name } : undefined);
+    }
+    return (
+      <select
+        aria-label={t("sourceOf", { field: words.title(field) })}
+        aria-invalid={absent !== undefined}
+        value={absent ?? source.columns[0]?.name ?? ""}
+        onChange={(it) => choose(it.target.value)}
+      >
+        <option value="">{t("noColumn")}</option>
+        {absent && <option value={absent}>{t("notInFile", { column: absent })}</option>}
+        {columns.map((it) => (
+          <option key={it.name} value={it.name}>
+            {it.label}
+          </option>
+        ))}
+      </select>
+    );
+  }
+
+  const add = others.length > 0 && (
+    <AddField options={others.map((it) => [it.field, words.title(it.field)])} onAdd={keep} />
+  );
+  if (listed.length === 0) return <>{add}</>;
+  return (
+    <Section title={t("otherFields")}>
+      <div className={css.mapping}>
+        <Table<Source>
+          label={t("constant")}
+          empty=""
+          rows={listed}
+          rowKey={(it) => it.field}
+          columns={[
+            { title: t("field"), cell: title },
+            {
+              title: t("constant"),
+              cell: (it) => (
+                <div className={css.choice}>
+                  {it.rule?.digest && it.isProposed && <Proposed />}
+                  {constant(it)}
+                  {it.rule?.value !== undefined && it.isProposed && <Proposed />}
+                  {it.rule?.value !== undefined && conversion(it)}
+                </div>
+              ),
+            },
+            { title: t("orColumn"), cell: column },
+          ]}
+        />
+      </div>
+      {add}
+    </Section>
+  );
+}
+
+/** Has a button, because the arrow keys change the value of a closed list at each press. */
+function AddField({ options, onAdd }: { options: Options; onAdd: (field: string) => void }): ReactElement {
+  const t = useText("import");
+  const [field, setField] = useState("");
+  function add(): void {
+    if (field) onAdd(field);
+    setField("");
+  }
+  return (
+    <Row>
+      <Select label={t("otherField")} options={options} value={field} onChange={setField} />
+      <Button onClick={add}>{t("addField")}</Button>
+    </Row>
+  );
+}

@@ -1,0 +1,110 @@
+/** The decisions that a file needs, each with the control of the option that settles it. */
+import { type ReactElement, useState } from "react";
+import { ApiError } from "../api/client";
+import { type Key, useText } from "../text";
+import { Note } from "../ui/feedback";
+import { useOptionLabel } from "./causes";
+import { Proposed } from "./Choice";
+import css from "./import.module.css";
+import { type Answer, hasControl, OptionField } from "./OptionField";
+import type { Reading, Remedy, RowError } from "./reading";
+
+export interface Question {
+  code?: string;
+  /** The node's reason to ask, in English. */
+  detail: string;
+  remedy: Remedy;
+}
+
+export type Answers = Partial<Record<string, Answer>>;
+
+type Stop = Omit<Question, "remedy"> & { remedy?: Remedy | null };
+
+/** The remedies that the column step itself shows. */
+const SOURCES = ["fields", "defaults"];
+
+const MAX_ENTRIES = 50;
+
+/** Returns one question for each option that settles a stop. The entries of a list are gathered. */
+export function questionsOf(stops: (Stop | Error | null | undefined)[]): Question[] {
+  const questions = new Map<string, Question>();
+  for (const it of stops) {
+    const stop = it instanceof Error ? it instanceof ApiError && { detail: "", remedy: it.mistake.remedy } : it;
+    if (!stop || !stop.remedy || SOURCES.includes(stop.remedy.option)) continue;
+    const { option, values, all } = stop.remedy;
+    const known = questions.get(option);
+    if (!known) questions.set(option, { ...stop, remedy: stop.remedy });
+    else if (all && known.remedy.values.length < MAX_ENTRIES) {
+      known.remedy = { option, all, values: [...new Set([...known.remedy.values, ...values])] };
+    }
+  }
+  return [...questions.values()];
+}
+
+/** Returns the error of a row as a stop. */
+export const stopOf = ({ code, cause, field, value, reason, line, remedy }: RowError): Stop => ({
+  code: cause ? `${code}.${cause}` : code,
+  detail: [`line ${line}:`, field, value && JSON.stringify(value), reason].filter(Boolean).join(" "),
+  remedy,
+});
+
+/** Whether a reading's problem appears as a question. */
+export const isAsked = (problem: Reading["problem"]): boolean => questionsOf([problem]).length > 0;
+
+/** Returns answers for a form that stores its options as text. */
+export const asTexts = (answers: Answers): Record<string, string> =>
+  Object.fromEntries(Object.entries(answers).map(([option, it]) => [option, String(it ?? "")]));
+
+interface Props {
+  questions: Question[];
+  /** The present value of each option. */
+  answers: object;
+  /** The options whose value is only proposed. */
+  proposed?: string[];
+  onChange: (changes: Answers) => void;
+}
+
+/** A question stays after its answer, so that the user can change the answer. */
+export function Questions({ questions, answers, proposed = [], onChange }: Props): ReactElement {
+  const t = useText("import");
+  const causes = useText("rowErrors");
+  const labelOf = useOptionLabel();
+  const [earlier, setEarlier] = useState<Question[]>([]);
+  const valueOf = ({ remedy }: Question): Answer => (answers as Answers)[remedy.option];
+  const isOpen = ({ remedy }: Question): boolean => questions.some((it) => it.remedy.option === remedy.option);
+  const shown = questionsOf([...earlier.filter((it) => valueOf(it) !== undefined || isOpen(it)), ...questions]);
+  function title({ code = "", remedy }: Question): string | false {
+    if (t.has(`question.${remedy.option}`)) return t.code("question", remedy.option);
+    return causes.has(code) && causes(code as Key<"rowErrors">);
+  }
+  function answer(question: Question, value: Answer): void {
+    setEarlier(shown);
+    onChange({ [question.remedy.option]: value });
+  }
+  return (
+    <>
+      {shown.map((question) => {
+        const { option, values } = question.remedy;
+        const value = valueOf(question);
+        return (
+          <Note key={option} tone={value === undefined || proposed.includes(option) ? "suspended" : "neutral"}>
+            <p>{title(question)}</p>
+            {question.detail && (
+              <p lang="en" className={css.detail}>
+                <small>{question.detail}</small>
+              </p>
+            )}
+            {hasControl(option) ? (
+              <div className={css.answer}>
+                <OptionField isAsked {...{ option, values, value }} onChange={(it) => answer(question, it)} />
+                {proposed.includes(option) && <Proposed />}
+              </div>
+            ) : (
+              <p>{t("setOption", { option: labelOf(option) })}</p>
+            )}
+          </Note>
+        );
+      })}
+    </>
+  );
+}

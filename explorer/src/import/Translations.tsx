@@ -1,0 +1,98 @@
+/** The values of coded columns, each with its translation. */
+import { type ReactElement, useState } from "react";
+import { useText } from "../text";
+import { Button } from "../ui/fields";
+import { Actions, Section } from "../ui/layout";
+import { Table } from "../ui/tables";
+import { CodeSelect, Proposed } from "./Choice";
+import type { FieldWords } from "./fields";
+import css from "./import.module.css";
+import { type Mapping, type Rule, ruleOf } from "./mapping";
+import type { DraftField } from "./reading";
+import { isNamed, type Source, translationOf } from "./sources";
+
+interface Props {
+  words: FieldWords;
+  /** The user's own mapping, without the proposals. */
+  mapping: Mapping;
+  onChange: (field: string, rule: Rule) => void;
+}
+
+type Code = DraftField["codes"][number];
+
+/** A column has up to 1,000 values, and each may have a list of all countries. */
+const PAGE_VALUES = 20;
+
+export function Translations({ sources, ...props }: Props & { sources: Source[] }): ReactElement | false {
+  const t = useText("import");
+  // The values in a draft are outdated once the field has another column.
+  const coded = sources.filter(
+    ({ drafted, columns: [column] }) => column && drafted?.codes.length && isNamed(column, drafted.column ?? ""),
+  );
+  return (
+    coded.length > 0 && (
+      <Section title={t("translations")}>
+        <div className={css.coded}>
+          {coded.map((it) => (
+            <Values key={`${it.field} ${it.drafted?.column}`} source={it} {...props} />
+          ))}
+        </div>
+      </Section>
+    )
+  );
+}
+
+function Values({ source, words, mapping, onChange }: Props & { source: Source }): ReactElement {
+  const t = useText("import");
+  const { field, rule, drafted, columns } = source;
+  const codes = drafted?.codes ?? [];
+  const open = codes.filter((it) => translationOf(source, it) === undefined);
+  // The values that were open at first stay in front, so that no row moves while the user works.
+  const [first] = useState(() => new Set(open.map((it) => it.value)));
+  const [count, setCount] = useState(PAGE_VALUES);
+  const sorted = codes.toSorted((a, b) => Number(first.has(b.value)) - Number(first.has(a.value)));
+  const own = ruleOf(mapping, field)?.codes ?? {};
+  const choices = words.choices(field, drafted?.allowed);
+  const title = `${columns[0]?.label} → ${words.title(field)}`;
+
+  function translation(code: Code): ReactElement {
+    const label = t("translationOf", { value: code.value });
+    const value = translationOf(source, code);
+    const set = (to = ""): void => onChange(field, { ...rule, codes: { ...own, [code.value]: to } });
+    const isProposed =
+      Object.hasOwn(rule?.codes ?? {}, code.value) && (mapping.draft || !Object.hasOwn(own, code.value));
+    return (
+      <div className={css.choice}>
+        {choices.length > 0 ? (
+          <CodeSelect label={label} options={[...choices, ["", t("leaveEmpty")]]} value={value} onChange={set} />
+        ) : (
+          <input aria-label={label} autoComplete="off" value={value ?? ""} onChange={(it) => set(it.target.value)} />
+        )}
+        {isProposed && <Proposed />}
+      </div>
+    );
+  }
+  return (
+    <div className={css.mapping}>
+      <h3>{title}</h3>
+      <Table<Code>
+        label={title}
+        empty=""
+        rows={sorted.slice(0, count)}
+        rowKey={(it) => it.value}
+        columns={[
+          { title: t("from"), text: (it) => it.value },
+          { title: t("to"), cell: translation },
+        ]}
+      />
+      {open.length > 0 && <p className={css.refusal}>{t("untranslated", { count: open.length })}</p>}
+      {count < codes.length && (
+        <Actions>
+          <Button onClick={() => setCount(count + PAGE_VALUES)}>
+            {t("moreValues", { count: codes.length - count })}
+          </Button>
+        </Actions>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,55 @@
+/** Keeps the node's draft up to date while the user edits a mapping. */
+import { useMutation } from "@tanstack/react-query";
+import { useEffect, useState } from "react";
+import type { Mapping } from "./mapping";
+import { confirmed, outline } from "./proposals";
+import { read, type Reading, type RowKind, type Upload } from "./reading";
+
+interface Request {
+  file: Upload;
+  mapping: Mapping;
+}
+
+interface Drafting {
+  /** The newest reading of the file, with the mapping from which the node made it. */
+  drafted?: Request & { reading: Reading };
+  /** The error of the newest request. */
+  error?: Error;
+  /** Whether the mapping has changed since the newest request. */
+  isStale: boolean;
+}
+
+/** A draft takes several passes over the file, so quick changes share one request. */
+const DELAY_MS = 400;
+
+/** Requests one draft at a time, and only while `isWanted`. */
+export function useDrafting(kind: RowKind, file: Upload | undefined, mapping: Mapping, isWanted: boolean): Drafting {
+  const [drafted, setDrafted] = useState<Drafting["drafted"]>();
+  const [failed, setFailed] = useState<Request & { error: Error }>();
+  const { mutate, isPending, variables } = useMutation({
+    gcTime: 0,
+    mutationFn: (it: Request) => read(kind, it.file, { mapping: confirmed(it.mapping), draft: true }),
+  });
+  const current = drafted?.file === file ? drafted : undefined;
+  const failure = failed?.file === file ? failed : undefined;
+  const newest = failure ?? current;
+  const draft = current?.reading.draft ?? undefined;
+  const isStale = Boolean(file) && (!newest || outline(newest.mapping, draft) !== outline(mapping, draft));
+  const isDue = isWanted && isStale && !(isPending && variables.file === file);
+  const delay = newest ? DELAY_MS : 0;
+  useEffect(() => {
+    if (!isDue || !file) return;
+    const request = { file, mapping };
+    // Only the callbacks of the latest call run, so a slow reading of an earlier file is dropped.
+    const callbacks = {
+      onSuccess(reading: Reading): void {
+        setDrafted({ ...request, reading });
+        setFailed(undefined);
+      },
+      onError: (error: Error) => setFailed({ ...request, error }),
+    };
+    const timer = setTimeout(() => mutate(request, callbacks), delay);
+    return () => clearTimeout(timer);
+  }, [isDue, file, mapping, delay, mutate]);
+  return { drafted: current, error: failure?.error, isStale };
+}

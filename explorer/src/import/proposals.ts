@@ -1,0 +1,68 @@
+/** The proposals of a draft. They stay apart from the user's own mapping until the user confirms them. */
+import type { Draft, DraftField } from "./reading";
+import { columnsOf, fieldKey, type Mapping, type Rule, ruleOf, sameColumn, withRule } from "./mapping";
+
+/** The values that the page proposes where the file and the mapping state none. */
+export interface Defaults {
+  country?: string;
+  scheme?: string;
+  zone?: string;
+}
+
+export const draftField = (draft: Draft | undefined, field: string): DraftField | undefined =>
+  draft?.fields.find((it) => fieldKey(it.name) === fieldKey(field));
+
+export const isOpen = ({ state }: DraftField): boolean => state === "required" || state === "conditional";
+
+/**
+ * Returns the user's mapping with the proposals, and with `draft` set if there are any. The draft may be older than the
+ * mapping: `readWith` is the mapping from which the node made it.
+ */
+export function withProposals(own: Mapping, readWith: Mapping, draft: Draft | undefined, defaults: Defaults): Mapping {
+  if (!draft) return own;
+  const taken = [...Object.keys(own.fields ?? {}).flatMap((it) => columnsOf(ruleOf(own, it))), ...(own.ignore ?? [])];
+  const isTaken = (column: string): boolean => taken.some((it) => sameColumn(it, column));
+  let shown = own;
+  function propose(field: string, rule: Rule): void {
+    shown = { ...withRule(shown, field, rule), draft: true };
+  }
+  for (const { name, state, when } of draft.fields) {
+    const given = ruleOf(own, name);
+    const proposed = state === "proposed" ? ruleOf(draft.mapping as Mapping, name) : undefined;
+    if (proposed && !given) {
+      if (!ruleOf(readWith, name) && !columnsOf(proposed).some(isTaken)) propose(name, proposed);
+    } else if (proposed && given?.column && sameColumn(given.column, proposed.column ?? "")) {
+      const codes = { ...proposed.codes, ...given.codes };
+      const hasNew = Object.keys(codes).length > Object.keys(given.codes ?? {}).length;
+      if (hasNew && given.codes?.["*"] === undefined) propose(name, { ...given, codes });
+    } else if (!given && state === "required" && defaults.scheme && /^(operators\/\d+\/)?scheme$/.test(name)) {
+      propose(name, { value: defaults.scheme, when: when ?? undefined });
+    }
+  }
+  // A list's address needs a country beside its city.
+  const lacksCountry = draftField(draft, "city") && !draftField(draft, "country") && !ruleOf(shown, "country");
+  if (lacksCountry && defaults.country) propose("country", { value: defaults.country, when: "city" });
+  const lacksZone = !own.zone && draft.questions.some((it) => it.remedy?.option === "zone");
+  return lacksZone && defaults.zone ? { ...shown, zone: defaults.zone, draft: true } : shown;
+}
+
+/** Whether a field's source is only proposed. In a loaded draft, every source is. */
+export const isProposed = (own: Mapping, shown: Mapping, field: string): boolean =>
+  Boolean(ruleOf(shown, field) && (own.draft || !ruleOf(own, field)));
+
+export const confirmed = (mapping: Mapping): Mapping => ({ ...mapping, draft: undefined });
+
+/**
+ * Returns the parts of a mapping whose change needs a new draft. A draft already lists the consequences of any constant
+ * for its open fields, and of any translation in a column with untranslated values.
+ */
+export function outline(mapping: Mapping, draft: Draft | undefined): string {
+  const rules = Object.keys(mapping.fields ?? {}).flatMap((name) => {
+    const rule = ruleOf(mapping, name);
+    const field = draftField(draft, name);
+    if (field && isOpen(field) && rule?.value !== undefined) return [];
+    const isUntranslated = field?.codes.some((it) => typeof it.translation !== "string");
+    return JSON.stringify([name, isUntranslated ? { ...rule, codes: undefined } : rule]);
+  });
+  return JSON.stringify([{ ...mapping, fields: undefined }, rules.sort()]);
+}
