@@ -222,7 +222,7 @@ impl Rows {
         self.rows.extract_if(.., is_uncoded).count()
     }
 
-    /// The rows by the fields of these columns.
+    /// The rows by the fields of these columns. Rows that are equal in every field count once.
     fn by(&self, key: &[String]) -> anyhow::Result<BTreeMap<Vec<&str>, &[String]>> {
         let place = |column: &String| {
             let place = self.columns.iter().position(|it| it == column);
@@ -232,7 +232,7 @@ impl Rows {
         let mut rows = BTreeMap::new();
         for row in &self.rows {
             let fields: Vec<&str> = places.iter().map(|at| row[*at].as_str()).collect();
-            if rows.insert(fields.clone(), row.as_slice()).is_some() {
+            if rows.insert(fields.clone(), row.as_slice()).is_some_and(|other| other != row) {
                 let (key, fields) = (key.join(","), fields.join(","));
                 bail!("more than one row has {key} = {fields}: specify more columns with --key");
             }
@@ -313,6 +313,12 @@ mod tests {
         assert_eq!((found.removed.len(), &found.removed[0]["code"][..]), (1, "0103"));
         let duty = BTreeMap::from([("duty".into(), ["10".into(), "12".into()])]);
         assert_eq!(found.changed, [Changed { key: vec!["0102".into()], fields: duty }]);
+    }
+
+    #[test]
+    fn a_row_that_is_repeated_whole_counts_once() {
+        let found = difference("code,duty\n0101,5\n0101,5\n", "code,duty\n0101,5\n", &[]).unwrap();
+        assert_eq!(found, Difference { key: vec!["code".into()], ..Difference::default() });
     }
 
     #[test]
