@@ -45,9 +45,12 @@ fn list(round: u8) -> String {
             pick(3, &["Lanas del Sur", "Lanas del Sur", "Molino Norte", "", &"x".repeat(501)]);
         format!("duns,{:09},P-{row},AEOS,exporter,{from},{until},yes,no,{status},{name}\n", row + 1)
     };
+    // The last row returns to an earlier name.
+    let name = ["Lanas del Sur", "Molino Norte"][usize::from(round % 2)];
     "scheme,identifier,number,types,roles,valid_from,valid_until,consent,publish,status,name\n"
         .to_owned()
         + &(0..ROWS).map(row).collect::<String>()
+        + &format!("duns,150483782,P-N,AEOS,exporter,2026-01-05,,yes,no,valid,{name}\n")
 }
 
 fn of_report(report: &Value) -> Outcome {
