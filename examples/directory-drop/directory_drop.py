@@ -74,7 +74,7 @@ def file_whole(client: Client, file: Path) -> list[str]:
     places, documents = zip(*found, strict=True)
     checked = client.control_results.file(documents, mode=BatchMode.CHECK)
     problems = [
-        f"{place}, {fault.pointer}: {fault.hint} [{fault.code}]"
+        f"{place}, {fault.pointer or 'the record'}: {fault.hint} [{fault.code}]"
         for place, filing in zip(places, checked, strict=True)
         for fault in filing.faults
     ]

@@ -36,7 +36,8 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     (ours / "in").mkdir(parents=True)
     rice: dict[str, Any] = {**json.loads(RICE.read_text()), "reference": "DROP-1"}
     (ours / "in/good.json").write_text(json.dumps(rice))
-    (ours / "in/bad.jsonl").write_text(json.dumps(rice) + "\n" + json.dumps({**rice, "result": "Z9"}))
+    bad = {**rice, "reference": "DROP-2", "result": "Z9"}
+    (ours / "in/bad.jsonl").write_text(json.dumps(rice) + "\n" + json.dumps(bad))
     (ours / "in/unfinished.part").write_text("{")
     look(network, 1, ours)
     assert [it.name for it in (ours / "filed").iterdir()] == ["good.json"]

@@ -16,6 +16,7 @@ import pytest
 from network import ROOT
 from precinto import (
     PrecintoError,
+    Remedy,
     aeo_forms,
     aeo_types,
     documents,
@@ -213,6 +214,10 @@ def test_events():
     assert list(mismatches(events.Event, named("EventData"))) == []
 
 
+def test_remedies():
+    assert list(mismatches(Remedy, named("RemedyAnswer"))) == []
+
+
 @pytest.mark.parametrize("shape", RECORDS)
 def test_records(shape):
     """The client flattens a record, its public part, and the facts of its type."""
@@ -252,7 +257,7 @@ def test_query_parameters(shape):
 def test_every_type_that_the_client_decodes_is_listed():
     sources = (it.read_text() for it in (ROOT / "sdk/python/src").rglob("*.py"))
     decoded = {name for text in sources for name in re.findall(r"\bread\(([A-Z]\w+),", text)}
-    tested = {"Event", "Score", "InvalidDeclaration", *(it.__name__ for it in RESPONSES)}
+    tested = {"Event", "Remedy", "Score", "InvalidDeclaration", *(it.__name__ for it in RESPONSES)}
     assert decoded - tested == {"PullState", "Exported"}, "only files have no schema in the API"
 
 

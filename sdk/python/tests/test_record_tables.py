@@ -252,14 +252,14 @@ def test_an_answer_that_is_no_record_is_an_error() -> None:
 def test_the_command_names_its_flags_where_the_node_names_options(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    hint = 'pass the option `date_format = excel`, the option `ignore = "a b"` or the option `zone`'
     errors = [
         {
             "line": 2,
             "field": "at",
             "value": "460",
             "reason": "is old",
-            "hint": hint,
+            "hint": "state the format",
+            "remedy": {"option": "date_format", "values": ["excel", "%d %m"], "all": False},
             "code": "serial-date",
         },
         {
@@ -287,7 +287,8 @@ def test_the_command_names_its_flags_where_the_node_names_options(
     with Client("http://node", "t", http=node) as client:
         assert run_import(client, parse(command)) == 1
     assert capsys.readouterr().err.splitlines() == [
-        'row 2, at: "460" is old; pass --date-format excel, --ignore-column "a b" or --zone [serial-date]',
+        'row 2, at: "460" is old; state the format: '
+        "--date-format excel or --date-format '%d %m' [serial-date]",
         "row 2, result: Z9 is odd [unknown-code]",
     ]
 

@@ -135,7 +135,7 @@ impl Layout {
             _ if exported::is_for_analysis(head) => {
                 let problem =
                     "the table is an export for analysis, which lacks fields of the records";
-                let hint = "import an export of whole records instead";
+                let hint = "import the table of `python -m precinto.records export --records`";
                 Err(bad_columns(head, vec![problem.into()], hint))
             }
             _ => {

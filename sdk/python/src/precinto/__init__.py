@@ -39,7 +39,7 @@ from precinto.aeo_types import (
 )
 from precinto.client import Client
 from precinto.documents import Document, DocumentKind, Documents, DocumentStanding
-from precinto.errors import PrecintoError, Retry
+from precinto.errors import PrecintoError, Remedy, Retry
 from precinto.events import Event
 from precinto.governance import Governance
 from precinto.records import (
@@ -142,6 +142,7 @@ __all__ = [
     "Register",
     "RegisterPage",
     "RegisterRow",
+    "Remedy",
     "Retries",
     "Retry",
     "Role",
