@@ -112,8 +112,8 @@ class Node:
                     case "preview_import":
                         variants.append(("`entries`", {"kind": "entries"}, body | {"file": "cHJvYmU="}))
                     case "plan_authorizations":
-                        row = {"operator": HASH, "types": ["AEOC"], "roles": ["exporter"], "valid_from": "2026-01-01"}
-                        body["rows"] = [self.minimal({"$ref": "PlanRow"}) | row]
+                        terms = {"types": ["AEOC"], "roles": ["exporter"], "valid_from": "2026-01-01"}
+                        body["rows"] = [{"line": 1, "number": "probe", "operator": HASH, **terms}]
                     case "import_template":
                         variants = [("", {"kind": "authorizations"}, body)]
                     case "decline_record":

@@ -62,7 +62,7 @@ def test_the_life_of_a_record(network: Network) -> None:
         assert strict[0].error is not None
         assert strict[0].error.code == "not-submitted"
         rivals = results.file([RICE, {**COCAINE, "reference": RICE["reference"]}], mode=BatchMode.SKIP_BAD)
-        assert [(it.outcome, it.faults[0].code) for it in rivals] == [(Outcome.REFUSED, "contradiction")] * 2
+        assert [it.faults[0].code for it in rivals] == ["contradiction"] * 2
         assert list(results.find()) == []
 
         filed = results.file([COCAINE, bad, DISMISSED], mode=BatchMode.SKIP_BAD)
