@@ -17,9 +17,9 @@ scripts/setup.sh python package
 if [ -z "$binary" ]; then
   scripts/build-contracts.sh
   scripts/build-explorer.sh
-  # With the features of the whole workspace, so that `make bench` and `make run RELEASE=1` reuse this build.
-  cargo build --release --locked --workspace --bin precinto
-  binary="$CARGO_TARGET_DIR/release/precinto"
+  # With the features of the whole workspace, like the binary that the tests run.
+  cargo build --profile dist --locked --workspace --bin precinto
+  binary="$CARGO_TARGET_DIR/dist/precinto"
 fi
 read -r name release _ <<<"$("$binary" --version)"
 if [ "$name" != precinto ]; then

@@ -6,7 +6,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 case "${RELEASE:-0}" in
 0) profile=dev output=debug minutes="15 to 20" ;;
-1) profile=release output=release minutes=45 ;;
+1) profile=release output=release minutes="25 to 30" ;;
 *)
   echo "run: RELEASE must be 0 or 1, not '$RELEASE'" >&2
   exit 2

@@ -27,7 +27,7 @@ ARG PRECINTO_COMMIT
 RUN scripts/build-contracts.sh \
  && scripts/build-explorer.sh \
  && . scripts/env.sh \
- && cargo build --release --locked --package precinto
+ && cargo build --profile dist --locked --workspace --bin precinto
 
 FROM debian:bookworm-slim
 # The binary links RocksDB and verifies outbound HTTPS with the CA certificates. HEALTHCHECK uses curl.
@@ -37,7 +37,7 @@ RUN apt-get update \
  && rm -rf /var/lib/apt/lists/* \
  && useradd --system --uid 10001 --home-dir /network --shell /usr/sbin/nologin precinto \
  && install -d -o 10001 -g 10001 -m 0700 /network /volumes/1 /volumes/2 /volumes/3
-COPY --from=build /build/release/precinto /usr/local/bin/precinto
+COPY --from=build /build/dist/precinto /usr/local/bin/precinto
 COPY --from=build /build/contracts /usr/local/share/precinto/contracts
 COPY --from=build /precinto/network-configs /usr/local/share/precinto/network-configs
 USER 10001:10001
