@@ -63,13 +63,8 @@ impl fmt::Display for Understood {
             last => write!(f, " until {last}")?,
         }
         let stated = |field: &str| values.get(field).map_or("not stated", String::as_str);
-        write!(
-            f,
-            ", consent {}, publish {}, {}",
-            stated("consent"),
-            stated("publish"),
-            get("status")
-        )
+        write!(f, ", consent {}, publish {}", stated("consent"), stated("publish"))?;
+        values.get("status").map_or(Ok(()), |status| write!(f, ", {status}"))
     }
 }
 
