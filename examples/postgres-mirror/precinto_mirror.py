@@ -235,11 +235,11 @@ UPSERT_AUTHORIZATION: LiteralString = """
 INSERT_TRANSITION: LiteralString = """
     INSERT INTO aeo_transition (
         transaction, member, number, action, effective_at, reason, reference, recorded_at, height,
-        status, types, roles, consent, valid_until)
+        status, types, roles, consent, valid_from, valid_until)
     VALUES (
         %(transaction)s, %(member)s, %(number)s, %(action)s, %(effective_at)s, %(reason)s,
         %(reference)s, %(recorded_at)s, %(height)s, %(status)s, %(types)s, %(roles)s,
-        %(consent)s, %(valid_until)s)
+        %(consent)s, %(valid_from)s, %(valid_until)s)
     ON CONFLICT (transaction) DO NOTHING
 """
 

@@ -54,6 +54,8 @@ CREATE TABLE IF NOT EXISTS aeo_transition (
     valid_until  date,
     FOREIGN KEY (member, number) REFERENCES aeo_authorization
 );
+-- The first day of the transition's period, which a renewal or a correction changes; NULL: that of the grant.
+ALTER TABLE aeo_transition ADD COLUMN IF NOT EXISTS valid_from date;
 CREATE INDEX IF NOT EXISTS aeo_transition_authorization
     ON aeo_transition (member, number, sequence);
 
@@ -68,13 +70,13 @@ SELECT
     terms.types,
     terms.roles,
     terms.consent,
-    a.valid_from,
+    terms.valid_from,
     terms.valid_until,
     judged.standing,
     CASE judged.standing
         WHEN 'expired' THEN (terms.valid_until + 1)::timestamp AT TIME ZONE 'UTC'
         WHEN 'valid' THEN greatest(
-            status.effective_at, a.valid_from::timestamp AT TIME ZONE 'UTC')
+            CASE WHEN status.action <> 'certify' THEN status.effective_at END, terms.valid_from::timestamp AT TIME ZONE 'UTC')
         WHEN 'not-yet-valid' THEN greatest(status.recorded_at, terms.recorded_at)
         ELSE status.effective_at
     END AS since,
@@ -82,14 +84,15 @@ SELECT
     a.height
 FROM aeo_authorization a
 CROSS JOIN LATERAL (
-    SELECT t.status, t.effective_at, t.recorded_at FROM aeo_transition t
+    SELECT t.action, t.status, t.effective_at, t.recorded_at FROM aeo_transition t
     WHERE t.member = a.member AND t.number = a.number AND t.action <> 'amend'
         -- A grant is known to be coming before it takes effect.
         AND (t.effective_at <= now() OR t.action = 'certify')
     ORDER BY t.sequence DESC LIMIT 1
 ) status
 CROSS JOIN LATERAL (
-    SELECT t.types, t.roles, t.consent, t.valid_until, t.recorded_at FROM aeo_transition t
+    SELECT t.types, t.roles, t.consent, coalesce(t.valid_from, a.valid_from) AS valid_from, t.valid_until, t.recorded_at
+    FROM aeo_transition t
     WHERE t.member = a.member AND t.number = a.number
         AND (t.action = 'certify' OR t.action = 'amend' AND t.effective_at <= now())
     ORDER BY t.sequence DESC LIMIT 1
@@ -100,7 +103,7 @@ CROSS JOIN LATERAL (
         WHEN status.status IN ('revoked', 'withdrawn', 'annulled') THEN status.status
         WHEN clock.today > terms.valid_until THEN 'expired'
         WHEN status.status = 'suspended' THEN 'suspended'
-        WHEN clock.today < a.valid_from THEN 'not-yet-valid'
+        WHEN clock.today < terms.valid_from THEN 'not-yet-valid'
         ELSE 'valid'
     END AS standing
 ) judged;

@@ -1,12 +1,12 @@
-//! Amendments, suspensions and reinstatements, and their effect on the changes that take effect later.
+//! Suspensions, reinstatements and withdrawals, and their effect on the changes that take effect later.
 
-use alloc::{format, string::String, vec::Vec};
+use alloc::{format, vec::Vec};
 
 use minicbor::{Decode, Encode};
-use precinto_contract::{Host, Rejection, Result, decode_args, encode_result};
+use precinto_contract::{Host, Rejection, Result, bad_argument, decode_args, encode_result};
 use precinto_protocol::aeo::{
-    Action, AeoStatus, Amend, Authorization, ChangeStatus, Date, Moment,
-    schedule::{Guard, Guarded, amendments_after, deciding_at, statuses_after},
+    Action, AeoStatus, Authorization, ChangeStatus, Date, Moment,
+    schedule::{Guard, Guarded, deciding_at, first_day, statuses_after},
 };
 
 use crate::{
@@ -33,57 +33,44 @@ pub(crate) fn followed(
     Ok(moments)
 }
 
-/// `amend`: other terms of an authorization that the author's member granted.
-pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
-    let (Amend { operator, number, effective_ms, terms }, guard) = arguments(args)?;
-    let present = record::own(host, &operator, &number)?;
-    let moments = followed(host, &present, &guard)?;
-    let now_ms = host.context().time_ms;
-    record::next_status(&present, Action::Amend, now_ms)?;
-    let mut effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
-    fields::check_terms(present.valid_from, &terms)?;
-    record::check_end(&present, effective_ms)?;
-
-    let terms_of =
-        |index| record::transition(host, &present, index).map(|it| it.authorization.terms);
-    let at = |time_ms| deciding_at(&moments, time_ms).terms;
-    if terms == present.terms && terms == terms_of(at(effective_ms.max(now_ms)))? {
-        let message = "nothing to amend: the terms are unchanged";
-        return Err(Rejection::new(code::NOTHING_TO_AMEND, message));
+/// The same for a change of status. An amendment may record several versions, and such a change may name the first.
+pub(crate) fn followed_by_status(
+    host: &dyn Host,
+    present: &Authorization,
+    guard: &Guard,
+) -> Result<Vec<Moment>> {
+    if guard.renews_from.or(guard.corrected_from).is_some() {
+        return Err(bad_argument("guard", "only an amendment has a first day"));
     }
-    let before = terms_of(at(effective_ms))?;
-    for later in amendments_after(&moments, effective_ms) {
-        guard
-            .check_amendment(&before, &terms, (&terms_of(later)?, moments[later].effective_ms))
-            .map_err(|it| Rejection::new(code::LATER_AMENDMENT, it))?;
-    }
-    let continuing = at(effective_ms.saturating_sub(1));
-    if guard.cancels && terms == terms_of(continuing)? {
-        effective_ms = moments[continuing].effective_ms;
-    }
-    record::check_room(moments.len())?;
-    let change = Change {
-        action: Action::Amend,
-        effective_ms,
-        class: None,
-        reference: String::new(),
-        proposed_by: None,
-        by: None,
+    let moments = record::moments(host, present)?;
+    let named = guard.follows.and_then(|it| moments.get((it as usize).checked_sub(1)?..));
+    let is_one_amendment = |rest: &[Moment]| {
+        !rest.is_empty()
+            && rest.iter().all(|it| it.status.is_none() && it.recorded_ms == rest[0].recorded_ms)
     };
-    record::change(host, &present, change, Authorization { terms, ..present.clone() })?;
-    encode_result(&())
+    if named.is_some_and(is_one_amendment) { Ok(moments) } else { followed(host, present, guard) }
 }
 
 /// `suspend`, `reinstate` and `withdraw`, for an authorization that the author's member granted.
 pub(crate) fn change_status(host: &mut dyn Host, action: Action, args: &[u8]) -> Result<Vec<u8>> {
-    let (ChangeStatus { operator, number, effective_ms, class, reference }, guard) =
-        arguments(args)?;
+    let (args, guard) = arguments(args)?;
+    apply(host, action, args, &guard)
+}
+
+/// Records a suspension, a reinstatement or a withdrawal.
+pub(crate) fn apply(
+    host: &mut dyn Host,
+    action: Action,
+    args: ChangeStatus,
+    guard: &Guard,
+) -> Result<Vec<u8>> {
+    let ChangeStatus { operator, number, effective_ms, class, reference } = args;
     fields::check_reference(&reference)?;
     let present = record::own(host, &operator, &number)?;
-    let moments = followed(host, &present, &guard)?;
+    let moments = followed_by_status(host, &present, guard)?;
     let now_ms = host.context().time_ms;
-    let status = record::next_status(&present, action, now_ms)?;
-    let effective_ms = fields::effective(now_ms, present.valid_from, effective_ms)?;
+    let status = record::next_status(&present, action, now_ms, effective_ms)?;
+    let effective_ms = fields::effective(now_ms, first_day(&moments), effective_ms)?;
     let mut change =
         Change { action, effective_ms, class: Some(class), reference, proposed_by: None, by: None };
     if status.is_terminal() {

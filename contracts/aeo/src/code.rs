@@ -11,7 +11,7 @@ pub const TOO_MANY_AUTHORIZATIONS: &str = "too-many-authorizations";
 pub const HISTORY_FULL: &str = "history-full";
 /// The authorization is revoked, withdrawn or annulled, for ever; or will be when the change takes effect.
 pub const TERMINAL_STATUS: &str = "terminal-status";
-/// The authorization has expired: only annulment is left.
+/// The authorization has expired, and the change neither renews it nor takes effect before its end.
 pub const EXPIRED: &str = "authorization-expired";
 /// The authorization is suspended already.
 pub const ALREADY_SUSPENDED: &str = "already-suspended";

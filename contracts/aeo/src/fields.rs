@@ -3,13 +3,10 @@
 use alloc::format;
 
 use precinto_contract::{Rejection, Result, bad_argument, check_set, check_validity};
-use precinto_protocol::aeo::{DAY_MS, Date, PublicIdentifier, Scheme, Terms};
+pub use precinto_protocol::aeo::schedule::MAX_EFFECTIVE_DISTANCE_MS;
+use precinto_protocol::aeo::{Date, PublicIdentifier, Scheme, Terms};
 
 use crate::code;
-
-/// How far from ledger time a change may take effect, in milliseconds: a year either way. Farther
-/// is a typing error.
-pub const MAX_EFFECTIVE_DISTANCE_MS: u64 = 366 * DAY_MS;
 
 /// A member's reference of its decision, in bytes.
 const MAX_REFERENCE_BYTES: usize = 64;
@@ -20,6 +17,14 @@ pub(crate) fn check_terms(valid_from: Date, terms: &Terms) -> Result<()> {
     check_set("roles", 1, &terms.roles)?;
     check_validity("", valid_from, terms.valid_until)?;
     terms.identifier.as_ref().map_or(Ok(()), check_identifier)
+}
+
+/// A first day may be long past, but at most a year ahead.
+pub(crate) fn check_first_day(now_ms: u64, day: Date) -> Result<()> {
+    if day.start_ms() > now_ms + MAX_EFFECTIVE_DISTANCE_MS {
+        return Err(bad_argument("valid_from", "must be at most 366 days after ledger time"));
+    }
+    Ok(())
 }
 
 /// An identifier in clear: of a known scheme, written as the scheme normalizes it.

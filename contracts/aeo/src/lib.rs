@@ -15,7 +15,8 @@
 //!                    withdrawn, revoked, annulled   (for ever)
 //! ```
 //! A scheduled end gives way only to an earlier end; other changes can precede it. That it expired is
-//! not recorded: it follows from the validity and the time that is asked about.
+//! not recorded: it follows from the validity and the time that is asked about. An amendment can extend or renew an
+//! expired authorization, and can withdraw the consent in every status.
 //! Every change writes the authorization as it now stands, appends a
 //! [`Transition`](precinto_protocol::aeo::Transition) to its record log and emits the same as an
 //! event, so that the present, the past and the feed can never disagree. Two times are kept apart:
@@ -57,6 +58,7 @@ mod mra;
 mod pending;
 mod queries;
 mod record;
+mod terms;
 
 pub use aliases::{MAX_ALIASES_PER_OPERATOR, MAX_OPERATORS_PER_ALIAS, MAX_PERIODS};
 pub use fields::MAX_EFFECTIVE_DISTANCE_MS;
@@ -68,7 +70,7 @@ pub use record::MAX_TRANSITIONS;
 use alloc::vec::Vec;
 
 use precinto_contract::{Contract, Host, Rejection, Result, encode_result};
-use precinto_protocol::aeo::{Action, schedule::GUARDED_REVISION};
+use precinto_protocol::aeo::{Action, schedule::RENEWING_REVISION};
 
 /// The contract.
 pub struct Aeo;
@@ -77,7 +79,7 @@ impl Contract for Aeo {
     fn call(host: &mut dyn Host, method: &str, args: &[u8]) -> Result<Vec<u8>> {
         match method {
             "certify" => methods::certify(host, args),
-            "amend" => changes::amend(host, args),
+            "amend" => terms::amend(host, args),
             "suspend" => changes::change_status(host, Action::Suspend, args),
             "reinstate" => changes::change_status(host, Action::Reinstate, args),
             "withdraw" => changes::change_status(host, Action::Withdraw, args),
@@ -105,7 +107,7 @@ impl Contract for Aeo {
             "mra" => queries::mra(host, args),
             "mras" => queries::mras(host, args),
             "benefit" => queries::benefit(host, args),
-            "revision" => encode_result(&GUARDED_REVISION),
+            "revision" => encode_result(&RENEWING_REVISION),
             other => Err(Rejection::unknown_method(other)),
         }
     }

@@ -2,14 +2,10 @@
 
 use alloc::{format, vec::Vec};
 
-use precinto_contract::{Host, Rejection, Result, author, bad_argument, check_number, decode_args};
+use precinto_contract::{Host, Rejection, Result, author, check_number, decode_args};
 use precinto_protocol::aeo::{AeoStatus, Authorization, Certify};
 
-use crate::{
-    code,
-    fields::{self, MAX_EFFECTIVE_DISTANCE_MS},
-    keys, record,
-};
+use crate::{code, fields, keys, record};
 
 /// Authorizations that one member may grant to one operator over time: bounds what a look-up of the
 /// operator reads, so that no member can make its status too large to be asked for. Two types, each
@@ -25,9 +21,7 @@ pub(crate) fn certify(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     check_number("number", &number)?;
     fields::check_terms(valid_from, &terms)?;
     let starts_ms = valid_from.start_ms();
-    if starts_ms > context.time_ms + MAX_EFFECTIVE_DISTANCE_MS {
-        return Err(bad_argument("valid_from", "must be at most 366 days after ledger time"));
-    }
+    fields::check_first_day(context.time_ms, valid_from)?;
     let number_key = keys::number(&member, &number);
     if host.get(&number_key).is_some() {
         return Err(Rejection::new(

@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use precinto_contract::{Host, Rejection, Result, author, decode_args, encode_result};
 use precinto_protocol::aeo::{
     Action, Authorization, ChangeStatus, Decide, PendingAction, Person, pending::PENDING_FOR_MS,
+    schedule::first_day,
 };
 
 use crate::{
@@ -18,14 +19,14 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
     let (mut args, guard) = changes::arguments::<ChangeStatus>(args)?;
     fields::check_reference(&args.reference)?;
     let present = record::own(host, &args.operator, &args.number)?;
-    changes::followed(host, &present, &guard)?;
+    let first_day = first_day(&changes::followed_by_status(host, &present, &guard)?);
     let context = host.context();
     let now_ms = context.time_ms;
-    record::next_status(&present, action, now_ms)?;
+    record::next_status(&present, action, now_ms, args.effective_ms)?;
     let effective_ms = match action {
-        Action::Annul => *args.effective_ms.insert(present.valid_from.start_ms()),
+        Action::Annul => *args.effective_ms.insert(first_day.start_ms()),
         // What was not stated is decided when it is approved.
-        _ => fields::effective(now_ms, present.valid_from, args.effective_ms)?,
+        _ => fields::effective(now_ms, first_day, args.effective_ms)?,
     };
     record::check_end(&present, effective_ms)?;
     let key = keys::pending(&present.member, &args.operator, &args.number);
@@ -35,6 +36,12 @@ pub(crate) fn propose(host: &mut dyn Host, action: Action, args: &[u8]) -> Resul
             code::PENDING_EXISTS,
             "a proposal for this authorization is pending: approve or decline it first",
         ));
+    }
+    if guard.suspends == Some(true) {
+        match changes::apply(host, Action::Suspend, args.clone(), &guard) {
+            Err(refusal) if refusal.code != code::ALREADY_SUSPENDED => return Err(refusal),
+            _ => {}
+        }
     }
     let pending = PendingAction {
         operator: args.operator,
@@ -72,8 +79,9 @@ pub(crate) fn approve(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
             "you cannot approve your own proposal: another person in your administration must approve it",
         ));
     }
-    let status = record::next_status(&present, pending.action, context.time_ms)?;
-    let approved_ms = context.time_ms.max(present.valid_from.start_ms());
+    let status =
+        record::next_status(&present, pending.action, context.time_ms, pending.effective_ms)?;
+    let approved_ms = context.time_ms.max(first_day(&record::moments(host, &present)?).start_ms());
     let change = Change {
         action: pending.action,
         effective_ms: pending.effective_ms.unwrap_or(approved_ms),

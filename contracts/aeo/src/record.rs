@@ -64,22 +64,31 @@ pub(crate) fn own_by_number(host: &dyn Host, number: &str) -> Result<Authorizati
     own(host, &operator.unwrap_or(Hash::ZERO), number)
 }
 
-/// The status after `action` on an authorization as it stands recorded, at ledger time `now_ms`.
-pub(crate) fn next_status(
-    present: &Authorization,
-    action: Action,
-    now_ms: u64,
-) -> Result<AeoStatus> {
-    use AeoStatus::{Annulled, Revoked, Suspended, Valid, Withdrawn};
-    let refuse = |code, message: &str| Err(Rejection::new(code, message));
+/// Refuses any change once the authorization is revoked, withdrawn or annulled.
+pub(crate) fn check_open(present: &Authorization, now_ms: u64) -> Result<()> {
     if present.status.is_terminal() && present.effective_ms <= now_ms {
         let message = format!(
             "the authorization is {}, which is final: issue a new one with a new number",
             present.status
         );
-        return refuse(code::TERMINAL_STATUS, &message);
+        return Err(Rejection::new(code::TERMINAL_STATUS, message));
     }
-    let ended = present.terms.valid_until.filter(|last| last.end_ms() <= now_ms);
+    Ok(())
+}
+
+/// The status after `action` on an authorization as it stands recorded, at ledger time `now_ms`. After the last day, only
+/// an annulment is possible, or a change whose `stated_ms` is on or before that day.
+pub(crate) fn next_status(
+    present: &Authorization,
+    action: Action,
+    now_ms: u64,
+    stated_ms: Option<u64>,
+) -> Result<AeoStatus> {
+    use AeoStatus::{Annulled, Revoked, Suspended, Valid, Withdrawn};
+    let refuse = |code, message: &str| Err(Rejection::new(code, message));
+    check_open(present, now_ms)?;
+    let at_ms = stated_ms.unwrap_or(now_ms).min(now_ms);
+    let ended = present.terms.valid_until.filter(|last| last.end_ms() <= at_ms);
     if let (Some(last), false) = (ended, action == Action::Annul) {
         return refuse(code::EXPIRED, &format!("the authorization expired after {last}"));
     }
@@ -161,6 +170,10 @@ pub(crate) fn change(
     match status {
         Some(_) => changed.effective_ms = effective_ms,
         None => changed.terms_ms = effective_ms,
+    }
+    if moments[1..].iter().all(|it| it.status.is_none()) {
+        // As in `Deciding::authorization`.
+        changed.effective_ms = moments[0].effective_ms.min(changed.valid_from.start_ms());
     }
     changed.recorded_ms = recorded_ms;
     write(host, &keys, change, changed.clone())?;

@@ -3,6 +3,7 @@ import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
 import type { LogEntry, StateRecord } from "./listing.js";
+import { Refused } from "./refused.js";
 import { parseKey } from "./state.js";
 
 export const DAY_MS = 86_400_000n;
@@ -71,6 +72,8 @@ export interface Transition {
   /** The authorization's status and terms afterwards. */
   status: Status;
   terms: Terms;
+  /** The first day of the period to which the terms belong, in days since 1970-01-01; default: that of the grant. */
+  validFrom?: number;
 }
 
 /** How an authorization stood, and since when. */
@@ -80,6 +83,8 @@ export interface Standing {
   terms: Terms;
   /** When these terms took effect. */
   termsMs: bigint;
+  /** The first day of the period with these terms, in days since 1970-01-01. A renewal or a correction changes it. */
+  validFrom: number;
 }
 
 export class Authorization {
@@ -92,7 +97,7 @@ export class Authorization {
     /** The member that granted it. */
     readonly member: string,
     readonly number: string,
-    /** The first day, in days since 1970-01-01. */
+    /** The first day of the grant, in days since 1970-01-01. `standing` has the first day that counts. */
     readonly validFrom: number,
     /** In the order of recording; never empty. */
     readonly history: readonly Transition[],
@@ -118,18 +123,17 @@ export class Authorization {
     if (grant === undefined) return null;
     const counting = known.filter((it) => it === grant || it.effectiveMs <= effectiveMs).reverse();
     const given = counting.find(({ action }) => action !== "amend") ?? grant;
-    const { terms, effectiveMs: termsMs } =
-      counting.find(({ action }) => action === "certify" || action === "amend") ?? grant;
+    const period = counting.find(({ action }) => action === "certify" || action === "amend") ?? grant;
+    const { terms, effectiveMs: termsMs, validFrom = this.validFrom } = period;
+    const start = BigInt(validFrom) * DAY_MS;
     const end = terms.validUntil === null ? null : BigInt(terms.validUntil + 1) * DAY_MS;
-    const { status, effectiveMs: sinceMs } = given;
+    const stood = (standing: Standing["standing"], sinceMs: bigint) => ({ standing, sinceMs, terms, termsMs, validFrom });
 
-    const ended = status !== "valid" && status !== "suspended";
-    if (!ended && end !== null && effectiveMs >= end)
-      return { standing: "expired", sinceMs: end, terms, termsMs };
-    if (status === "valid" && effectiveMs < BigInt(this.validFrom) * DAY_MS) {
-      return { standing: "not-yet-valid", sinceMs: grant.recordedMs, terms, termsMs };
-    }
-    return { standing: status, sinceMs, terms, termsMs };
+    if (given.status !== "valid" && given.status !== "suspended") return stood(given.status, given.effectiveMs);
+    if (end !== null && effectiveMs >= end) return stood("expired", end);
+    if (given.status === "suspended") return stood("suspended", given.effectiveMs);
+    if (effectiveMs < start) return stood("not-yet-valid", (counting[0] ?? grant).recordedMs);
+    return stood("valid", given === grant || given.effectiveMs < start ? start : given.effectiveMs);
   }
 }
 
@@ -175,22 +179,20 @@ function authorization({ key, entries }: StateRecord): Authorization | null {
 
 function readTransition({ payload, timeMs, transaction }: LogEntry): Transition & { validFrom: number } {
   return decode(payload, "an authorization's history", (reader) => {
-    reader.array(7);
+    const fields = reader.array(7, 8);
     const action = reader.oneOf(ACTIONS);
     const effectiveMs = reader.u64();
     const reason = reader.nullable(() => reader.oneOf(REASONS));
     const reference = reader.text();
     reader.nullable(() => readPerson(reader)); // who proposed it
     readPerson(reader);
-    return {
-      action,
-      effectiveMs,
-      recordedMs: timeMs,
-      reason,
-      reference,
-      transaction,
-      ...readState(reader),
-    };
+    const state = readState(reader);
+    // A correction of the first day has an eighth element, which earlier verifiers refuse.
+    const corrects = action === "amend" && reason === "correction";
+    if (corrects !== (fields === 8) || (corrects && reader.number() !== 1)) {
+      throw new Refused("malformed", "an authorization's history has a transition of an unknown form");
+    }
+    return { action, effectiveMs, recordedMs: timeMs, reason, reference, transaction, ...state };
   });
 }
 

@@ -2,7 +2,7 @@
 
 use alloc::{string::String, vec::Vec};
 
-use minicbor::{Decode, Encode};
+use minicbor::{Decode, Encode, Encoder, encode};
 
 use super::Date;
 use crate::{hash::Hash, identity::MemberId, names::named};
@@ -171,7 +171,7 @@ pub struct Authorization {
     /// The member's authorization number, used once.
     #[n(2)]
     pub number: String,
-    /// First day of validity.
+    /// First day of validity of the present period. A renewal or a correction changes it.
     #[n(3)]
     pub valid_from: Date,
     /// What is granted.
@@ -219,7 +219,7 @@ pub struct Amend {
     #[n(1)]
     pub number: String,
     /// When the new terms take effect, milliseconds since 1970; absent: when it is recorded, but not
-    /// before the first day of validity.
+    /// before the first day of validity. If the old or the new last day has passed, that day's end is the default.
     #[n(2)]
     pub effective_ms: Option<u64>,
     /// All terms as they are to be.
@@ -253,7 +253,7 @@ pub struct ChangeStatus {
 /// An entry of an authorization's record log. The host adds height, recorded time, transaction
 /// and member. Also the payload of the events `aeo.certified`, `aeo.amended`, `aeo.suspended`,
 /// `aeo.reinstated`, `aeo.revoked`, `aeo.withdrawn` and `aeo.annulled`.
-#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Debug, Decode)]
 pub struct Transition {
     /// What happened.
     #[n(0)]
@@ -261,7 +261,7 @@ pub struct Transition {
     /// When it takes effect, milliseconds since 1970.
     #[n(1)]
     pub effective_ms: u64,
-    /// Why; absent for `certify` and `amend`.
+    /// Why; absent for `certify`, and for `amend` unless it corrects a first day.
     #[n(2)]
     pub class: Option<ReasonClass>,
     /// The member's reference of its decision; may be empty.
@@ -276,4 +276,27 @@ pub struct Transition {
     /// The authorization as recorded with it.
     #[n(6)]
     pub authorization: Authorization,
+}
+
+/// The eighth element of a transition that corrects a first day.
+const CORRECTS_FIRST_DAY: u8 = 1;
+
+/// A correction of the first day has an eighth element. Verifiers before release 0.4 may take the first day from the
+/// grant, and so must be unable to decode such a history.
+impl<C> Encode<C> for Transition {
+    fn encode<W: encode::Write>(
+        &self,
+        e: &mut Encoder<W>,
+        _: &mut C,
+    ) -> Result<(), encode::Error<W::Error>> {
+        let Transition { action, effective_ms, class, reference, proposed_by, by, authorization } =
+            self;
+        let corrects = *action == Action::Amend && *class == Some(ReasonClass::Correction);
+        e.array(7 + u64::from(corrects))?.encode(action)?.encode(effective_ms)?.encode(class)?;
+        e.encode(reference)?.encode(proposed_by)?.encode(by)?.encode(authorization)?;
+        if corrects {
+            e.u8(CORRECTS_FIRST_DAY)?;
+        }
+        Ok(())
+    }
 }

@@ -242,10 +242,7 @@ impl Scheme {
             Scheme::MxRfc => {
                 return rfc_check(identifier);
             }
-            Scheme::BrCnpj => {
-                let rule = Check { weights: &TWO_TO_NINE, characters: "12345678900" };
-                return rule.fits(&identifier[..13]) && rule.fits(identifier);
-            }
+            Scheme::BrCnpj => return CNPJ.fits(&identifier[..13]) && CNPJ.fits(identifier),
             _ => return true,
         };
         rule.fits(identifier)
@@ -253,6 +250,13 @@ impl Scheme {
 }
 
 const TWO_TO_NINE: [u32; 8] = [2, 3, 4, 5, 6, 7, 8, 9];
+
+const CNPJ: Check = Check { weights: &TWO_TO_NINE, characters: "12345678900" };
+
+/// Returns the check digit that follows the start of a CNPJ.
+pub(super) fn cnpj_check_digit(start: &str) -> Option<char> {
+    CNPJ.character(start.bytes().map(|it| u32::from(it.saturating_sub(b'0')))).map(char::from)
+}
 
 /// A check character modulo 11: the sum of the characters' values, each times its weight, counted
 /// from the right, gives a remainder.

@@ -26,6 +26,7 @@ pub mod benefit;
 pub mod date;
 pub mod eligibility;
 pub mod equivalence;
+pub mod establishment;
 pub mod identifier;
 pub mod mra;
 pub mod pending;

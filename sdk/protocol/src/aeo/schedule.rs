@@ -17,6 +17,13 @@ use crate::names::named;
 /// Result of the query `revision` from which the contract accepts [`Guarded`]. Earlier modules lack that query.
 pub const GUARDED_REVISION: u32 = 2;
 
+/// Result of the query `revision` from which the contract renews authorizations, corrects first days, and accepts
+/// changes of an authorization that has expired or ended.
+pub const RENEWING_REVISION: u32 = 3;
+
+/// Greatest distance between ledger time and the effective time that a change states: a year. More is a typing error.
+pub const MAX_EFFECTIVE_DISTANCE_MS: u64 = 366 * super::DAY_MS;
+
 named! {
     /// A field of [`Terms`], by its name in the HTTP API.
     #[derive(PartialOrd, Ord)]
@@ -49,12 +56,24 @@ impl Term {
             Term::Record => one.record != other.record,
         }
     }
+
+    /// Gives `terms` the value that this term has in `source`.
+    pub fn copy(self, source: &Terms, terms: &mut Terms) {
+        match self {
+            Term::Types => terms.types.clone_from(&source.types),
+            Term::Roles => terms.roles.clone_from(&source.roles),
+            Term::ValidUntil => terms.valid_until = source.valid_until,
+            Term::Consent => terms.consent = source.consent,
+            Term::Publish => terms.identifier.clone_from(&source.identifier),
+            Term::Record => terms.record = source.record,
+        }
+    }
 }
 
 /// The second form of the arguments of `amend` and of the changes of status: the usual arguments, and a [`Guard`].
 pub type Guarded<T> = (T, Guard);
 
-/// What the author of a change knows about the authorization's other changes.
+/// How a change relates to the authorization's other changes. The optional fields need [`RENEWING_REVISION`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct Guard {
@@ -68,6 +87,15 @@ pub struct Guard {
     /// with the effective time of the status or terms that continue, so that their "since" stays true.
     #[n(2)]
     pub cancels: bool,
+    /// The first day of a new period that an amendment grants under the same number. Earlier days keep their terms.
+    #[n(3)]
+    pub renews_from: Option<Date>,
+    /// The right first day of the last period, with which an amendment replaces a mistyped one.
+    #[n(4)]
+    pub corrected_from: Option<Date>,
+    /// Whether the proposal of a revocation also suspends the authorization, from the revocation's effective time.
+    #[n(5)]
+    pub suspends: Option<bool>,
 }
 
 impl Guard {
@@ -108,6 +136,12 @@ impl Guard {
             "this change would overwrite the amendment of {lost} that takes effect on {day}"
         ))
     }
+}
+
+/// Returns the earliest day on which a transition takes effect: the first day of the first period, or the earlier of its
+/// mistyped and its corrected first day.
+pub fn first_day(moments: &[Moment]) -> Date {
+    Date::of_ms(moments.iter().map(|it| it.effective_ms).min().unwrap_or(0))
 }
 
 /// Returns the transitions that decide at an effective time, according to all of `moments`.
@@ -157,7 +191,10 @@ named! {
 /// Returns the phase of each transition of a history at the ledger time `now_ms`.
 pub fn phases(history: &[Recorded], now_ms: u64) -> Vec<Phase> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
-    let terms = |index: usize| &history[index].transition.authorization.terms;
+    let terms = |index: usize| {
+        let it = &history[index].transition.authorization;
+        (it.valid_from, &it.terms)
+    };
     let mut phases: Vec<Phase> = Vec::with_capacity(moments.len());
     for (index, &Moment { recorded_ms, effective_ms, status }) in moments.iter().enumerate() {
         let repeats = |time_ms: u64| {

@@ -134,9 +134,11 @@ impl Deciding {
     /// the status that counts.
     pub fn authorization(self, moments: &[Moment], terms: Authorization) -> Option<Authorization> {
         let status = moments.get(self.status)?;
+        // The status of the grant begins with the first day, which a correction may have moved.
+        let first_ms = if self.status == 0 { terms.valid_from.start_ms() } else { u64::MAX };
         Some(Authorization {
             status: status.status?,
-            effective_ms: status.effective_ms,
+            effective_ms: status.effective_ms.min(first_ms),
             recorded_ms: moments.get(self.status.max(self.terms))?.recorded_ms,
             ..terms
         })

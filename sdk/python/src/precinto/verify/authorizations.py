@@ -54,7 +54,7 @@ class ProvenAuthorization:
         counting = [grant, *(it for it in changes if it.recorded <= known and it.effective <= effective)]
         status = [it for it in counting if it.action is not Action.AMEND][-1]
         terms = [it for it in counting if it.action in (Action.CERTIFY, Action.AMEND)][-1]
-        standing, since = _standing(effective, grant, status, terms.authorization)
+        standing, since = _standing(effective, counting[-1], status, terms.authorization)
         if standing in _OPEN and left and left <= effective:
             standing, since = Standing.ISSUER_LEFT, left
         elif standing in _OPEN and self.issuer_unproven:
@@ -73,7 +73,7 @@ class ProvenAuthorization:
 
 
 def _standing(
-    effective: datetime, grant: HistoryEntry, status: HistoryEntry, terms: Authorization
+    effective: datetime, last: HistoryEntry, status: HistoryEntry, terms: Authorization
 ) -> tuple[Standing, datetime]:
     """The standing, and since when."""
     recorded, day = status.authorization.status, effective.astimezone(UTC).date()
@@ -84,8 +84,9 @@ def _standing(
     if recorded is AeoStatus.SUSPENDED:
         return Standing.SUSPENDED, status.effective
     if day < terms.valid_from:
-        return Standing.NOT_YET_VALID, grant.recorded
-    return Standing.VALID, status.effective
+        return Standing.NOT_YET_VALID, last.recorded
+    start = _start(terms.valid_from)
+    return Standing.VALID, start if status.action is Action.CERTIFY else max(start, status.effective)
 
 
 def _start(day: date) -> datetime:
@@ -107,7 +108,7 @@ def read_history(log: bytes | tuple[LogEntry, ...]) -> ProvenAuthorization:
 
 def _read_transition(index: int, entry: LogEntry) -> HistoryEntry:
     reader = Reader(entry.payload, "transition")
-    reader.array(7)
+    fields = reader.array(7, 8)
     transition = HistoryEntry(
         action=reader.choice(Action),
         effective=reader.time(),
@@ -122,6 +123,10 @@ def _read_transition(index: int, entry: LogEntry) -> HistoryEntry:
         member=entry.member,
         transaction=entry.transaction,
     )
+    # A correction of the first day has an eighth element, which earlier verifiers refuse.
+    corrects = transition.action is Action.AMEND and transition.reason is ReasonClass.CORRECTION
+    if reader.trailing(8, fields, Reader.number) != (1 if corrects else None):
+        raise ProofError("an authorization's history has a transition of an unknown form")
     reader.end()
     return transition
 

@@ -25,7 +25,7 @@ native_and_wasm![
     a_whole_life,
     every_action_on_every_status,
     an_end_that_is_ahead_gives_way_to_an_earlier_one,
-    an_expired_authorization_can_only_be_annulled,
+        an_expired_authorization_keeps_its_status_unless_it_is_annulled,
     a_number_is_used_once_per_member,
     a_refused_call_leaves_nothing,
     members_write_only_what_they_granted,
@@ -128,7 +128,9 @@ fn every_action_on_every_status(mut ledger: MockLedger) {
     let actions = ["certify", "amend", "suspend", "reinstate", "withdraw", "revoke", "annul"];
     let (taken, unknown) = (code::NUMBER_TAKEN, code::UNKNOWN_AUTHORIZATION);
     let (suspended, valid) = (code::ALREADY_SUSPENDED, code::NOT_SUSPENDED);
-    let end = [code::TERMINAL_STATUS; 6];
+    let mut end = [code::TERMINAL_STATUS; 6];
+    // The amendment withdraws the consent.
+    end[0] = "ok";
     let after = |first: &'static str, rest: [&'static str; 6]| [&[first][..], &rest[..]].concat();
     let rows: [(&[&str], Vec<&str>); 6] = [
         (&[], after("ok", [unknown; 6])),
@@ -159,7 +161,11 @@ fn an_end_that_is_ahead_gives_way_to_an_earlier_one(mut ledger: MockLedger) {
     let notice =
         ChangeStatus { effective_ms: Some(end_ms), ..change(&ledger, operator(1), NUMBER) };
     ledger.call(&officer("uy-dna"), "withdraw", &notice).expect("in 60 days");
-    let late = Amend { effective_ms: Some(end_ms), ..amend(&ledger, operator(1), NUMBER) };
+    let late = Amend {
+        effective_ms: Some(end_ms),
+        terms: Terms { record: None, ..terms() },
+        ..amend(&ledger, operator(1), NUMBER)
+    };
     assert_eq!(code_of(ledger.call(&officer("uy-dna"), "amend", &late)), code::TERMINAL_STATUS);
     for method in ["suspend", "reinstate", "withdraw", "revoke"] {
         let no_earlier = ledger.call(&officer("uy-dna"), method, &notice);
@@ -173,13 +179,13 @@ fn an_end_that_is_ahead_gives_way_to_an_earlier_one(mut ledger: MockLedger) {
     }
 }
 
-fn an_expired_authorization_can_only_be_annulled(mut ledger: MockLedger) {
+fn an_expired_authorization_keeps_its_status_unless_it_is_annulled(mut ledger: MockLedger) {
     act(&mut ledger, "certify", operator(1), NUMBER).expect("granted");
     let end_ms = date("2028-02-29").end_ms();
     ledger.time_ms = end_ms - 1;
     act(&mut ledger, "suspend", operator(1), NUMBER).expect("in its last millisecond");
     ledger.time_ms = end_ms;
-    for action in ["amend", "suspend", "reinstate", "withdraw", "revoke"] {
+    for action in ["suspend", "reinstate", "withdraw", "revoke"] {
         assert_eq!(
             code_of(act(&mut ledger, action, operator(1), NUMBER)),
             code::EXPIRED,
@@ -274,13 +280,14 @@ fn a_full_history_takes_what_suspends_or_ends_only(mut ledger: MockLedger) {
         let method = if round % 2 == 1 { "suspend" } else { "reinstate" };
         act(&mut ledger, method, operator(1), NUMBER).expect(method);
     }
-    for action in ["amend", "reinstate"] {
-        assert_eq!(code_of(act(&mut ledger, action, operator(1), NUMBER)), code::HISTORY_FULL);
-    }
+    assert_eq!(code_of(act(&mut ledger, "reinstate", operator(1), NUMBER)), code::HISTORY_FULL);
+    act(&mut ledger, "amend", operator(1), NUMBER).expect("the withdrawal of the consent");
+    let again = Amend { terms: terms(), ..amend(&ledger, operator(1), NUMBER) };
+    assert_eq!(code_of(ledger.call(&officer("uy-dna"), "amend", &again)), code::HISTORY_FULL);
     let later = ChangeStatus {
         effective_ms: Some(ledger.time_ms + 1),
         ..change(&ledger, operator(1), NUMBER)
     };
     ledger.call(&officer("uy-dna"), "withdraw", &later).expect("what ends it");
-    assert_eq!(history(&ledger, operator(1), "uy-dna", NUMBER, 100).len(), MAX_TRANSITIONS - 99);
+    assert_eq!(history(&ledger, operator(1), "uy-dna", NUMBER, 100).len(), MAX_TRANSITIONS - 98);
 }

@@ -10,6 +10,7 @@ mod model;
 mod mra;
 mod pending;
 mod queries;
+mod renewals;
 mod scheduled;
 
 use aeo::Aeo;

@@ -102,7 +102,11 @@ impl Model {
         let changed_terms = |it: &&Accepted| matches!(it.action, Action::Certify | Action::Amend);
         let terms = history.iter().rev().find(changed_terms)?.terms.clone();
         let expired = terms.valid_until.is_some_and(|last| last.end_ms() <= now_ms);
-        if expired && !annul {
+        let is_allowed = match step.action {
+            Action::Amend => terms_until(step.validity).valid_until > terms.valid_until,
+            _ => annul || terms.valid_until.is_some_and(|last| effective_ms < last.end_ms()),
+        };
+        if expired && !is_allowed {
             return Some(code::EXPIRED);
         }
         if effective_ms < starts_ms {
@@ -113,7 +117,7 @@ impl Model {
         }
         let new = accepted(effective_ms);
         let mut again = Vec::new();
-        if step.action == Action::Amend {
+        if step.action == Action::Amend && !expired {
             if terms == new.terms
                 && course(history, true, effective_ms.max(now_ms))[0].terms == terms
             {
@@ -123,7 +127,7 @@ impl Model {
             if course.iter().any(|it| it.terms != course[0].terms && it.terms != new.terms) {
                 return Some(code::LATER_AMENDMENT);
             }
-        } else if !ends(step.action) {
+        } else if step.action != Action::Amend && !ends(step.action) {
             let suspends = |it: &Accepted| it.action == Action::Suspend;
             let mut course = course(history, false, effective_ms.max(now_ms));
             let end = course.pop_if(|it| ends(it.action));

@@ -192,7 +192,8 @@ fn what_became_impossible_is_not_approved(ledger: MockLedger) {
     let (mut ledger, proposal) = proposed(ledger, &officer("uy-dna"));
     ledger.call(&officer("uy-dna"), "decline", &decide(proposal)).expect("declined");
     ledger.time_ms = super::date("2028-02-29").end_ms() - 1;
-    let args = change(&ledger, operator(1), NUMBER);
+    let mut args = change(&ledger, operator(1), NUMBER);
+    args.effective_ms = None;
     ledger.call(&officer("uy-dna"), "revoke", &args).expect("on the last day");
     let proposal = self::proposal(&ledger);
     let late = ledger.call(&supervisor("uy-dna"), "approve", &decide(proposal));

@@ -1,0 +1,270 @@
+//! Amendments: other terms, renewals, and corrections of the first day.
+//!
+//! A *period* is the consecutive versions with one first day. A transition overrides all amendments that take effect after
+//! it, so an amendment that reaches across such versions records them again.
+
+use alloc::{format, string::String, vec, vec::Vec};
+
+use precinto_contract::{Host, Rejection, Result, bad_argument, encode_result};
+use precinto_protocol::aeo::{
+    Action, Amend, Authorization, Date, Moment, ReasonClass, Terms,
+    schedule::{Guard, Term, amendments_after, deciding_at, first_day},
+};
+
+use crate::{
+    changes, code,
+    fields::{self, MAX_EFFECTIVE_DISTANCE_MS},
+    record::{self, Change},
+};
+
+/// The first day and the terms that apply from a time on.
+#[derive(Clone)]
+struct Version {
+    effective_ms: u64,
+    valid_from: Date,
+    terms: Terms,
+}
+
+/// An authorization before its amendment.
+struct Amending<'a> {
+    host: &'a dyn Host,
+    present: &'a Authorization,
+    moments: &'a [Moment],
+    now_ms: u64,
+}
+
+/// `amend`: other terms of an authorization that the author's member granted.
+pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
+    let (Amend { operator, number, effective_ms, terms }, guard) = changes::arguments(args)?;
+    let mut present = record::own(host, &operator, &number)?;
+    let moments = changes::followed(host, &present, &guard)?;
+    let old =
+        Amending { host, present: &present, moments: &moments, now_ms: host.context().time_ms };
+    let versions = match (guard.renews_from, guard.corrected_from, effective_ms) {
+        (None, None, _) => old.amended(terms, effective_ms, &guard)?,
+        (Some(day), None, None) => old.renewed(day, &terms)?,
+        (None, Some(day), None) => old.corrected(day, terms)?,
+        _ => {
+            return Err(bad_argument(
+                "guard",
+                "a new first day excludes another one, and an effective time",
+            ));
+        }
+    };
+    // A consent can be given again only while there is room, so its withdrawals are bounded too.
+    if !matches!(&versions[..], [only] if withdraws(&present.terms, &only.terms)) {
+        record::check_room(moments.len() + versions.len() - 1)?;
+    }
+    for Version { effective_ms, valid_from, terms } in versions {
+        let change = Change {
+            action: Action::Amend,
+            effective_ms,
+            class: guard.corrected_from.map(|_| ReasonClass::Correction),
+            reference: String::new(),
+            proposed_by: None,
+            by: None,
+        };
+        let changed = Authorization { valid_from, terms, ..present.clone() };
+        present = record::change(host, &present, change, changed)?;
+    }
+    encode_result(&())
+}
+
+/// Whether `terms` differ from `old` only by a withdrawn consent.
+fn withdraws(old: &Terms, terms: &Terms) -> bool {
+    old.consent && *terms == Terms { consent: false, ..old.clone() }
+}
+
+fn end_ms(terms: &Terms) -> u64 {
+    terms.valid_until.map_or(u64::MAX, Date::end_ms)
+}
+
+fn later_amendment(later: &Version) -> Rejection {
+    let day = Date::of_ms(later.effective_ms);
+    Rejection::new(
+        code::LATER_AMENDMENT,
+        format!("an amendment takes effect on {day}: cancel it first"),
+    )
+}
+
+fn nothing_to_amend() -> Rejection {
+    Rejection::new(code::NOTHING_TO_AMEND, "nothing to amend: the terms are unchanged")
+}
+
+impl Amending<'_> {
+    fn version(&self, index: usize) -> Result<Version> {
+        let Authorization { valid_from, terms, .. } =
+            record::transition(self.host, self.present, index)?.authorization;
+        Ok(Version { effective_ms: self.moments[index].effective_ms, valid_from, terms })
+    }
+
+    fn at(&self, time_ms: u64) -> Result<Version> {
+        self.version(deciding_at(self.moments, time_ms).terms)
+    }
+
+    fn after(&self, time_ms: u64) -> Result<Vec<Version>> {
+        amendments_after(self.moments, time_ms).into_iter().map(|it| self.version(it)).collect()
+    }
+
+    /// Returns the versions from a time on, each with the terms in which `terms` differ from `old`.
+    fn restated(&self, from_ms: u64, old: &Terms, terms: &Terms) -> Result<Vec<Version>> {
+        let mut versions = self.after(from_ms)?;
+        versions.insert(0, Version { effective_ms: from_ms, ..self.at(from_ms)? });
+        for term in Term::ALL.iter().filter(|it| it.differs(old, terms)) {
+            versions.iter_mut().for_each(|it| term.copy(terms, &mut it.terms));
+        }
+        versions
+            .dedup_by(|one, other| one.valid_from == other.valid_from && one.terms == other.terms);
+        Ok(versions)
+    }
+
+    /// Refuses a new first day if the authorization has ended or an amendment is scheduled.
+    fn check_first_day(&self, day: Date, terms: &Terms) -> Result<()> {
+        record::check_open(self.present, self.now_ms)?;
+        record::check_end(self.present, day.start_ms())?;
+        fields::check_first_day(self.now_ms, day)?;
+        fields::check_terms(day, terms)?;
+        let scheduled =
+            self.after(self.now_ms.max(self.present.valid_from.start_ms()).max(day.start_ms()))?;
+        scheduled.first().map_or(Ok(()), |it| Err(later_amendment(it)))
+    }
+
+    /// Begins a new period. The days before it keep their terms, so a gap stays a gap.
+    fn renewed(&self, day: Date, terms: &Terms) -> Result<Vec<Version>> {
+        self.check_first_day(day, terms)?;
+        if day <= self.present.valid_from {
+            let rule = format!(
+                "must be after {}, the first day of the last period",
+                self.present.valid_from
+            );
+            return Err(bad_argument("renew_from", &rule));
+        }
+        let mut versions = self.restated(day.start_ms(), &self.present.terms, terms)?;
+        for version in &mut versions {
+            (version.valid_from, version.terms.valid_until) = (day, terms.valid_until);
+        }
+        Ok(versions)
+    }
+
+    /// Moves the start of the last period. A changed last day holds for the whole period, and other terms from now on.
+    fn corrected(&self, day: Date, terms: Terms) -> Result<Vec<Version>> {
+        self.check_first_day(day, &terms)?;
+        let Authorization { valid_from: wrong, terms: old, .. } = self.present;
+        if day == *wrong {
+            return Err(Rejection::new(
+                code::NOTHING_TO_AMEND,
+                format!("the first day is {day} already"),
+            ));
+        }
+        let first_ms = self.moments.iter().map(|it| it.effective_ms).min().unwrap_or(0);
+        let mut earlier = self.restated(first_ms, old, old)?;
+        let begins = earlier.iter().rposition(|it| it.valid_from != *wrong).map_or(0, |at| at + 1);
+        let mut period = earlier.split_off(begins);
+        let (begun_ms, mut from_ms, mut versions) =
+            (period[0].effective_ms, day.start_ms(), Vec::new());
+        match earlier.pop() {
+            None => from_ms = from_ms.min(begun_ms).min(self.now_ms),
+            Some(previous) if day <= previous.valid_from => {
+                let rule = format!(
+                    "must be after {}, the first day of the previous period",
+                    previous.valid_from
+                );
+                return Err(bad_argument("correct_from", &rule));
+            }
+            Some(previous) => {
+                versions.extend(
+                    (begun_ms < from_ms).then_some(Version { effective_ms: begun_ms, ..previous }),
+                );
+            }
+        }
+        period.drain(..period.iter().rposition(|it| it.effective_ms <= from_ms).unwrap_or(0));
+        period[0].effective_ms = from_ms;
+        for mut version in period {
+            if terms.valid_until != old.valid_until || end_ms(&version.terms) <= day.start_ms() {
+                version.terms.valid_until = terms.valid_until;
+            }
+            versions.push(Version { valid_from: day, ..version });
+        }
+        if let Some(last) = versions.last().filter(|it| it.terms != terms) {
+            versions.push(Version {
+                effective_ms: last.effective_ms.max(self.now_ms),
+                valid_from: day,
+                terms,
+            });
+        }
+        Ok(versions)
+    }
+
+    /// Changes the terms within a period.
+    fn amended(&self, terms: Terms, stated_ms: Option<u64>, guard: &Guard) -> Result<Vec<Version>> {
+        let (present, now_ms) = (self.present, self.now_ms);
+        let effective = || fields::effective(now_ms, first_day(self.moments), stated_ms);
+        let then_ms = stated_ms.unwrap_or(0).max(now_ms);
+        let then = self.at(then_ms.max(first_day(self.moments).start_ms()))?;
+        let open = record::next_status(present, Action::Amend, now_ms, None);
+        if (open.is_err() || record::check_end(present, then_ms).is_err())
+            && withdraws(&then.terms, &terms)
+        {
+            return self.restated(effective()?, &then.terms, &terms);
+        }
+        record::check_open(present, now_ms)?;
+        let has_expired = open.is_err();
+        if end_ms(&terms) <= end_ms(&present.terms) {
+            open?;
+        }
+        let mut effective_ms = effective()?;
+        // The days between an old and a new last day that have passed follow the new one.
+        let passed_ms = end_ms(&terms).min(end_ms(&then.terms));
+        let moves_passed_day = passed_ms <= now_ms && terms.valid_until != then.terms.valid_until;
+        if has_expired
+            || (moves_passed_day && stated_ms.is_none() && self.after(now_ms)?.is_empty())
+        {
+            let from_ms = stated_ms
+                .unwrap_or(passed_ms.max(now_ms.saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)));
+            fields::check_terms(then.valid_from, &terms)?;
+            record::check_end(present, from_ms)?;
+            return self.restated(from_ms.max(then.valid_from.start_ms()), &then.terms, &terms);
+        }
+
+        let (before, continuing) =
+            (self.at(effective_ms)?, self.at(effective_ms.saturating_sub(1))?);
+        let cancels = guard.cancels && terms == continuing.terms;
+        let valid_from = if cancels { continuing.valid_from } else { before.valid_from };
+        fields::check_terms(valid_from, &terms)?;
+        record::check_end(present, effective_ms)?;
+        let mut later = self.after(effective_ms)?;
+        let renewals =
+            later.split_off(later.partition_point(|it| it.valid_from == before.valid_from));
+        let is_unchanged = match renewals.is_empty() {
+            true => {
+                terms == present.terms && terms == then.terms && valid_from == present.valid_from
+            }
+            false => terms == before.terms && later.is_empty() && !cancels,
+        };
+        if is_unchanged {
+            return Err(nothing_to_amend());
+        }
+        for it in &later {
+            guard
+                .check_amendment(&before.terms, &terms, (&it.terms, it.effective_ms))
+                .map_err(|it| Rejection::new(code::LATER_AMENDMENT, it))?;
+        }
+        if let Some(it) = later.first().filter(|_| valid_from != before.valid_from) {
+            return Err(later_amendment(it));
+        }
+        if cancels {
+            effective_ms = effective_ms.min(continuing.effective_ms);
+        }
+        let mut versions = vec![Version { effective_ms, valid_from, terms }];
+        // A later period keeps its last day, and the terms that it changed itself.
+        for mut version in renewals {
+            for term in Term::ALL.iter().filter(|it| **it != Term::ValidUntil) {
+                if !term.differs(&before.terms, &version.terms) {
+                    term.copy(&versions[0].terms, &mut version.terms);
+                }
+            }
+            versions.push(version);
+        }
+        Ok(versions)
+    }
+}

@@ -1,0 +1,56 @@
+//! Establishments that share their company's authorization.
+//!
+//! Brazil grants a certificate to the CNPJ of the head office, and its benefits extend to all establishments, whose CNPJs
+//! begin with the same eight characters. A certificate that is granted to the CNPJ of a branch covers only that branch.
+
+use alloc::{format, string::String};
+
+use super::{Scheme, Standing, StandingAuthorization};
+
+/// Characters of a CNPJ that name the company.
+pub const CNPJ_ROOT_CHARS: usize = 8;
+
+/// Returns the CNPJ of the head office of the company with this root.
+pub fn of_root(root: &str) -> Option<String> {
+    let mut cnpj = format!("{root}0001");
+    for _ in 0..2 {
+        cnpj.push(super::identifier::cnpj_check_digit(&cnpj)?);
+    }
+    Scheme::BrCnpj.normalize_stored(&cnpj).ok().filter(|_| root.len() == CNPJ_ROOT_CHARS)
+}
+
+/// Returns the identifier of the head office, in the same scheme, if a normalized identifier is that of a branch.
+pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
+    let (country, cnpj) = match scheme {
+        Scheme::BrCnpj => ("", identifier),
+        Scheme::Tin => ("BR", identifier.strip_prefix("BR")?),
+        _ => return None,
+    };
+    Scheme::BrCnpj.normalize_stored(cnpj).ok().filter(|it| it == cnpj)?;
+    of_root(&cnpj[..CNPJ_ROOT_CHARS]).filter(|it| it != cnpj).map(|it| format!("{country}{it}"))
+}
+
+/// Whether a branch's `own` authorizations decide for it, whatever its head office holds.
+pub fn decides_alone<'a>(own: impl IntoIterator<Item = &'a StandingAuthorization>) -> bool {
+    own.into_iter().any(|it| matches!(it.standing, Standing::Valid | Standing::Suspended))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_branch_has_a_head_office() {
+        for (scheme, identifier, expected) in [
+            (Scheme::BrCnpj, "47318265000287", Some("47318265000104")),
+            (Scheme::Tin, "BR47318265000287", Some("BR47318265000104")),
+            (Scheme::BrCnpj, "12ABC34501DE35", Some("12ABC345000188")),
+            (Scheme::BrCnpj, "47318265000104", None),
+            (Scheme::Tin, "BR47318265000288", None),
+            (Scheme::Tin, "BR191", None),
+            (Scheme::Aeo, "47318265000287", None),
+        ] {
+            assert_eq!(head_office(scheme, identifier).as_deref(), expected, "{identifier}");
+        }
+    }
+}
