@@ -25,6 +25,7 @@ REPLACE = f"{DOCUMENT} issue {REPLACEMENT} {TERMS} --replaces {CARNET}"
 AEO = f"{UY} aeo"
 SOON = f"--effective {datetime.now(UTC).date() + timedelta(days=9)}"
 SUSPEND = f"{AEO} suspend UP-1 --reason security"
+RENEW = f"{AEO} amend UP-2 --renew-from 2025-06-01 --no-until"
 
 
 def aeo_before(network: Network) -> None:
@@ -38,13 +39,21 @@ def aeo_before(network: Network) -> None:
     network.await_answer(f"{AEO} show UP-1 {SOON}", {"authorizations": [{"standing": "valid"}]})
     network.do(f"{SUSPEND} {SOON}")
     refused(network, SUSPEND, "contract-outdated")
+    period = "--from 2022-01-01 --until 2024-12-31"
+    network.do(f"{AEO} certify eori UY990002 UP-2 --types AEOS --roles exporter {period}")
+    refused(network, RENEW, "contract-outdated")
+    refused(network, f"{AEO} amend UP-2 --no-until", "contract-outdated")
 
 
 def aeo_after(network: Network) -> None:
-    """The new module advances the suspension that the old one scheduled, and the amendment stays."""
+    """The new module advances the suspension that the old one scheduled, and renews what the old one granted."""
     network.do(f"{SUSPEND} --follows 5")
     shown = {"authorizations": [{"standing": "suspended"}], "schedules": [{"scheduled": [{"version": 2}]}]}
     network.await_answer("--at br-rfb aeo show UP-1", shown)
+    network.do(RENEW)
+    for day, standing in (("2025-06-01", "valid"), ("2025-05-31", "expired"), ("2024-12-31", "valid")):
+        shown = {"authorizations": [{"standing": standing}]}
+        network.await_answer(f"--at br-rfb aeo show UP-2 --effective {day}", shown)
 
 
 def documents_before(network: Network) -> None:

@@ -31,6 +31,8 @@ pub const BODY_TOO_LARGE: &str = "body-too-large";
 pub const TOO_MANY_ITEMS: &str = "too-many-items";
 /// An uploaded file cannot be read as a table.
 pub const BAD_FILE: &str = "bad-file";
+/// An XML message of another sender was to be imported as the member's own list.
+pub const PARTNER_MESSAGE: &str = "partner-message";
 /// No bearer token, or one that is nobody's.
 pub const UNAUTHORIZED: &str = "unauthorized";
 /// A request with a session cookie comes from another origin.
@@ -206,6 +208,7 @@ const INTERFACE: &[CodeInfo] = &[
     info(UNSUPPORTED_MEDIA_TYPE, 415, "Unsupported media type", "Set Content-Type to one that the endpoint takes (see /v1/openapi.json)."),
     info(BODY_TOO_LARGE, 413, "Body too large", "Split the request into smaller ones."),
     info(TOO_MANY_ITEMS, 413, "Too many items", "Send at most 1000 items in one request."),
+    info(PARTNER_MESSAGE, 422, "Message of another administration", "Do not import it: a partner's authorizations are already on the ledger. If your own system wrote the message, make your country code the ID of its MasterDataSender."),
     info(BAD_FILE, 422, "Unreadable file", "Save the table as CSV or XLSX, with one row of headings, and try again."),
     info(UNAUTHORIZED, 401, "Not logged in", "Log in (`precinto login`), or send `Authorization: Bearer <token>` with a token of an account of this node."),
     info(CROSS_ORIGIN, 403, "Cross-origin request", "Open the explorer at this node's own address. A reverse proxy must forward the Host header unchanged. Applications use a bearer token instead of the cookie."),
@@ -309,7 +312,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info(UNKNOWN_AUTHORIZATION, 404, "Unknown authorization", "Check the scheme, identifier, number and issuing member. Only the issuer can change an authorization."),
     info("number-taken", 409, "Number taken", "Your member has already used this number. Use another number, or amend the existing authorization."),
     info("terminal-status", 409, "Authorization ended", "A revoked, withdrawn or annulled authorization cannot be reinstated; certify the operator under a new number. A future end date can only be moved earlier."),
-    info("authorization-expired", 409, "Authorization expired", "An expired authorization can only be annulled; certify the operator again under a new number."),
+    info("authorization-expired", 409, "Authorization expired", "Renew the authorization first, or date the change on or before its last day."),
     info("later-amendment", 409, "Later amendment", "Include the later amendment's terms, take effect at or after its time, or cancel it first (`precinto aeo show` lists it)."),
     info("not-scheduled", 409, "Not scheduled", "The change has taken effect or was replaced. `precinto aeo show` lists the scheduled changes with their versions."),
     info("nothing-to-amend", 409, "Nothing to amend", "No action is needed: the authorization already has these terms."),

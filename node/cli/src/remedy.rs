@@ -18,7 +18,8 @@ pub fn flags(remedy: &Remedy) -> String {
         "date_format" => ("date-format", " PATTERN"),
         "encoding" => ("encoding", " NAME"),
         "heading_row" => ("heading-row", " LINE"),
-        "statuses" => ("statuses", " REASON"),
+        "parts" => ("part", " PART=COLUMN"),
+"statuses" => ("statuses", " REASON"),
         "zone" => ("zone", " ZONE"),
         other => (other, ""),
     };

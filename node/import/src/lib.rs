@@ -40,6 +40,7 @@ mod template;
 mod zeros;
 
 pub use binding::{Binding, BoundField};
+pub use draft::labels::country;
 pub use mapping::{Decision, Mapping, Rule, Source};
 pub use precinto_tabular::{Error, Remedy};
 pub use problem::{Notice, Place, RowError};

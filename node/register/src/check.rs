@@ -1,105 +1,37 @@
 //! The check of one entry of a list: which operator it names, and whether that operator is eligible.
+//!
+//! The strongest part of the entry finds the operator: an identifier, then a number, then the legal name. Every other part
+//! must fit that operator, and may choose among several.
 
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
     aeo::{
-        Scheme, Standing, StandingAuthorization,
-        verdict::{Inquiry, Verdict},
+        Scheme, StandingAuthorization,
+        establishment::{decides_alone, head_office},
+        verdict::Inquiry,
     },
     hash::Hash,
+    identity::MemberId,
     proof::Removals,
 };
 
-use crate::{Flaw, Grade, NameIndex, NameQuery, OperatorDetails, Readings, Register};
+use crate::{
+    Checked, Entry, Flaw, Grade, Match, NameIndex, NameQuery, OperatorDetails, Part, Readings,
+    Register,
+    checked::{MAX_OTHERS, valid_first},
+    entry::{has_digit, split_last, take_codes},
+    names::is_longer,
+};
 
-/// Characters of an entry: the longest name of an `aeo` record, with room for an identifier.
+/// Characters of a cell: the longest name of an `aeo` record, with room for an identifier.
 const MAX_ENTRY_CHARS: usize = 600;
 
-/// Other authorizations that one result names.
-const MAX_OTHERS: usize = 10;
-
-/// Digits of a word that is looked up as an identifier within a longer text.
-const MIN_EMBEDDED_DIGITS: usize = 7;
-
-/// How an entry names an operator.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Match {
-    /// By an identifier that the ledger knows, directly or as an alias.
-    Identifier,
-    /// By an authorization number.
-    Number,
-    /// By an identifier that only the issuer's private record lists.
-    OtherIdentifier,
-    /// By the legal name.
-    Name,
-    /// The entry only resembles a name, or contains an identifier among other words.
-    Similar,
-    /// The entry fits several operators.
-    Ambiguous,
-    /// Nothing fits.
-    None,
-    /// The entry is empty, too long, or a mistyped identifier.
-    Invalid,
-}
-
-impl Match {
-    /// Returns the name that the API uses.
-    pub fn name(self) -> &'static str {
-        match self {
-            Match::Identifier => "identifier",
-            Match::Number => "number",
-            Match::OtherIdentifier => "other-identifier",
-            Match::Name => "name",
-            Match::Similar => "similar",
-            Match::Ambiguous => "ambiguous",
-            Match::None => "none",
-            Match::Invalid => "invalid",
-        }
-    }
-}
-
-/// The result for one entry.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Checked {
-    /// How the entry names an operator.
-    pub matched: Match,
-    /// The decision; present only if the entry names one operator.
-    pub verdict: Option<Verdict>,
-    /// The operator's other authorizations or, without a verdict, the candidates. Valid ones come first.
-    pub others: Vec<StandingAuthorization>,
-    /// The lookup tags on which the result rests, each with the identifier if the entry is one.
-    pub subjects: Vec<(Hash, Option<(Scheme, String)>)>,
-    /// The reason why the entry is invalid. With [`Match::None`], the reason why it may be.
-    pub flaw: Option<Flaw>,
-}
-
-impl Checked {
-    fn without_verdict(matched: Match, others: Vec<StandingAuthorization>) -> Checked {
-        Checked {
-            matched,
-            verdict: None,
-            others: valid_first(others),
-            subjects: Vec::new(),
-            flaw: None,
-        }
-    }
-
-    /// Returns the code of the reason why the entry is eligible or not.
-    pub fn reason(&self) -> &'static str {
-        match (&self.verdict, &self.flaw, self.matched) {
-            (Some(verdict), ..) => verdict.reason(),
-            (_, Some(flaw), Match::Invalid) => flaw.code,
-            (.., Match::Similar) => "similar",
-            (.., Match::Ambiguous) => "ambiguous",
-            _ => "not-found",
-        }
-    }
-}
-
 /// The authorizations to which one reading of an entry leads.
+#[derive(Clone)]
 struct Hit {
     matched: Match,
+    part: Part,
     subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The authorizations that the verdict considers.
     authorizations: Vec<StandingAuthorization>,
@@ -109,6 +41,28 @@ impl Hit {
     fn operators(&self) -> BTreeSet<Hash> {
         self.authorizations.iter().map(|it| it.authorization.operator).collect()
     }
+
+    fn is_among(&self, hits: &[Hit]) -> bool {
+        hits.iter().any(|it| !it.operators().is_disjoint(&self.operators()))
+    }
+}
+
+/// The parts of an entry, with what each one finds alone.
+#[derive(Default)]
+struct Parts<'a> {
+    /// The hits of each identifier and number that has any.
+    codes: Vec<Vec<Hit>>,
+    /// The first cell that is no known identifier or number.
+    unknown: Option<(&'a str, Readings)>,
+    /// The kind of that cell, unless it may be a name.
+    unknown_part: Option<Part>,
+    name: Option<NameQuery>,
+    /// The operators that have the name as their legal name.
+    named: Vec<Hit>,
+    /// Whether the name is only the rest of a line, which may be any text.
+    is_rest: bool,
+    /// The country's code; `Some(None)` for a text that is no country.
+    country: Option<Option<&'static str>>,
 }
 
 /// Checks entries against one state of the ledger.
@@ -119,130 +73,286 @@ pub struct Checker<'a> {
     pub names: Option<&'a NameIndex>,
     /// The former members.
     pub removals: &'a Removals,
-    /// The members' countries.
+    /// The members' ids.
+    pub members: &'a [MemberId],
+    /// The members' countries, in the same order.
     pub countries: &'a [String],
     /// Returns the lookup tag of a normalized identifier.
     pub tag: &'a dyn Fn(Scheme, &str) -> Hash,
+    /// Returns the ISO 3166-1 code of a country's name or code.
+    pub country: fn(&str) -> Option<&'static str>,
 }
 
 impl Checker<'_> {
-    /// Checks an identifier of `scheme` or, without one, any identifier, authorization number or name.
-    pub fn check(&self, entry: &str, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
+    /// Checks an entry. With a `scheme`, its identifier is read only in that register.
+    pub fn check(&self, entry: Entry<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
         let invalid = |code, explanation: String| Checked {
             flaw: Some(Flaw { code, schemes: Vec::new(), explanation }),
             ..Checked::without_verdict(Match::Invalid, Vec::new())
         };
-        if entry.chars().count() > MAX_ENTRY_CHARS {
+        let cells = [entry.identifier, entry.number, entry.name, entry.country];
+        if cells.iter().any(|it| is_longer(it, MAX_ENTRY_CHARS)) {
             return invalid(
                 "too-long",
                 format!("the entry has more than {MAX_ENTRY_CHARS} characters"),
             );
         }
-        if !entry.contains(char::is_alphanumeric) {
+        if !cells[..3].iter().any(|it| is_filled(it)) {
             return invalid("empty", "the entry has no letter or digit".into());
         }
-        let readings = match scheme {
-            Some(scheme) => Readings::in_scheme(entry, scheme),
-            None => Readings::of(entry, self.countries),
-        };
-        let mut hits = self.on_ledger(&readings, inquiry);
+        let mut parts = self.read(entry, scheme, inquiry);
+        let by_name = parts.codes.is_empty();
+        let mut hits = if by_name { parts.named.clone() } else { parts.codes.remove(0) };
         if hits.is_empty() {
-            hits = self.in_records(&readings, inquiry);
+            return self.without_hit(parts, scheme, inquiry);
         }
-        let may_be_name = scheme.is_none() && entry.contains(char::is_alphabetic);
-        let query = self
-            .names
-            .filter(|_| hits.is_empty() && may_be_name)
-            .map(|it| (it, NameQuery::new(entry)));
-        if let Some((names, query)) = &query {
-            let same = names.with_core(query).filter(|it| it.1 == Grade::Same);
-            hits = self.of_records(Match::Name, same.map(|it| it.0), inquiry);
-        }
-        if !hits.is_empty() {
-            let checked = self.decide(hits, inquiry);
-            // The name may be that of an ended authorization, whose holder has a new one under another name.
-            let is_renamed = |(names, query): &(&NameIndex, NameQuery), verdict: &Verdict| {
-                let it = &verdict.authorization.authorization;
-                let is_same = |found: (&OperatorDetails, Grade)| {
-                    found.1 == Grade::Same
-                        && found.0.member == it.member
-                        && found.0.number == it.number
-                };
-                names.details(&it.member, &it.number).is_some()
-                    && !names.with_core(query).any(is_same)
-            };
-            if query.as_ref().zip(checked.verdict.as_ref()).is_some_and(|it| is_renamed(it.0, it.1))
-            {
-                let all =
-                    checked.verdict.map(|it| it.authorization).into_iter().chain(checked.others);
-                return Checked::without_verdict(Match::Similar, all.collect());
+        let found = hits.clone();
+        match self.narrow(&mut hits, &parts, by_name) {
+            Ok(evidence) => {
+                self.decide(hits, evidence, parts.name.as_ref().filter(|_| by_name), inquiry)
             }
-            return checked;
+            Err(differs) => {
+                let all =
+                    found.into_iter().chain(parts.codes.into_iter().flatten()).chain(parts.named);
+                let candidates = all.flat_map(|it| it.authorizations).collect();
+                Checked { differs, ..Checked::without_verdict(Match::Similar, candidates) }
+            }
         }
-        let mut candidates = Vec::new();
+    }
+
+    /// Looks up each part of an entry.
+    fn read<'a>(&self, entry: Entry<'a>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Parts<'a> {
+        let cells = [
+            (Part::Identifier, entry.identifier),
+            (Part::Number, entry.number),
+            (Part::Name, entry.name),
+        ];
+        let is_single = cells.iter().filter(|it| is_filled(it.1)).count() == 1;
+        let country = is_filled(entry.country).then(|| (self.country)(entry.country.trim()));
+        let (mut parts, mut name) = (Parts { country, ..Parts::default() }, entry.name);
+        for (part, text) in
+            cells.into_iter().filter(|it| is_filled(it.1) && (is_single || it.0 != Part::Name))
+        {
+            let scheme = scheme.filter(|_| part == Part::Identifier);
+            let readings = scheme.map_or_else(
+                || Readings::of(text, self.countries),
+                |it| Readings::in_scheme(text, it),
+            );
+            let hits = self.lookup(&readings, inquiry);
+            if !hits.is_empty() {
+                parts.codes.push(hits);
+                name = if is_single { "" } else { name };
+            } else if is_single {
+                name =
+                    if scheme.is_none() && text.contains(char::is_alphabetic) { text } else { "" };
+                parts.unknown = Some((text, readings));
+            } else if has_digit(text) && parts.unknown.is_none() {
+                // Beside other cells, a text without a digit is a placeholder such as `N/A`.
+                (parts.unknown, parts.unknown_part) = (Some((text, readings)), Some(part));
+            }
+        }
+        if !is_filled(name) || self.read_name(name, &mut parts, inquiry) {
+            return parts;
+        }
+        let is_whole = |it: &str| it == name.trim();
+        let find = |text: &str| {
+            let hits = if is_whole(text) {
+                Vec::new()
+            } else {
+                self.lookup(&Readings::of(text, &[]), inquiry)
+            };
+            Some(hits).filter(|it| !it.is_empty())
+        };
+        let (codes, rest) = take_codes(name, find);
+        if !codes.is_empty() {
+            parts.is_rest = parts.codes.is_empty();
+            parts.codes.extend(codes);
+            parts.codes.sort_by_key(|it| it[0].matched == Match::Number);
+            if self.read_name(&rest, &mut parts, inquiry) {
+                return parts;
+            }
+        }
+        if let Some((rest, Some(country))) =
+            split_last(&rest).map(|it| (it.0, (self.country)(it.1)))
+            && parts.country.is_none_or(|it| it == Some(country))
+        {
+            parts.country = Some(Some(country));
+            self.read_name(rest, &mut parts, inquiry);
+        }
+        parts
+    }
+
+    /// Sets the name of an entry, and returns whether it is a legal name.
+    fn read_name(&self, text: &str, parts: &mut Parts<'_>, inquiry: &Inquiry) -> bool {
+        parts.name = is_filled(text).then(|| NameQuery::new(text));
+        let records = self
+            .names
+            .zip(parts.name.as_ref())
+            .into_iter()
+            .flat_map(|(names, it)| names.with_core(it));
+        let same = records.filter(|it| it.1 == Grade::Same).map(|it| it.0);
+        parts.named = self.of_records((Match::Name, Part::Name), same, inquiry);
+        !parts.named.is_empty()
+    }
+
+    /// Retains the hits that fit the other parts, and returns those parts.
+    ///
+    /// # Errors
+    /// The part that contradicts all hits; `None` if a part that must fit cannot be compared.
+    fn narrow(
+        &self,
+        hits: &mut Vec<Hit>,
+        parts: &Parts<'_>,
+        by_name: bool,
+    ) -> Result<Vec<Part>, Option<Part>> {
+        let mut evidence = Vec::new();
+        let mut keep = |hits: &mut Vec<Hit>, part: Part, fits: &dyn Fn(&Hit) -> bool| {
+            hits.retain(fits);
+            evidence.push(part);
+            if hits.is_empty() { Err(Some(part)) } else { Ok(()) }
+        };
+        if parts.unknown_part.is_some() {
+            return Err(parts.unknown_part);
+        }
+        for other in &parts.codes {
+            keep(hits, other[0].part, &|it| it.is_among(other))?;
+        }
+        if let Some(query) = parts.name.as_ref().filter(|_| !by_name) {
+            let has_name = |hit: &Hit| self.details(hit).next().is_some();
+            if !parts.named.is_empty() {
+                keep(hits, Part::Name, &|it| it.is_among(&parts.named))?;
+            } else if let Some(names) = self.names.filter(|_| hits.iter().all(has_name)) {
+                keep(hits, Part::Name, &|hit| {
+                    self.details(hit).any(|it| names.confirms(query, it))
+                })?;
+            } else if parts.is_rest {
+                return Err(None);
+            }
+        }
+        match parts.country {
+            Some(Some(country)) => keep(hits, Part::Country, &|it| self.is_in(it, country))?,
+            Some(None) if by_name => return Err(Some(Part::Country)),
+            _ => {}
+        }
+        Ok(evidence)
+    }
+
+    fn details<'s>(&'s self, hit: &'s Hit) -> impl Iterator<Item = &'s OperatorDetails> {
+        let all = hit.authorizations.iter().map(|it| &it.authorization);
+        all.filter_map(|it| self.names?.details(&it.member, &it.number))
+    }
+
+    /// Whether a country is that of the operator's registered address or, without one, that of the issuer.
+    fn is_in(&self, hit: &Hit, country: &str) -> bool {
+        hit.authorizations.iter().map(|it| &it.authorization).any(|it| {
+            let registered = self
+                .names
+                .and_then(|names| names.details(&it.member, &it.number)?.country.as_ref());
+            let issuer =
+                || self.countries.get(self.members.iter().position(|id| *id == it.member)?);
+            registered.or_else(issuer).is_none_or(|it| it == country)
+        })
+    }
+
+    /// Returns the result of an entry that finds no operator: its candidates, or else the absence of its identifier.
+    fn without_hit(&self, parts: Parts<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
+        let (text, readings) = parts.unknown.unwrap_or_default();
+        let root = readings.root.iter().map(|it| (self.tag)(Scheme::BrCnpj, it));
+        let mut candidates: Vec<_> =
+            root.flat_map(|it| self.register.reach(it, &inquiry.party, inquiry.as_of)).collect();
         // A single word with a digit is a number, and a scan of all names for it would be wasted.
-        let is_code = entry.contains(|it: char| it.is_ascii_digit())
-            && !entry.trim().contains(char::is_whitespace);
-        if may_be_name && !is_code && readings.likely.is_none() {
-            candidates = self.embedded(entry, inquiry);
-            let similar =
-                query.iter().flat_map(|(names, query)| names.find(query)).take(MAX_OTHERS);
-            candidates.extend(similar.filter_map(|(it, _)| {
+        let is_code = has_digit(text) && !text.trim().contains(char::is_whitespace);
+        if parts.unknown_part.is_some() || !(is_code || readings.likely.is_some()) {
+            let similar = self
+                .names
+                .zip(parts.name.as_ref())
+                .into_iter()
+                .flat_map(|(names, it)| names.find(it));
+            let granted = |(it, _): (&OperatorDetails, _)| {
                 self.register.authorization(&it.member, &it.number, inquiry.as_of)
-            }));
+            };
+            candidates.extend(similar.take(MAX_OTHERS).filter_map(granted));
         }
         if !candidates.is_empty() {
             return Checked::without_verdict(Match::Similar, candidates);
         }
         // Nine digits are a DUNS number, which has no check digit.
-        let may_be_valid = scheme.is_none() && Scheme::Duns.normalize(entry).is_ok();
+        let may_be_valid = scheme.is_none() && Scheme::Duns.normalize(text).is_ok();
         let matched =
             if readings.flaw.is_some() && !may_be_valid { Match::Invalid } else { Match::None };
-        let subjects =
-            readings.likely.into_iter().map(|it| ((self.tag)(it.0, &it.1), Some(it))).collect();
+        // A branch has no authorization only if its head office has none either.
+        let head = readings.likely.as_ref().and_then(|it| Some((it.0, head_office(it.0, &it.1)?)));
+        let subjects = readings
+            .likely
+            .into_iter()
+            .chain(head)
+            .map(|it| ((self.tag)(it.0, &it.1), Some(it)))
+            .collect();
         Checked { subjects, flaw: readings.flaw, ..Checked::without_verdict(matched, Vec::new()) }
     }
 
-    /// Looks up the identifiers and the number on the ledger.
-    fn on_ledger(&self, readings: &Readings, Inquiry { party, as_of, .. }: &Inquiry) -> Vec<Hit> {
+    /// Looks up the identifiers and the number on the ledger, or else the identifiers in the private records.
+    fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = Vec::new();
         for group in &readings.identifiers {
-            let mut hit = Hit {
-                matched: Match::Identifier,
-                subjects: Vec::new(),
-                authorizations: Vec::new(),
-            };
-            for (scheme, value) in group {
-                let tag = (self.tag)(*scheme, value);
-                let reached = self.register.reach(tag, party, *as_of);
-                if !reached.is_empty() {
-                    hit.subjects.push((tag, Some((*scheme, value.clone()))));
-                    hit.authorizations.extend(reached);
-                }
-            }
-            hits.extend(Some(hit).filter(|it| !it.subjects.is_empty()));
+            let own = self.of_identifiers(Part::Identifier, group.iter().cloned(), inquiry);
+            let heads = group.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
+            let is_alone = own.as_ref().is_some_and(|it| decides_alone(&it.authorizations));
+            hits.extend(if is_alone {
+                own
+            } else {
+                self.of_identifiers(Part::Branch, heads, inquiry).or(own)
+            });
         }
-        let numbered = readings.number.iter().flat_map(|it| self.register.numbered(it, *as_of));
+        let numbered =
+            readings.number.iter().flat_map(|it| self.register.numbered(it, inquiry.as_of));
         hits.extend(numbered.map(|it| Hit {
             matched: Match::Number,
+            part: Part::Number,
             subjects: vec![(it.authorization.operator, None)],
             authorizations: vec![it],
         }));
+        let Some(names) = self.names.filter(|_| hits.is_empty()) else { return hits };
+        let all = || readings.identifiers.iter().flatten();
+        let records = all().flat_map(|it| names.with_identifier(it.0, &it.1));
+        hits = self.of_records((Match::OtherIdentifier, Part::Identifier), records, inquiry);
+        if hits.is_empty() {
+            let records = all()
+                .filter_map(|it| Some(names.with_identifier(it.0, &head_office(it.0, &it.1)?)));
+            hits =
+                self.of_records((Match::OtherIdentifier, Part::Branch), records.flatten(), inquiry);
+        }
         hits
     }
 
-    /// Looks up the identifiers in the private records.
-    fn in_records(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
-        let Some(names) = self.names else { return Vec::new() };
-        let records =
-            readings.identifiers.iter().flatten().flat_map(|it| names.with_identifier(it.0, &it.1));
-        self.of_records(Match::OtherIdentifier, records, inquiry)
+    /// Returns the hit of the identifiers of one company, if the ledger knows any of them.
+    fn of_identifiers(
+        &self,
+        part: Part,
+        identifiers: impl Iterator<Item = (Scheme, String)>,
+        Inquiry { party, as_of, .. }: &Inquiry,
+    ) -> Option<Hit> {
+        let mut hit = Hit {
+            matched: Match::Identifier,
+            part,
+            subjects: Vec::new(),
+            authorizations: Vec::new(),
+        };
+        for identifier in identifiers {
+            let tag = (self.tag)(identifier.0, &identifier.1);
+            let reached = self.register.reach(tag, party, *as_of);
+            if !reached.is_empty() {
+                hit.subjects.push((tag, Some(identifier)));
+                hit.authorizations.extend(reached);
+            }
+        }
+        Some(hit).filter(|it| !it.subjects.is_empty())
     }
 
     /// Returns a hit for each operator that has one of the records.
     fn of_records<'r>(
         &self,
-        matched: Match,
+        (matched, part): (Match, Part),
         records: impl Iterator<Item = &'r OperatorDetails>,
         Inquiry { party, as_of, .. }: &Inquiry,
     ) -> Vec<Hit> {
@@ -251,66 +361,63 @@ impl Checker<'_> {
         let operators: BTreeSet<Hash> = found.map(|it| it.authorization.operator).collect();
         let hit = |tag| Hit {
             matched,
+            part,
             subjects: vec![(tag, None)],
             authorizations: self.register.reach(tag, party, *as_of),
         };
-        operators.into_iter().take(MAX_OTHERS).map(hit).collect()
+        // Another part may choose among these, so a cut would hide a namesake.
+        operators.into_iter().map(hit).collect()
     }
 
-    /// Returns the authorizations of the identifiers that are words of a longer text, and those of the name beside them.
-    fn embedded(&self, entry: &str, inquiry: &Inquiry) -> Vec<StandingAuthorization> {
-        let words = entry.split(|it: char| it.is_whitespace() || ",;:()".contains(it));
-        let (identifiers, mut name): (Vec<&str>, Vec<&str>) = words
-            .partition(|it| it.chars().filter(char::is_ascii_digit).count() >= MIN_EMBEDDED_DIGITS);
-        let mut hits: Vec<Hit> = identifiers
-            .iter()
-            .flat_map(|it| self.on_ledger(&Readings::of(it, &[]), inquiry))
-            .collect();
-        if let Some(names) = self.names.filter(|_| !identifiers.is_empty()) {
-            let is_label = |word: &str| {
-                Scheme::ALL
-                    .iter()
-                    .any(|it| it.name().rsplit('-').next() == Some(&word.to_lowercase()))
-            };
-            name.retain(|it| !is_label(it));
-            let query = NameQuery::new(&name.join(" "));
-            hits.extend(self.of_records(
-                Match::Name,
-                names.with_core(&query).map(|it| it.0),
-                inquiry,
-            ));
-        }
-        hits.into_iter().flat_map(|it| it.authorizations).collect()
-    }
-
-    /// Gives the verdict of the first hit, unless another hit leads to an operator that the first does not.
-    fn decide(&self, mut hits: Vec<Hit>, inquiry: &Inquiry) -> Checked {
-        let operators = hits[0].operators();
+    /// Gives the verdict of the first hit, unless another hit leads to an operator that the first does not. `name` is
+    /// present if it found the hits.
+    fn decide(
+        &self,
+        mut hits: Vec<Hit>,
+        mut evidence: Vec<Part>,
+        name: Option<&NameQuery>,
+        inquiry: &Inquiry,
+    ) -> Checked {
         // Two issuers' numbers are two authorizations, also if one operator holds both.
-        let is_other =
-            |it: &Hit| hits[0].matched == Match::Number || !it.operators().is_subset(&operators);
+        let is_other = |it: &Hit| {
+            hits[0].matched == Match::Number || !it.operators().is_subset(&hits[0].operators())
+        };
         if hits[1..].iter().any(is_other) {
             let candidates = hits.into_iter().flat_map(|it| it.authorizations).collect();
             return Checked::without_verdict(Match::Ambiguous, candidates);
         }
-        let Hit { matched, subjects, authorizations } = hits.swap_remove(0);
+        let Hit { matched, part, subjects, authorizations } = hits.swap_remove(0);
         let verdict = inquiry.verdict(&authorizations, self.register.mras(), self.removals);
-        let mut others: Vec<_> = subjects
-            .iter()
-            .flat_map(|it| self.register.reach(it.0, &inquiry.party, inquiry.as_of))
-            .collect();
+        let mut others = match matched {
+            Match::Number => self.register.reach(subjects[0].0, &inquiry.party, inquiry.as_of),
+            _ => authorizations,
+        };
         others.retain(|it| verdict.as_ref().is_none_or(|verdict| verdict.authorization != *it));
-        Checked { matched, verdict, others: valid_first(others), subjects, flaw: None }
+        // The name may be that of an ended authorization, whose holder has a new one under another name.
+        if let (Some((names, query)), Some(deciding)) =
+            (self.names.zip(name), verdict.as_ref().map(|it| &it.authorization))
+            && let Some(details) =
+                names.details(&deciding.authorization.member, &deciding.authorization.number)
+            && !names.with_core(query).any(|it| it == (details, Grade::Same))
+        {
+            others.insert(0, deciding.clone());
+            return Checked::without_verdict(Match::Similar, others);
+        }
+        evidence.push(part);
+        evidence.sort();
+        evidence.dedup();
+        Checked {
+            matched,
+            verdict,
+            others: valid_first(others),
+            subjects,
+            flaw: None,
+            evidence,
+            differs: None,
+        }
     }
 }
 
-/// Returns the first authorizations, each once, with the valid ones in front.
-fn valid_first(mut all: Vec<StandingAuthorization>) -> Vec<StandingAuthorization> {
-    let mut seen = BTreeSet::new();
-    all.retain(|it| {
-        seen.insert((it.authorization.member.clone(), it.authorization.number.clone()))
-    });
-    all.sort_by_key(|it| it.standing != Standing::Valid);
-    all.truncate(MAX_OTHERS);
-    all
+fn is_filled(cell: &str) -> bool {
+    cell.contains(char::is_alphanumeric)
 }

@@ -2,7 +2,7 @@
 //!
 //! # Mental model
 //! ```text
-//! ledger --> Register (histories, aliases, arrangements) --+--> Checker: a text --> Checked
+//! ledger --> Register (histories, aliases, arrangements) --+--> Checker: an Entry --> Checked
 //! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes
 //! ```
 //! [`Readings`] are the identifiers and the authorization number that a typed text may be. A [`Checker`] looks them up,
@@ -10,7 +10,7 @@
 //!
 //! # Invariants
 //! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use too.
-//! * A similar name, or a text that fits several operators, never gets a verdict.
+//! * A similar name, an entry that fits several operators, or one whose parts contradict each other, never gets a verdict.
 //!
 //! # What this crate must never depend on
 //! Storage, network, clocks and randomness.
@@ -18,13 +18,17 @@
 
 mod changes;
 mod check;
+mod checked;
+mod entry;
 mod listing;
 mod names;
 mod readings;
 mod register;
 
 pub use changes::Change;
-pub use check::{Checked, Checker, Match};
+pub use check::Checker;
+pub use checked::{Checked, Match, Part};
+pub use entry::Entry;
 pub use listing::{Filter, Order, Page, SortKey};
 pub use names::{Grade, NameIndex, NameQuery, OperatorDetails};
 pub use readings::{Flaw, Readings};

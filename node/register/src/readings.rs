@@ -1,6 +1,11 @@
 //! The identifiers and the authorization number that a typed text may be.
 
-use precinto_protocol::aeo::{Scheme, identifier::IdentifierError, normalize_number};
+use precinto_protocol::aeo::{
+    Scheme,
+    establishment::{CNPJ_ROOT_CHARS, of_root},
+    identifier::IdentifierError,
+    normalize_number,
+};
 use precinto_records::equivalent_identifier;
 
 /// Labels and country codes that may stand before an identifier, as in `UY RUT No. 217770250014`.
@@ -31,6 +36,8 @@ pub struct Readings {
     pub likely: Option<(Scheme, String)>,
     /// Present if the text seems to be a mistyped identifier.
     pub flaw: Option<Flaw>,
+    /// The CNPJ of a head office, if the text may be the start of a CNPJ, which has no check digits.
+    pub root: Option<String>,
 }
 
 impl Readings {
@@ -49,8 +56,10 @@ impl Readings {
             Some((schemes, rest)) => {
                 schemes.iter().for_each(|scheme| readings.add(*scheme, rest));
                 readings.judge(&schemes, rest, true);
+                readings.root = root(rest).filter(|_| schemes.contains(&Scheme::BrCnpj));
             }
             None => {
+                readings.root = root(text);
                 // A text that begins with a plus sign is more likely a telephone number.
                 let is_near = |it: &Scheme| {
                     !text.starts_with('+') && countries.iter().any(|country| is_of(*it, country))
@@ -78,6 +87,7 @@ impl Readings {
         let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
         readings.add(scheme, text);
         readings.judge(&[scheme], text, true);
+        readings.root = root(text).filter(|_| scheme == Scheme::BrCnpj);
         readings
     }
 
@@ -134,6 +144,25 @@ fn normalize(scheme: Scheme, text: &str) -> Result<String, IdentifierError> {
         true => scheme.normalize_lenient(&text.replace(is_other, ".")),
         false => Err(error),
     })
+}
+
+/// Returns the CNPJ of the head office, if a text is the root of a CNPJ, with or without the establishment.
+fn root(text: &str) -> Option<String> {
+    let (root, branch) = text.split_once('/').unwrap_or((text, "0001"));
+    let root = root.replace('.', "").to_ascii_uppercase();
+    let is_root = root.len() == CNPJ_ROOT_CHARS
+        && root.starts_with(|it: char| it.is_ascii_digit())
+        && branch.len() == 4;
+    is_root.then(|| of_root(&root))?
+}
+
+/// Whether a word may stand before an identifier or an authorization number in a line.
+pub(crate) fn is_label(word: &str) -> bool {
+    let word = word.replace(['.', '#', '°'], "").to_lowercase();
+    NUMBER_WORDS.iter().chain(&["oea", "tax", "id"]).any(|it| *it == word)
+        || Scheme::ALL
+            .iter()
+            .any(|it| it.name() == word || it.name().rsplit('-').next() == Some(&word))
 }
 
 /// Whether a scheme is a national tax register of a country.

@@ -52,8 +52,8 @@ impl Entry {
     pub(crate) fn turning_points(&self) -> Vec<u64> {
         let moments = self.moments.iter().flat_map(|it| [it.recorded_ms, it.effective_ms]);
         let ends = self.versions.iter().filter_map(|it| it.terms.valid_until.map(Date::end_ms));
-        let start = self.present.authorization.valid_from.start_ms();
-        BTreeSet::from_iter(moments.chain(ends).chain([start])).into_iter().collect()
+        let starts = self.versions.iter().map(|it| it.valid_from.start_ms());
+        BTreeSet::from_iter(moments.chain(ends).chain(starts)).into_iter().collect()
     }
 
     fn advance(&mut self, now_ms: u64) {
@@ -164,6 +164,14 @@ impl Register {
             names.known_prefix(entry.name_key).is_some() || names.details(member, number).is_some()
         };
         self.entries.iter().filter(|it| !has_name(it)).count()
+    }
+
+    /// Returns the authorizations of one issuer with their present status, each with its number of versions.
+    pub fn issued_by(&self, member: &str) -> impl Iterator<Item = (&StandingAuthorization, usize)> {
+        self.entries
+            .iter()
+            .filter(move |it| it.key().0 == member)
+            .map(|it| (&it.present, it.moments.len()))
     }
 
     /// Returns all arrangements, by id.

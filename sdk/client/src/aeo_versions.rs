@@ -51,6 +51,13 @@ impl Client {
         if !guard.overwrite.is_empty() {
             form["overwrite"] = json!(guard.overwrite);
         }
+        for (field, day) in
+            [("renew_from", &guard.renew_from), ("correct_from", &guard.correct_from)]
+        {
+            if let Some(day) = day {
+                form[field] = day.as_str().into();
+            }
+        }
         self.post(&["v1", "aeo", "authorizations", action], wait, &form).await
     }
 

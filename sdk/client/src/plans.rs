@@ -1,17 +1,26 @@
 //! Plans of imports of authorizations.
 
+use std::time::Duration;
+
 use base64ct::{Base64, Encoding};
+use reqwest::Method;
 use serde::{Deserialize, Serialize};
 
 use crate::{
     client::Client,
     error::ClientError,
-    types::{ImportOptions, PlannedRefusal, PlannedRow},
+    register::indexed,
+    types::{
+        ImportOptions, ListedNumbers, MissingAuthorizations, PlannedRefusal, PlannedRow,
+        TransactionAnswer,
+    },
 };
 
 #[derive(Serialize)]
 struct RowsForm<'a, T> {
     rows: &'a [T],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sender: Option<&'a String>,
     #[serde(flatten)]
     options: &'a ImportOptions,
 }
@@ -42,13 +51,49 @@ impl Client {
         options: &ImportOptions,
     ) -> Result<Vec<PlannedRow>, ClientError> {
         let answer: Answer = self
-            .post(&["v1", "aeo", "authorizations", "plan"], None, &RowsForm { rows, options })
+            .post(
+                &["v1", "aeo", "authorizations", "plan"],
+                None,
+                &RowsForm { rows, sender: options.sender.as_ref(), options },
+            )
             .await?;
         if answer.rows.len() != rows.len() {
             let reason = "the number of plans differs from the number of rows".into();
             return Err(ClientError::Unexpected { status: 200, reason });
         }
         Ok(answer.rows)
+    }
+
+    /// Returns the member's authorizations that a list lacks. Changes nothing.
+    ///
+    /// # Errors
+    /// If a number is malformed; with `unknown-path` at a node before release 0.4.
+    pub async fn aeo_missing(
+        &self,
+        list: &ListedNumbers,
+    ) -> Result<MissingAuthorizations, ClientError> {
+        indexed(self.request(Method::POST, &["v1", "aeo", "authorizations", "missing"]).json(list))
+            .await
+    }
+
+    /// Sends one request of a plan by the route of its action. An overloaded node refuses batches, but not suspensions.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn aeo_send(
+        &self,
+        request: &impl Serialize,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        let mut form = serde_json::json!(request);
+        let action = form.as_object_mut().and_then(|it| it.remove("action"));
+        let action = action.as_ref().and_then(|it| it.as_str()).filter(|it| *it != "certify");
+        self.post(
+            &Vec::from_iter(["v1", "aeo", "authorizations"].into_iter().chain(action)),
+            wait,
+            &form,
+        )
+        .await
     }
 
     /// Has the node read a list with a mapping, and returns what an import would do with its rows. Changes nothing.

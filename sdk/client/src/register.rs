@@ -128,7 +128,9 @@ impl Client {
     }
 }
 
-async fn indexed<T: DeserializeOwned>(request: RequestBuilder) -> Result<T, ClientError> {
+pub(crate) async fn indexed<T: DeserializeOwned>(
+    request: RequestBuilder,
+) -> Result<T, ClientError> {
     decode(when_indexed(request).await?).await
 }
 

@@ -65,8 +65,8 @@ pub use library::{
 };
 pub use losses::{CoverageReport, ExchangeReport, LostRecord, LostRecords, RecordRecovery};
 pub use plans::{
-    ImportOptions, PlannedChange, PlannedError, PlannedRefusal, PlannedRemedy, PlannedRow,
-    PlannedStatus,
+    ImportOptions, ListedNumbers, MissingAuthorization, MissingAuthorizations, PlannedChange,
+    PlannedError, PlannedRefusal, PlannedRemedy, PlannedRow, PlannedStatus,
 };
 pub use records::{
     Change, ComparedFiling, Comparison, Coverage, CoveredRecords, Delay, Deliveries,

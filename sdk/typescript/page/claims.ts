@@ -206,7 +206,7 @@ function authorization(it: Authorization, { effectiveMs, knownMs }: Times): HTML
     element(`p.standing.${stood?.standing === "valid" ? "valid" : "ended"}`, status),
     facts(
       [t("operator"), terms.identifier?.join(" ") ?? element("code", it.operator)],
-      [t("validity"), period(it.validFrom, terms.validUntil)],
+      [t("validity"), period(stood?.validFrom ?? it.validFrom, terms.validUntil)],
       [t("scope"), scope(terms)],
       [t("consent"), terms.consent ? t("yes") : t("no")],
     ),

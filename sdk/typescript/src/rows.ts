@@ -70,11 +70,11 @@ interface Candidate {
 const rank = (reason: RowReason): number => REASONS.indexOf(reason as BenefitReason);
 
 function order(a: Candidate, b: Candidate): number {
-  const keys = ({ reason, stood, of }: Candidate): number[] => [
+  const keys = ({ reason, stood }: Candidate): number[] => [
     rank(reason) > rank("unknown-operator") ? rank(reason) : -1,
     Number(stood.standing === "valid"),
     rank(reason),
-    of.validFrom,
+    stood.validFrom,
   ];
   const other = keys(b);
   return (

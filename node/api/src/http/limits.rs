@@ -52,6 +52,9 @@ pub const MAX_LIST_CALLS: usize = 10;
 /// Concurrent list checks of a channel: each takes a core, and its proof tens of megabytes. Further ones wait.
 pub const MAX_CHECKS: usize = 2;
 
+/// How long a list check holds the register and its thread before it lets other requests run.
+pub const CHECK_SLICE: Duration = Duration::from_millis(20);
+
 /// Operators on an account's watch list: two full list checks.
 pub const MAX_WATCHED: usize = 20_000;
 

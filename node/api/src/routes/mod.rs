@@ -168,6 +168,7 @@ fn record_routes() -> OpenApiRouter<AppState> {
 fn import_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::<AppState>::default()
         .routes(routes!(imports::preview))
+        .routes(routes!(register::missing::missing))
         .layer(DefaultBodyLimit::max(MAX_IMPORT_BODY_BYTES))
 }
 

@@ -4,6 +4,7 @@ use axum::{Json, extract::State};
 use precinto_protocol::{
     aeo::{
         self, Scheme, StandingAuthorization,
+        establishment::head_office,
         query::{FindAnswer, FindQuery, NumberQuery},
     },
     agreements::RecordRef,
@@ -66,7 +67,7 @@ pub(crate) struct SearchParams {
 pub(crate) struct SearchAnswer {
     /// Authorizations: first the matches by number or identifier, then the matches by name.
     operators: Vec<OperatorHit>,
-    /// Authorizations whose name only resembles the text: it has another legal form, or up to two typing errors.
+    /// Authorizations whose name only resembles the text: it has another legal form, typing errors, or further words.
     similar: Vec<OperatorHit>,
     /// Present if no operator matches, and the text seems to be a mistyped identifier.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -162,9 +163,10 @@ pub(crate) async fn search(
     let members = filters::members(&*state.node).await?;
     let read_ms = AsOf::newest(&*state.node).await?.time_ms;
     let countries: Vec<_> = state.node.members().await?.into_iter().map(|it| it.country).collect();
-    let Readings { identifiers, number, flaw, .. } = Readings::of(text, &countries);
+    let Readings { identifiers, number, flaw, root, .. } = Readings::of(text, &countries);
     let mut search = Search {
         identifiers: identifiers.concat(),
+        root,
         number,
         similar: Vec::new(),
         state: &state,
@@ -264,6 +266,8 @@ struct Search<'a> {
     /// The identifiers and the authorization number that the text may be.
     identifiers: Vec<(Scheme, String)>,
     number: Option<String>,
+    /// The CNPJ of the head office whose root the text may be.
+    root: Option<String>,
     /// The authorizations with a similar name.
     similar: Vec<(MemberId, String)>,
     limit: usize,
@@ -281,7 +285,11 @@ impl Search<'_> {
                 found.extend(self.authorization(member.clone(), number.clone()).await?);
             }
         }
-        let identifiers = self.identifiers.clone();
+        let heads =
+            self.identifiers.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
+        let root = self.root.clone().map(|it| (Scheme::BrCnpj, it));
+        let identifiers: Vec<_> =
+            self.identifiers.iter().cloned().chain(heads).chain(root).collect();
         for (scheme, identifier) in &identifiers {
             let tag = node.lookup_tag(*scheme, identifier);
             let query = FindQuery { tag, viewer: Some(node.member()), as_of: None };

@@ -78,7 +78,7 @@ impl FakeNode {
         let (heights, closed) = watch::channel(HEIGHT);
         FakeNode {
             seen: Mutex::new(Seen {
-                answers: [("revision".into(), cbor::encode(&aeo::schedule::GUARDED_REVISION))]
+                answers: [("revision".into(), cbor::encode(&aeo::schedule::RENEWING_REVISION))]
                     .into(),
                 ..Seen::default()
             }),
@@ -100,6 +100,12 @@ impl FakeNode {
     /// What `query` answers for `method`.
     pub(crate) fn answer<T: minicbor::Encode<()>>(&self, method: &str, result: &T) {
         self.seen().answers.insert(method.into(), cbor::encode(result));
+    }
+
+    /// Whether a query asks for the revision, and the test has set an earlier one.
+    fn is_outdated(&self, call: &QueryCall) -> bool {
+        call.method == "revision"
+            && self.seen().answers["revision"] != cbor::encode(&aeo::schedule::RENEWING_REVISION)
     }
 
     /// Adds an event of a new block of its own.
@@ -162,7 +168,7 @@ impl FakeNode {
         let outcome = match number.as_str() {
             NEVER_FINAL => None,
             DUPLICATE => Some(Outcome::Rejected { code: "number-taken".into() }),
-            _ => Some(Outcome::Committed),
+            _ => crate::executing::call("uy-dna", &call).or(Some(Outcome::Committed)),
         };
         let statement = Statement::sign(
             Call {
@@ -316,6 +322,9 @@ impl NodePort for FakeNode {
     }
 
     fn query(&self, call: QueryCall, consistency: Consistency) -> PortFuture<'_, QueryAnswer> {
+        if let Some(answer) = crate::executing::query(&call).filter(|_| !self.is_outdated(&call)) {
+            return ready(answer);
+        }
         let mut seen = self.seen();
         let result = seen.answers.get(&call.method).cloned();
         let height = seen.heights.pop().unwrap_or(HEIGHT);

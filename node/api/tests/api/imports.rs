@@ -384,7 +384,11 @@ async fn any_account_reads_the_entries_of_a_list() {
     assert_eq!(answer["columns"][1], json!({ "heading": "Consignee", "samples": ["Hilos"] }));
     list["column"] = json!("Consignor");
     let answer = api.post_as(AUDITOR, "/v1/imports/entries", list.clone()).await.json();
-    assert_eq!(answer["rows"], json!([{ "lines": [2], "errors": [], "entry": "Lanas, S.A." }]));
+    let (understood, cells) = (json!({ "identifier": "Lanas, S.A." }), ["Lanas, S.A.", "Hilos"]);
+    assert_eq!(
+        answer["rows"],
+        json!([{ "lines": [2], "errors": [], "entry": cells[0], "understood": understood, "cells": cells }])
+    );
     assert_eq!(answer["fields"][0]["column"], "Consignor");
     preview(&api, "authorizations", list).await.problem(400, "invalid-field");
     preview(&api, "entries", form(&"21\n".repeat(10_001))).await.problem(413, "too-many-items");

@@ -420,7 +420,7 @@ impl SearchPort for FakeKeeper {
     }
 
     fn register(&self) -> PortFuture<'_, Held<Register>> {
-        Box::pin(async { Ok(Box::new(Box::<Register>::default()) as Held<Register>) })
+        Box::pin(async { Ok(Box::new(Box::new(crate::executing::register())) as Held<Register>) })
     }
 
     fn names(&self, _: Duration) -> PortFuture<'_, Held<NameIndex>> {

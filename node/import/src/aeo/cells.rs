@@ -205,9 +205,9 @@ impl<'a> Fields<'a> {
         let Some(cell) = self.get("status_since") else { return Since::Unstated };
         let spelling = &self.checker.columns.binding.spelling;
         let time = cell.text().contains(':').then(|| spelling.time(cell).ok()).flatten();
-        let second = time.and_then(|it| parse_time(&it.to_ascii_uppercase())).map(|it| it + 999);
-        let day = || Some(Date::parse(&spelling.date(cell).ok()?)?.end_ms() - 1);
-        second.or_else(day).map_or(Since::Unreadable, Since::NoLaterThan)
+        let second = time.and_then(|it| parse_time(&it.to_ascii_uppercase())).map(Since::Second);
+        let day = || Date::parse(&spelling.date(cell).ok()?).map(Since::Day);
+        second.or_else(day).unwrap_or(Since::Unreadable)
     }
 
     /// Records an error if a field of a row without a status includes one.

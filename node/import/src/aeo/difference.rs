@@ -1,5 +1,7 @@
 //! What a list says that the ledger does not.
 
+use std::cmp::Ordering;
+
 use precinto_protocol::{
     aeo::{Date, Scheme, Standing, StandingAuthorization, Terms},
     hash::Hash,
@@ -22,10 +24,10 @@ pub struct Recorded {
     pub valid_from: Date,
     /// What is granted.
     pub terms: ListedTerms,
-    /// What will be granted by the last amendment, if that is still to begin.
-    pub later: Option<ListedTerms>,
-    /// The terms of each version, oldest first. Needed only for a row that would amend the authorization.
-    pub versions: Vec<ListedTerms>,
+    /// The first day and the terms of the last amendment, if that is still to begin.
+    pub later: Option<(Date, ListedTerms)>,
+    /// The first day and the terms of each version, oldest first. Needed only for a row that would amend the authorization.
+    pub versions: Vec<(Date, ListedTerms)>,
     /// Commitment of the private record, which no list has.
     pub record: Option<String>,
     /// How it stands.
@@ -67,7 +69,7 @@ pub enum Verdict {
     /// On the ledger as it is in the list.
     Unchanged,
     /// To be amended: these fields differ.
-    Amend(Vec<Change>),
+    Amend(Vec<Change>, Amendment),
     /// Cannot be done: why, and what to do.
     Conflict {
         /// Stable name of the cause. docs/using/IMPORT.md lists the names.
@@ -77,6 +79,52 @@ pub enum Verdict {
         /// What to do.
         hint: &'static str,
     },
+}
+
+/// The kind of an amendment.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Amendment {
+    /// Other terms from now on.
+    Terms,
+    /// Other terms for a period that has not begun.
+    Ahead,
+    /// A later last day after the old one has passed.
+    Extension,
+    /// A new period with its own first day.
+    Renewal,
+    /// Another first day for the last period.
+    Correction,
+    /// Only the withdrawal of the consent, because the authorization has ended or expired.
+    Consent,
+}
+
+/// The meaning of a new first day in a row that does not evidently renew its authorization.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FirstDay {
+    /// A new period begins on that day.
+    Renew,
+    /// The first day on the ledger was mistyped.
+    Correct,
+}
+
+impl Amendment {
+    /// Returns the name that the API uses, unless this is an ordinary amendment.
+    pub fn name(self) -> Option<&'static str> {
+        match self {
+            Amendment::Terms | Amendment::Ahead => None,
+            Amendment::Extension => Some("extension"),
+            Amendment::Renewal => Some("renewal"),
+            Amendment::Correction => Some("correction"),
+            Amendment::Consent => Some("consent"),
+        }
+    }
+}
+
+impl Recorded {
+    /// Returns the first day and the terms that were recorded last.
+    pub(super) fn last(&self) -> (Date, &ListedTerms) {
+        self.later.as_ref().map_or((self.valid_from, &self.terms), |it| (it.0, &it.1))
+    }
 }
 
 /// A field that differs.
@@ -96,7 +144,12 @@ impl Verdict {
     }
 
     /// What a row means, `tag` being the lookup tag of its identifier.
-    pub fn of(row: &Row, tag: Option<Hash>, ledger: &Ledger) -> Verdict {
+    pub fn of(
+        row: &Row,
+        tag: Option<Hash>,
+        ledger: &Ledger,
+        first_day: Option<FirstDay>,
+    ) -> Verdict {
         let operator = match (tag, row.operator) {
             (Some(tag), Some(written)) if tag != written => {
                 let hint =
@@ -144,69 +197,109 @@ impl Verdict {
             let hint = "authorization numbers must be unique: choose another number";
             return Verdict::conflict("number-taken", "another operator has this number", hint);
         }
-        Self::of_known(row, recorded)
+        Self::of_known(row, recorded, first_day)
     }
 
-    fn of_known(row: &Row, recorded: &Recorded) -> Verdict {
-        let changes = changes(&row.terms_over(&recorded.terms), &recorded.terms);
-        let is_scheduled = recorded.later.as_ref().is_some_and(|it| *row.terms_over(it) == *it);
-        let earlier: Vec<_> = recorded.versions.iter().flat_map(texts).collect();
-        let mut undone = changes.clone();
-        undone.retain(|it| earlier.contains(&(it.field, it.to.clone())));
-        let begins_otherwise = row.valid_from != recorded.valid_from;
-        let is_listed_as_ended = row.status.as_ref().is_some_and(|it| it.listed == Listed::Ended);
-        match recorded.standing {
-            Standing::Revoked | Standing::Withdrawn | Standing::Annulled if is_listed_as_ended => {
-                Verdict::Unchanged
-            }
-            Standing::Revoked | Standing::Withdrawn | Standing::Annulled => {
-                let hint =
-                    "an ended authorization cannot be reinstated: grant one with a new number";
-                Verdict::conflict(
+    fn of_known(row: &Row, recorded: &Recorded, first_day: Option<FirstDay>) -> Verdict {
+        let differences = |(valid_from, terms): (Date, &ListedTerms)| {
+            changes((row.valid_from, &row.terms_over(terms)), (valid_from, terms))
+        };
+        let withdrawal = || {
+            let is_withdrawn = recorded.terms.consent && !row.terms_over(&recorded.terms).consent;
+            let change = Change { field: "consent", from: "yes".into(), to: "no".into() };
+            is_withdrawn.then(|| Verdict::Amend(vec![change], Amendment::Consent))
+        };
+        if matches!(recorded.standing, Standing::Revoked | Standing::Withdrawn | Standing::Annulled)
+        {
+            let hint = "an ended authorization cannot be reinstated: grant one with a new number";
+            return withdrawal().unwrap_or_else(|| match row.status.as_ref().map(|it| it.listed) {
+                Some(Listed::Ended) => Verdict::Unchanged,
+                _ => Verdict::conflict(
                     "ended",
                     format!("the authorization is {}", recorded.standing),
                     hint,
-                )
-            }
-            _ if begins_otherwise => {
-                let reason = format!("valid_from on the ledger is {}", recorded.valid_from);
-                let hint = "valid_from cannot be amended: correct the file, or annul the \
-                            authorization and grant it under a new number";
-                Verdict::conflict("other-start", reason, hint)
-            }
-            _ if changes.is_empty() || is_scheduled => Verdict::Unchanged,
-            Standing::Expired => {
-                let hint =
-                    "an expired authorization cannot be amended: grant one with a new number";
-                Verdict::conflict("expired", "the authorization has expired", hint)
-            }
-            _ if row.identifier.is_none() => {
-                let hint = "add scheme and identifier to amend the authorization";
-                Verdict::conflict(
-                    "no-identifier",
-                    format!("the ledger has different values for {}", fields(&changes)),
-                    hint,
-                )
-            }
-            // From now on an amendment would count in its place: a renewal would be lost.
-            _ if recorded.later.is_some() => {
-                let hint = "see the authorization's history; correct the file, or amend the authorization separately";
-                Verdict::conflict(
-                    "later-amendment",
-                    "an amendment with different terms takes effect later",
-                    hint,
-                )
-            }
-            _ if !undone.is_empty() => {
-                let reason = format!(
-                    "the row has earlier terms, and would undo an amendment of {}",
-                    fields(&undone)
-                );
-                let hint = "correct the file; to return to these terms, amend the authorization, or restore them";
-                Verdict::conflict("earlier-terms", reason, hint)
-            }
-            _ => Verdict::Amend(changes),
+                ),
+            });
         }
+        let (last, is_open) = (recorded.last(), recorded.standing != Standing::Expired);
+        let (changes, ends) =
+            (differences(last), |it: &ListedTerms| it.valid_until.unwrap_or(Date::LAST));
+        if changes.is_empty() || differences((recorded.valid_from, &recorded.terms)).is_empty() {
+            return Verdict::Unchanged;
+        }
+        let earlier: Vec<_> =
+            recorded.versions.iter().flat_map(|it| dated((it.0, &it.1))).collect();
+        let mut undone = changes.clone();
+        undone.retain(|it| earlier.contains(&(it.field, it.to.clone())));
+        let is_extended = ends(&row.terms) > ends(last.1);
+        let later_amendment = || {
+            let hint = "see the authorization's history; correct the file, or amend the authorization separately";
+            Verdict::conflict(
+                "later-amendment",
+                "an amendment with different terms takes effect later",
+                hint,
+            )
+        };
+        let amendment = match (row.valid_from.cmp(&last.0), first_day) {
+            (Ordering::Equal, _) if last.0 != recorded.valid_from => Amendment::Ahead,
+            // From now on an amendment would count in its place: a renewal would be lost.
+            (Ordering::Equal, _) if recorded.later.is_some() => return later_amendment(),
+            (Ordering::Equal, _) if is_open => Amendment::Terms,
+            (Ordering::Equal, _) if is_extended => Amendment::Extension,
+            (Ordering::Equal, _) => {
+                let hint = "only a later last day or a new period changes an expired authorization: correct the file";
+                return withdrawal().unwrap_or(Verdict::conflict(
+                    "expired",
+                    "the authorization has expired",
+                    hint,
+                ));
+            }
+            _ if row.valid_from == recorded.valid_from => return later_amendment(),
+            // An old file, which the check of earlier terms refuses below.
+            _ if undone.iter().any(|it| it.field == "valid_from") => Amendment::Correction,
+            // A period that has not begun cannot be renewed.
+            (Ordering::Greater, _)
+                if is_extended
+                    && recorded.later.is_none()
+                    && recorded.standing != Standing::NotYetValid =>
+            {
+                Amendment::Renewal
+            }
+            (Ordering::Greater, Some(FirstDay::Renew)) => Amendment::Renewal,
+            (_, Some(FirstDay::Correct)) => Amendment::Correction,
+            (order, _) => {
+                let hint = match order {
+                    Ordering::Greater => {
+                        "correct the file, or state whether the row renews the authorization or corrects its first day"
+                    }
+                    _ => "correct the file, or state that the row corrects the first day",
+                };
+                return Verdict::conflict(
+                    "other-start",
+                    format!("valid_from on the ledger is {}", last.0),
+                    hint,
+                );
+            }
+        };
+        // A renewal is newer than all versions, but may have missed the withdrawal of a consent.
+        undone.retain(|it| {
+            amendment != Amendment::Renewal || (it.field == "consent" && it.to == "yes")
+        });
+
+        if row.identifier.is_none() {
+            let hint = "add scheme and identifier to amend the authorization";
+            let reason = format!("the ledger has different values for {}", fields(&changes));
+            return Verdict::conflict("no-identifier", reason, hint);
+        }
+        if !undone.is_empty() {
+            let reason = format!(
+                "the row has earlier terms, and would undo an amendment of {}",
+                fields(&undone)
+            );
+            let hint = "correct the file; to return to these terms, amend the authorization, or restore them";
+            return Verdict::conflict("earlier-terms", reason, hint);
+        }
+        Verdict::Amend(changes, amendment)
     }
 }
 
@@ -215,9 +308,15 @@ fn fields(changes: &[Change]) -> String {
     changes.iter().map(|change| change.field).collect::<Vec<_>>().join(", ")
 }
 
-fn changes(listed: &ListedTerms, recorded: &ListedTerms) -> Vec<Change> {
-    let [listed, recorded] = [listed, recorded].map(texts);
-    let pairs = recorded.into_iter().zip(listed);
+/// A first day and its terms as a list writes them, by column.
+fn dated(
+    (valid_from, terms): (Date, &ListedTerms),
+) -> impl Iterator<Item = (&'static str, String)> + use<> {
+    [("valid_from", valid_from.to_string())].into_iter().chain(texts(terms))
+}
+
+fn changes(listed: (Date, &ListedTerms), recorded: (Date, &ListedTerms)) -> Vec<Change> {
+    let pairs = dated(recorded).zip(dated(listed));
     let differ = pairs.filter(|((_, from), (_, to))| from != to);
     differ.map(|((field, from), (_, to))| Change { field, from, to }).collect()
 }
@@ -265,13 +364,13 @@ mod tests {
     }
 
     fn verdict(row: &Row, recorded: Recorded) -> Verdict {
-        Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), recorded)]))
+        Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), recorded)]), None)
     }
 
     #[test]
     fn a_number_that_nobody_has_is_new_and_the_same_terms_are_unchanged() {
         let row = row();
-        assert_eq!(Verdict::of(&row, Some(TAG), &Ledger::new()), Verdict::New);
+        assert_eq!(Verdict::of(&row, Some(TAG), &Ledger::new(), None), Verdict::New);
         for standing in
             [Standing::NotYetValid, Standing::Valid, Standing::Suspended, Standing::Expired]
         {
@@ -286,7 +385,9 @@ mod tests {
         there.terms.types.remove(0);
         there.terms.valid_until = Date::parse("2027-01-01");
         there.terms.publish = true;
-        let Verdict::Amend(changes) = verdict(&row, there) else { panic!("not amended") };
+        let Verdict::Amend(changes, Amendment::Terms) = verdict(&row, there) else {
+            panic!("not amended")
+        };
         assert_eq!(fields(&changes), "types, valid_until, publish");
         assert_eq!((changes[0].from.as_str(), changes[0].to.as_str()), ("AEOS", "AEOC+AEOS"));
         assert_eq!((changes[1].from.as_str(), changes[1].to.as_str()), ("2027-01-01", ""));
@@ -307,10 +408,53 @@ mod tests {
         assert_eq!(reason(&row, other), "another operator has this number");
         let earlier = Recorded { valid_from: Date(0), ..valid.clone() };
         assert_eq!(reason(&row, earlier), "valid_from on the ledger is 1970-01-01");
-        Arc::make_mut(&mut row.terms).consent = false;
+        Arc::make_mut(&mut row.terms).publish ^= true;
         assert_eq!(reason(&row, expired), "the authorization has expired");
         row.operator = Some(Hash([9; 32]));
         assert!(reason(&row, valid).contains("different"));
+    }
+
+    #[test]
+    fn a_new_first_day_renews_only_with_a_later_last_day_unless_the_user_decides() {
+        use {
+            Amendment::*,
+            FirstDay::*,
+            Standing::{Expired, NotYetValid, Revoked, Valid},
+        };
+        let period = |from: u32, until: u32, consent: bool| {
+            let mut row = row();
+            let terms = Arc::make_mut(&mut row.terms);
+            (row.valid_from, terms.valid_until, terms.consent) =
+                (Date(from), Some(Date(until)), consent);
+            row
+        };
+        let (first, second) = (period(100, 199, true), period(200, 299, true));
+        for (row, standing, choice, expected) in [
+            (period(300, 399, true), Expired, None, Ok(Renewal)),
+            (period(250, 399, true), Valid, Some(Correct), Ok(Renewal)),
+            (period(200, 399, true), Expired, None, Ok(Extension)),
+            (period(200, 250, false), Expired, None, Ok(Consent)),
+            (period(200, 399, false), Revoked, None, Ok(Consent)),
+            (period(210, 299, true), Valid, None, Err("other-start")),
+            (period(210, 399, true), NotYetValid, None, Err("other-start")),
+            (period(210, 299, true), Valid, Some(Renew), Ok(Renewal)),
+            (period(190, 299, true), Valid, Some(Renew), Err("other-start")),
+            (period(190, 299, true), Expired, Some(Correct), Ok(Correction)),
+            (first.clone(), Valid, Some(Correct), Err("earlier-terms")),
+        ] {
+            let versions =
+                [&first, &second].map(|it| (it.valid_from, ListedTerms::clone(&it.terms))).into();
+            let ledger = Ledger::from_iter([(
+                row.number.clone(),
+                Recorded { versions, ..recorded(&second, standing) },
+            )]);
+            let found = match Verdict::of(&row, Some(TAG), &ledger, choice) {
+                Verdict::Amend(_, amendment) => Ok(amendment),
+                Verdict::Conflict { cause, .. } => Err(cause),
+                other => panic!("{other:?}"),
+            };
+            assert_eq!(found, expected, "{:?} {standing} {choice:?}", row.valid_from);
+        }
     }
 
     #[test]
@@ -320,7 +464,14 @@ mod tests {
             |day| ListedTerms { valid_until: Date::parse(day), ..ListedTerms::clone(&row.terms) };
         let renewed = |later| {
             let present = recorded(&row, Standing::Valid);
-            verdict(&row, Recorded { terms: until("2027-01-01"), later: Some(later), ..present })
+            verdict(
+                &row,
+                Recorded {
+                    terms: until("2027-01-01"),
+                    later: Some((row.valid_from, later)),
+                    ..present
+                },
+            )
         };
         assert!(matches!(renewed(until("2031-12-31")), Verdict::Conflict { .. }));
         assert_eq!(
@@ -335,9 +486,9 @@ mod tests {
         let mut row = row();
         let mut there = recorded(&row, Standing::Valid);
         there.terms.consent = false;
-        there.versions = vec![there.terms.clone()];
-        assert!(matches!(verdict(&row, there.clone()), Verdict::Amend(_)));
-        there.versions.insert(0, ListedTerms::clone(&row.terms));
+        there.versions = vec![(row.valid_from, there.terms.clone())];
+        assert!(matches!(verdict(&row, there.clone()), Verdict::Amend(..)));
+        there.versions.insert(0, (row.valid_from, ListedTerms::clone(&row.terms)));
         // The old row was edited, so it equals no version as a whole.
         Arc::make_mut(&mut row.terms).valid_until = Date::parse("2040-01-01");
         let Verdict::Conflict { reason, .. } = verdict(&row, there) else { panic!("no conflict") };
@@ -350,9 +501,9 @@ mod tests {
         (row.identifier, row.operator) = (None, Some(TAG));
         let there = recorded(&row, Standing::Valid);
         let ledger = Ledger::from_iter([(row.number.clone(), there)]);
-        assert_eq!(Verdict::of(&row, None, &ledger), Verdict::Unchanged);
-        assert!(matches!(Verdict::of(&row, None, &Ledger::new()), Verdict::Conflict { .. }));
+        assert_eq!(Verdict::of(&row, None, &ledger, None), Verdict::Unchanged);
+        assert!(matches!(Verdict::of(&row, None, &Ledger::new(), None), Verdict::Conflict { .. }));
         Arc::make_mut(&mut row.terms).consent = false;
-        assert!(matches!(Verdict::of(&row, None, &ledger), Verdict::Conflict { .. }));
+        assert!(matches!(Verdict::of(&row, None, &ledger, None), Verdict::Conflict { .. }));
     }
 }

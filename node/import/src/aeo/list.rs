@@ -43,6 +43,10 @@ pub struct List {
     pub notices: Vec<Notice>,
     /// Lines with a name whose city and country are not a complete address, and are not read.
     pub unaddressed: Vec<u64>,
+    /// The sender of an XML message.
+    pub sender: Option<String>,
+    /// Whether the file is an XML message with only additions or changes.
+    pub is_partial: bool,
 }
 
 impl List {
@@ -155,7 +159,20 @@ impl List {
         unaddressed.iter().for_each(|line| lines.add(format_args!("line {line}")));
         let ignored = "ignored addresses, because an address needs a city and a two-letter country code, such as UY";
         notices.extend(lines.notice("ignored-address", ignored));
-        Ok(List { head, columns, rows, errors, unread, unknown, notices, unaddressed })
+        let (sender, is_partial) =
+            message.as_ref().map_or((None, false), |it| (it.sender.clone(), it.is_partial));
+        Ok(List {
+            head,
+            columns,
+            rows,
+            errors,
+            unread,
+            unknown,
+            notices,
+            unaddressed,
+            sender,
+            is_partial,
+        })
     }
 
     /// Returns the number of invalid rows.

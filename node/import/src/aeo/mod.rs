@@ -10,6 +10,7 @@ mod difference;
 mod labels;
 mod ledger;
 mod list;
+mod missing;
 mod naming;
 mod plan;
 mod proposing;
@@ -28,9 +29,10 @@ pub use columns::{
     COLUMNS, DETAIL_COLUMNS, OPERATOR, STATUS_COLUMNS, WIDTH, field, fields, likely_field,
 };
 pub use details::{Address, Holder};
-pub use difference::{Change, Recorded, Verdict};
+pub use difference::{Amendment, Change, FirstDay, Recorded, Verdict};
 pub use ledger::Ledger;
 pub use list::List;
+pub use missing::{Completeness, Missing};
 pub use naming::{NameRefusal, NamedRecord, Naming};
 pub use plan::{Facts, Plan, PlanOptions, Refusal};
 pub(crate) use proposing::Lists;

@@ -1,13 +1,20 @@
 //! The plan of one row: the only place that decides what an import does with it.
 
 use precinto_protocol::{
-    aeo::{Date, ReasonClass, Standing},
+    aeo::{
+        self, AsOf, Date, Moment, ReasonClass, Standing, StandingAuthorization,
+        schedule::deciding_at, standing,
+    },
     hash::Hash,
+    identity::MemberId,
 };
 use precinto_tabular::Remedy;
 use serde_json::Value;
 
-use super::{Change, Ledger, Row, StatusChange, Statuses, Timeline, Verdict, disagreement};
+use super::{
+    Amendment, Change, FirstDay, Ledger, Listed, Recorded, Row, StatusChange, Statuses, Timeline,
+    Verdict, disagreement, missing::NOT_LISTED,
+};
 use crate::RowError;
 
 /// The user's choices for a whole list.
@@ -19,6 +26,10 @@ pub struct PlanOptions {
     pub restore: bool,
     /// Whether differing terms and names are only reported.
     pub no_amend: bool,
+    /// The meaning of a new first day that is not evidently a renewal. Without one, such a row is in conflict.
+    pub first_day: Option<FirstDay>,
+    /// The reason with which the import suspends what the list lacks, and reinstates what it lists again.
+    pub suspend_missing: Option<ReasonClass>,
 }
 
 /// What the ledger says about one row.
@@ -32,6 +43,61 @@ pub struct Facts {
     pub timeline: Option<Timeline>,
     /// The ledger's day.
     pub today: Date,
+    /// Whether the channel's contract has the renewing revision.
+    pub renews: bool,
+    /// Another member that has granted the row's number to the row's operator.
+    pub partner: Option<MemberId>,
+}
+
+impl Facts {
+    /// Creates the facts of a row that the ledger does not have.
+    pub fn new(tag: Option<Hash>, now_ms: u64, renews: bool) -> Facts {
+        Facts {
+            tag,
+            ledger: Ledger::new(),
+            timeline: None,
+            today: Date::of_ms(now_ms),
+            renews,
+            partner: None,
+        }
+    }
+
+    /// Adds the history of the member's authorization with the row's number, as far as it was recorded by `now_ms`.
+    pub fn add_history(&mut self, history: &[standing::Recorded], now_ms: u64, has_proposal: bool) {
+        let history = &history[..history.partition_point(|it| it.recorded_ms <= now_ms)];
+        let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
+        let Some(present) = standing(history, AsOf { effective_ms: now_ms, recorded_ms: now_ms })
+        else {
+            return;
+        };
+        let mut recorded = Recorded::from(&present);
+        let versions = history.iter().map(|it| &it.transition.authorization);
+        recorded.versions = versions.map(|it| (it.valid_from, (&it.terms).into())).collect();
+        let last = &recorded.versions[deciding_at(&moments, u64::MAX).terms];
+        recorded.later =
+            Some(last.clone()).filter(|it| (it.0, &it.1) != (recorded.valid_from, &recorded.terms));
+        let status =
+            &history[deciding_at(&moments, now_ms.max(moments[0].effective_ms)).status].transition;
+        let was_missing = status.action == aeo::Action::Suspend && status.reference == NOT_LISTED;
+        self.timeline = Some(Timeline { moments, now_ms, has_proposal, was_missing });
+        self.ledger.insert(present.authorization.number, recorded);
+    }
+
+    /// Adds the authorizations of the operator of a row whose number `member` has not used.
+    pub fn add_others<'a>(
+        &mut self,
+        member: &str,
+        row: &Row,
+        all: impl Iterator<Item = &'a StandingAuthorization>,
+    ) {
+        for it in all {
+            match (it.authorization.member == member, it.authorization.number == row.number) {
+                (true, false) => self.ledger.insert(it.authorization.number.clone(), it.into()),
+                (false, true) => self.partner = Some(it.authorization.member.clone()),
+                _ => {}
+            }
+        }
+    }
 }
 
 /// What an import does with a row.
@@ -41,11 +107,15 @@ pub struct Plan {
     pub verdict: &'static str,
     /// The terms that differ from the ledger.
     pub changes: Vec<Change>,
+    /// The kind of the amendment.
+    pub amendment: Option<Amendment>,
+    /// For a grant: another member that has granted this number to this operator.
+    pub partner: Option<MemberId>,
     /// The row of the batch route that grants or amends the authorization.
     pub request: Option<Value>,
     /// What the import does about a status that differs from the ledger.
     pub status: Option<StatusChange>,
-    /// The status of the authorization after the import. A proposed revocation does not change it.
+    /// The status of the authorization after the import.
     pub standing: Standing,
 }
 
@@ -56,11 +126,13 @@ pub struct Refusal {
     pub error: RowError,
     /// The kind of conflict, or `rejected` if the contract would refuse the row's request.
     pub cause: Option<&'static str>,
+    /// The suspension that the import records although the row's terms are refused.
+    pub status: Option<StatusChange>,
 }
 
 impl From<RowError> for Refusal {
     fn from(error: RowError) -> Refusal {
-        Refusal { error, cause: None }
+        Refusal { error, cause: None, status: None }
     }
 }
 
@@ -74,7 +146,41 @@ impl Refusal {
             code: code.into(),
             ..error
         };
-        Refusal { error, cause: Some("rejected") }
+        Refusal { error, cause: Some("rejected"), status: None }
+    }
+
+    fn conflict(row: &Row, cause: &'static str, reason: String, hint: &str) -> Refusal {
+        let remedy = match cause {
+            "earlier-terms" => Some(Remedy::open("restore")),
+            "irregular-rfc" => Some(Remedy::open("accept_irregular_rfc")),
+            "other-start" => Some(Remedy::new("first_day", &["renew", "correct"])),
+            _ => None,
+        };
+        let error =
+            RowError { remedy, ..RowError::of_row(row.place, reason, hint).coded("conflict") };
+        Refusal { error, cause: Some(cause), status: None }
+    }
+
+    /// Adds the suspension that a row states, if the row names an authorization of the ledger.
+    #[must_use]
+    pub fn with_suspension(self, row: &Row, facts: &Facts, options: PlanOptions) -> Refusal {
+        let is_same = |it: &&Recorded| {
+            [facts.tag, row.operator].iter().flatten().all(|tag| *tag == it.operator)
+        };
+        let known = facts.ledger.get(&row.number).filter(is_same).zip(facts.timeline.as_ref());
+        let is_out = row
+            .status
+            .as_ref()
+            .is_some_and(|it| matches!(it.listed, Listed::Suspended | Listed::Ended));
+        let Some(reason) = options.statuses.filter(|_| is_out && known.is_some()) else {
+            return self;
+        };
+        match (Statuses { reason, today: facts.today, renews: facts.renews })
+            .decide(row, known, false)
+        {
+            Ok(status) => Refusal { status: status.filter(StatusChange::suspends), ..self },
+            Err(error) => error.into(),
+        }
     }
 }
 
@@ -83,58 +189,92 @@ impl Plan {
     ///
     /// # Errors
     /// If the row's status or terms contradict the ledger.
-    pub fn of(row: &Row, facts: Facts, options: PlanOptions) -> Result<Plan, Refusal> {
-        let Facts { tag, mut ledger, timeline, today } = facts;
-        let known = ledger.get(&row.number).cloned();
-        let standing = known.as_ref().map(|it| it.standing);
-        if let Some(error) =
-            disagreement(row, standing, today).filter(|_| options.statuses.is_none())
-        {
+    pub fn of(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
+        let Facts { tag, today, renews, .. } = *facts;
+        let known = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
+        // Only the earlier versions show that a row would undo an amendment.
+        let forgotten = known.filter(|_| options.restore || options.no_amend).map(|(it, _)| {
+            Ledger::from_iter([(
+                row.number.clone(),
+                Recorded { versions: Vec::new(), ..it.clone() },
+            )])
+        });
+        let verdict =
+            Verdict::of(row, tag, forgotten.as_ref().unwrap_or(&facts.ledger), options.first_day);
+        let amendment =
+            if let Verdict::Amend(_, amendment) = verdict { Some(amendment) } else { None };
+        let amends = amendment.filter(|_| !options.no_amend);
+        let last_day = match known {
+            Some((it, _)) if matches!(amends, None | Some(Amendment::Consent)) => {
+                it.last().1.valid_until
+            }
+            _ => row.terms.valid_until,
+        };
+        let is_over = last_day.is_some_and(|last| last < today);
+        let standing =
+            known.map(|(it, line)| if is_over { it.standing } else { line.unexpired(it.standing) });
+        let is_back = known.is_some_and(|it| it.1.was_missing)
+            && row.status.as_ref().is_none_or(|it| it.listed == Listed::Valid);
+        let reason = options.statuses.or(options.suspend_missing.filter(|_| is_back));
+        if let Some(error) = disagreement(row, standing, today).filter(|_| reason.is_none()) {
             return Err(error.into());
         }
-        // Only the earlier versions show that a row would undo an amendment.
-        if let Some(recorded) =
-            ledger.get_mut(&row.number).filter(|_| options.restore || options.no_amend)
-        {
-            recorded.versions.clear();
-        }
-        let (verdict, changes) = match Verdict::of(row, tag, &ledger) {
+        let conflict = |cause, reason, hint| {
+            Refusal::conflict(row, cause, reason, hint).with_suspension(row, facts, options)
+        };
+        let (verdict, changes) = match verdict {
+            Verdict::Conflict { cause, reason, hint } => return Err(conflict(cause, reason, hint)),
+            Verdict::Amend(..) if !renews && amends.is_some_and(|it| it.name().is_some()) => {
+                let reason = "this channel's aeo contract cannot renew an authorization, correct a first day, or amend after the end";
+                let hint = "the members must upgrade the contract aeo by a proposal (docs/operating/UPGRADING.md)";
+                return Err(conflict("contract-outdated", reason.into(), hint));
+            }
+            Verdict::Amend(changes, _) => ("amend", changes),
             Verdict::New => ("new", Vec::new()),
             Verdict::Unchanged => ("unchanged", Vec::new()),
-            Verdict::Amend(changes) => ("amend", changes),
-            Verdict::Conflict { cause, reason, hint } => {
-                let remedy = match cause {
-                    "earlier-terms" => Some(Remedy::open("restore")),
-                    "irregular-rfc" => Some(Remedy::open("accept_irregular_rfc")),
-                    _ => None,
-                };
-                let error = RowError {
-                    remedy,
-                    ..RowError::of_row(row.place, reason, hint).coded("conflict")
-                };
-                return Err(Refusal { error, cause: Some(cause) });
-            }
         };
-        let amends = verdict == "amend" && !options.no_amend;
-        let decide = |reason| {
-            Statuses { reason, today }.decide(row, known.as_ref().zip(timeline.as_ref()), amends)
-        };
-        let status = options.statuses.map(decide).transpose()?.flatten();
+        let rules = reason.map(|reason| Statuses { reason, today, renews });
+        let status = rules.map(|it| it.decide(row, known, amends.is_some())).transpose()?.flatten();
         let is_skipped = status.as_ref().is_some_and(StatusChange::skips_row);
-        let writes = amends || (verdict == "new" && !is_skipped);
-        let last_day = known
-            .as_ref()
-            .filter(|_| !amends)
-            .map_or(row.terms.valid_until, |it| it.terms.valid_until);
-        let standing = match (status.as_ref().map(|it| it.code), standing) {
-            (Some("suspend" | "grant-suspended"), _) => Standing::Suspended,
+        let mut request = match known.zip(amends) {
+            Some(((recorded, _), amendment)) => Some(row.request(Some((recorded, amendment)))),
+            None => (verdict == "new" && !is_skipped).then(|| row.request(None)),
+        };
+        // The days after the old last day stay a gap until the day from which the list says that it is valid.
+        let old_end = known
+            .and_then(|it| it.0.terms.valid_until)
+            .filter(|_| amends == Some(Amendment::Extension));
+        let is_valid = row.status.as_ref().is_some_and(|it| it.listed == Listed::Valid);
+        if let (Some(request), Some(rules), Some(last), Some((since_ms, _))) =
+            (&mut request, rules, old_end, row.since.span_ms())
+            && is_valid
+            && since_ms > last.end_ms()
+        {
+            request["effective"] = since_ms.max(rules.earliest_ms()).into();
+        }
+        let valid_from =
+            known.filter(|_| amends.is_none()).map_or(row.valid_from, |it| it.0.last().0);
+        let is_now = |it: &&StatusChange| {
+            it.request.is_some()
+                && it.effective_ms.is_none_or(|it| it < today.end_ms().max(valid_from.end_ms()))
+        };
+        let before = known.map(|it| it.0.standing);
+        let standing = match (status.as_ref().filter(is_now), standing) {
             (_, Some(ended @ (Standing::Revoked | Standing::Withdrawn | Standing::Annulled))) => {
                 ended
             }
-            _ if last_day.is_some_and(|last| last < today) => Standing::Expired,
-            (Some("reinstate"), _) | (_, None) if today < row.valid_from => Standing::NotYetValid,
-            (Some("reinstate"), _) | (_, None) => Standing::Valid,
-            (_, Some(standing)) => standing,
+            _ if is_over || (before == Some(Standing::Expired) && today < valid_from) => {
+                Standing::Expired
+            }
+            (Some(change), _) if change.suspends() => Standing::Suspended,
+            (None, Some(Standing::Suspended)) => Standing::Suspended,
+            _ if today < valid_from
+                && (matches!(before, None | Some(Standing::NotYetValid))
+                    || amends == Some(Amendment::Correction)) =>
+            {
+                Standing::NotYetValid
+            }
+            _ => Standing::Valid,
         };
         Ok(Plan {
             verdict: if status.is_some() && (is_skipped || verdict == "unchanged") {
@@ -143,7 +283,9 @@ impl Plan {
                 verdict
             },
             changes,
-            request: writes.then(|| row.request(known.as_ref())),
+            amendment,
+            partner: facts.partner.clone().filter(|_| request.is_some()),
+            request,
             status,
             standing,
         })

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use super::{
     details::Address,
-    difference::{Recorded, texts},
+    difference::{Amendment, Recorded, texts},
     status::{Since, Status},
     wire::ListedRow,
 };
@@ -88,26 +88,40 @@ impl Row {
     }
 
     /// Returns the row of the batch route that amends `amends`, or grants the authorization if there is none.
-    pub fn request(&self, amends: Option<&Recorded>) -> Value {
-        // Rows without an identifier are only compared, never written.
-        let (scheme, identifier) =
-            self.identifier.as_ref().map_or(("", ""), |(scheme, it)| (scheme.name(), it.as_str()));
-        let terms = amends.map_or(Cow::Borrowed(&*self.terms), |it| self.terms_over(&it.terms));
+    pub fn request(&self, amends: Option<(&Recorded, Amendment)>) -> Value {
+        let terms = match amends {
+            None => Cow::Borrowed(&*self.terms),
+            Some((it, Amendment::Consent)) => {
+                Cow::Owned(ListedTerms { consent: false, ..it.terms.clone() })
+            }
+            Some((it, _)) => self.terms_over(it.last().1),
+        };
         let mut request = json!({
             "action": if amends.is_some() { "amend" } else { "certify" },
-            "scheme": scheme,
-            "identifier": identifier,
             "number": self.number,
             "types": terms.types.iter().map(|it| it.name()).collect::<Vec<_>>(),
             "roles": terms.roles.iter().map(|it| it.name()).collect::<Vec<_>>(),
             "consent": terms.consent,
             "publish": terms.publish,
         });
+        if let Some((scheme, identifier)) = &self.identifier {
+            (request["scheme"], request["identifier"]) =
+                (scheme.name().into(), identifier.as_str().into());
+        }
         if let Some(last) = terms.valid_until {
             request["valid_until"] = last.to_string().into();
         }
         match amends {
-            Some(Recorded { record, versions, .. }) => {
+            Some((Recorded { record, versions, .. }, amendment)) => {
+                let dated = match amendment {
+                    Amendment::Ahead => Some("effective"),
+                    Amendment::Renewal => Some("renew_from"),
+                    Amendment::Correction => Some("correct_from"),
+                    Amendment::Terms | Amendment::Extension | Amendment::Consent => None,
+                };
+                if let Some(field) = dated {
+                    request[field] = self.valid_from.to_string().into();
+                }
                 if let Some(record) = record {
                     request["record"] = record.as_str().into();
                 }

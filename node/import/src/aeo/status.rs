@@ -36,14 +36,27 @@ pub struct Status {
 }
 
 /// The time since which a row's status applies. Only a change of status needs it.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Since {
     /// The list does not say.
     Unstated,
-    /// The last millisecond of the stated day or second, as Unix time in milliseconds.
-    NoLaterThan(u64),
+    /// At some time of this day.
+    Day(Date),
+    /// Within the second that begins at this Unix time in milliseconds.
+    Second(u64),
     /// The cell is neither a date nor a time with a zone.
     Unreadable,
+}
+
+impl Since {
+    /// Returns the first and the last millisecond at which the status may have begun.
+    pub(super) fn span_ms(self) -> Option<(u64, u64)> {
+        match self {
+            Since::Day(day) => Some((day.start_ms(), day.end_ms() - 1)),
+            Since::Second(time_ms) => Some((time_ms, time_ms + 999)),
+            Since::Unstated | Since::Unreadable => None,
+        }
+    }
 }
 
 /// Words in the heading of a status column, in English, Spanish, Portuguese and French.
@@ -113,7 +126,7 @@ pub fn disagreement(row: &Row, standing: Option<Standing>, today: Date) -> Optio
         (Listed::Suspended, _) => "suspend it, or have the import do so by applying statuses",
         (Listed::Ended, None) => "remove the row, or have the import skip it by applying statuses",
         (Listed::Ended, _) => {
-            "end it, or have the import propose its revocation by applying statuses"
+            "end it, or have the import suspend it and propose its revocation by applying statuses"
         }
     };
     let reason = match standing {

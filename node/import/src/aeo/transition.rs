@@ -1,11 +1,11 @@
 //! Changes of status that a list causes when the user makes it the master of statuses.
 //!
-//! A change takes effect when it is recorded. Its request names the version on which the decision is based, so the
-//! contract refuses it after a colleague's change.
+//! A change counts from the row's `status_since`, or else from its recording. Its request names the version on which the
+//! decision is based, so the contract refuses it after a colleague's change.
 
 use precinto_protocol::aeo::{
-    Action, AeoStatus, Date, Moment, ReasonClass, Standing,
-    schedule::{deciding_at, statuses_after},
+    Action, AeoStatus, DAY_MS, Date, Moment, ReasonClass, Standing,
+    schedule::{MAX_EFFECTIVE_DISTANCE_MS, deciding_at, first_day, statuses_after},
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -21,32 +21,14 @@ const NOT_GRANTED: &str = "not-granted";
 /// The versions of an authorization, as far as a change of status depends on them.
 #[derive(Clone, Debug)]
 pub struct Timeline {
-    moments: Vec<Moment>,
-    now_ms: u64,
-    has_proposal: bool,
-}
-
-impl Timeline {
-    /// Creates a timeline from the action and the effective time of each version, oldest first, at the ledger time
-    /// `now_ms`. `has_proposal` says whether a revocation or an annulment can still be approved.
-    pub fn new(
-        versions: impl IntoIterator<Item = (Action, u64)>,
-        now_ms: u64,
-        has_proposal: bool,
-    ) -> Timeline {
-        let moment = |(action, effective_ms): (Action, u64)| {
-            let status = match action {
-                Action::Amend => None,
-                Action::Certify | Action::Reinstate => Some(AeoStatus::Valid),
-                Action::Suspend => Some(AeoStatus::Suspended),
-                Action::Revoke => Some(AeoStatus::Revoked),
-                Action::Withdraw => Some(AeoStatus::Withdrawn),
-                Action::Annul => Some(AeoStatus::Annulled),
-            };
-            Moment { recorded_ms: 0, effective_ms, status }
-        };
-        Timeline { moments: versions.into_iter().map(moment).collect(), now_ms, has_proposal }
-    }
+    /// One moment for each version, oldest first.
+    pub moments: Vec<Moment>,
+    /// The ledger time.
+    pub now_ms: u64,
+    /// Whether a revocation or an annulment can still be approved.
+    pub has_proposal: bool,
+    /// Whether the authorization is suspended only because an earlier list lacked it.
+    pub was_missing: bool,
 }
 
 /// What an import does about a row whose status differs from the ledger.
@@ -60,6 +42,9 @@ pub struct StatusChange {
     /// The day on which the suspension or reinstatement began that the change ends. An outdated list would undo it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub undoes: Option<String>,
+    /// The time from which the change counts, if the row dates it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub effective_ms: Option<u64>,
     /// The row of the batch route that makes the change. Send it only after the row's grant or amendment is committed.
     #[serde(skip)]
     pub request: Option<Value>,
@@ -72,22 +57,55 @@ pub struct Statuses {
     pub reason: ReasonClass,
     /// The ledger's day.
     pub today: Date,
+    /// Whether the channel's contract has the renewing revision.
+    pub renews: bool,
+}
+
+impl Timeline {
+    /// Returns the last change of status that has taken effect, or else the grant.
+    fn present(&self) -> Moment {
+        self.moments[deciding_at(&self.moments, self.at_ms()).status]
+    }
+
+    fn at_ms(&self) -> u64 {
+        first_day(&self.moments).start_ms().max(self.now_ms)
+    }
+
+    /// Returns the status that an authorization with this `standing` has while its last day has not passed.
+    pub(super) fn unexpired(&self, standing: Standing) -> Standing {
+        match (standing, self.present().status) {
+            (Standing::Expired, Some(AeoStatus::Suspended)) => Standing::Suspended,
+            (Standing::Expired, _) => Standing::Valid,
+            _ => standing,
+        }
+    }
 }
 
 impl StatusChange {
     fn new(code: &'static str, detail: impl Into<String>) -> StatusChange {
-        StatusChange { code, detail: detail.into(), undoes: None, request: None }
+        StatusChange {
+            code,
+            detail: detail.into(),
+            undoes: None,
+            effective_ms: None,
+            request: None,
+        }
     }
 
     /// Whether the import leaves out the whole row: an ended authorization is never granted.
     pub fn skips_row(&self) -> bool {
         self.code == NOT_GRANTED
     }
+
+    /// Whether the change takes an authorization out of force.
+    pub fn suspends(&self) -> bool {
+        matches!(self.code, "suspend" | "grant-suspended" | "revoke")
+    }
 }
 
 impl Statuses {
-    /// Decides on the status of a row that is not in conflict. `known` is absent for a new authorization, and `amends`
-    /// says whether the import amends a known one. Returns `None` if the row's status agrees with the ledger.
+    /// Decides on the status of a row. `known` is absent for a new authorization, and `amends` says whether the import gives
+    /// a known one the row's terms. Returns `None` if the row's status agrees with the ledger.
     ///
     /// # Errors
     /// If no change leads to the row's status, the list is older than the ledger, or a scheduled change contradicts it.
@@ -97,149 +115,231 @@ impl Statuses {
         known: Option<(&Recorded, &Timeline)>,
         amends: bool,
     ) -> Result<Option<StatusChange>, RowError> {
-        let standing = known.map(|it| it.0.standing);
-        let (Some(status), Some(differs)) = (&row.status, disagreement(row, standing, self.today))
-        else {
-            return Ok(None);
+        let last_day = match known {
+            Some((recorded, _)) if !amends => recorded.last().1.valid_until,
+            _ => row.terms.valid_until,
+        };
+        let is_over = last_day.is_some_and(|last| last < self.today);
+        let standing =
+            known.map(|(it, line)| if is_over { it.standing } else { line.unexpired(it.standing) });
+        let listed = row.status.as_ref().map_or(Listed::Valid, |it| it.listed);
+        let is_back = row.status.is_none() && known.is_some_and(|it| it.1.was_missing) && !is_over;
+        let differs = match disagreement(row, standing, self.today) {
+            Some(differs) => differs,
+            None if is_back => status_error(
+                row,
+                "status-differs",
+                "disagrees with the ledger",
+                "import the list again",
+            ),
+            None => return Ok(None),
         };
         let has_ended =
             matches!(standing, Some(Standing::Revoked | Standing::Withdrawn | Standing::Annulled));
-        if has_ended || status.listed == Listed::Expired {
+        if has_ended || listed == Listed::Expired {
             return Err(differs);
         }
-        let last_day = match known {
-            Some((recorded, _)) if !amends => recorded.terms.valid_until,
-            _ => row.terms.valid_until,
+        // The days between the row's date and the last day have the row's status.
+        let began_in_time = |last: Date| {
+            row.since
+                .span_ms()
+                .is_some_and(|it| self.renews && it.0.max(self.earliest_ms()) < last.end_ms())
         };
         let change = match known {
-            None if status.listed == Listed::Ended => {
+            None if listed == Listed::Ended => {
                 StatusChange::new(NOT_GRANTED, "not granted, because the authorization has ended")
             }
-            _ if last_day.is_some_and(|last| last < self.today) => {
+            _ if is_over && !last_day.is_some_and(began_in_time) => {
                 StatusChange::new("expired", "no change, because the authorization has expired")
             }
             None => {
                 let change = StatusChange::new("grant-suspended", "to grant, and then to suspend");
-                self.due(row, change, (Action::Suspend, 1), None)?
+                self.due(
+                    row,
+                    change,
+                    (Action::Suspend, 1),
+                    self.effective_ms(row, row.valid_from.start_ms())?,
+                )
             }
-            Some((_, timeline)) => self.of_known(row, status.listed, timeline, amends, differs)?,
+            Some((_, timeline)) => self.of_known(row, listed, timeline, amends)?.ok_or(differs)?,
         };
         Ok(Some(change))
     }
 
     /// Decides by the timeline alone, which may be newer than the standing and which the request's guard protects.
+    /// Returns `None` if no change leads to the listed status.
     fn of_known(
         self,
         row: &Row,
         listed: Listed,
-        Timeline { moments, now_ms, has_proposal }: &Timeline,
+        timeline: &Timeline,
         amends: bool,
-        differs: RowError,
-    ) -> Result<StatusChange, RowError> {
-        let at_ms = row.valid_from.start_ms().max(*now_ms);
-        let Some(&Moment { effective_ms, status: Some(present), .. }) =
-            moments.get(deciding_at(moments, at_ms).status)
+    ) -> Result<Option<StatusChange>, RowError> {
+        let (Timeline { moments, has_proposal, was_missing, .. }, at_ms) =
+            (timeline, timeline.at_ms());
+        let Moment { effective_ms: began_ms, status: Some(present), .. } = timeline.present()
         else {
-            return Err(differs);
+            return Ok(None);
         };
         let scheduled = statuses_after(moments, at_ms).into_iter().map(|at| moments[at]);
         let (ends, others): (Vec<Moment>, Vec<Moment>) =
             scheduled.partition(|it| it.status.is_some_and(AeoStatus::is_terminal));
         let day = |it: &Moment| Date::of_ms(it.effective_ms);
-        let recorded = |status: AeoStatus, day: Date| {
-            let detail = format!("no change, because the ledger has it as {status} from {day}");
-            StatusChange::new("already-recorded", detail)
+        let recorded = |it: &Moment| {
+            let detail = format!(
+                "no change, because the ledger has it as {} from {}",
+                it.status.unwrap_or(present),
+                day(it)
+            );
+            Ok(Some(StatusChange::new("already-recorded", detail)))
         };
-        let (began, follows) = (Date::of_ms(effective_ms), moments.len() + usize::from(amends));
-        match (listed, present) {
-            (Listed::Valid, AeoStatus::Valid) | (Listed::Suspended, AeoStatus::Suspended) => {
-                Ok(recorded(present, began))
+        let wanted = if listed == Listed::Valid { AeoStatus::Valid } else { AeoStatus::Suspended };
+        match listed {
+            Listed::Ended if present.is_terminal() => return recorded(&timeline.present()),
+            _ if present.is_terminal() => return Ok(None),
+            Listed::Valid | Listed::Suspended if present == wanted => {
+                return recorded(&timeline.present());
             }
-            (Listed::Ended, _) if present.is_terminal() => Ok(recorded(present, began)),
-            (Listed::Ended, _) => match ends.first() {
-                Some(end) => Ok(recorded(end.status.unwrap_or(present), day(end))),
-                None if *has_proposal => {
-                    let detail = format!("stays {present} until the pending proposal is approved");
-                    Ok(StatusChange::new("proposal-pending", detail))
-                }
-                None => {
-                    let detail = format!(
-                        "to propose its revocation; it stays {present} until another person approves"
-                    );
-                    self.due(
-                        row,
-                        StatusChange::new("revoke", detail),
-                        (Action::Revoke, follows),
-                        None,
-                    )
-                }
-            },
-            (Listed::Valid, AeoStatus::Suspended) => {
-                if let Some(next) = others.first().or(ends.first()) {
+            _ => {}
+        }
+        // The row would undo this change. Its date says nothing about a suspension for its absence.
+        let undone_ms =
+            (listed != Listed::Ended && deciding_at(moments, at_ms).status > 0).then_some(began_ms);
+        let is_older = row.since.span_ms().zip(undone_ms).is_some_and(|(since, it)| since.1 < it);
+        if is_older && !was_missing {
+            let since = Date::of_ms(row.since.span_ms().map_or(0, |it| it.0));
+            let reason = format!(
+                "dates from {since}, and would undo the later change of {}",
+                Date::of_ms(began_ms)
+            );
+            return Err(status_error(
+                row,
+                "status-outdated",
+                reason,
+                "import a current list, or change the status separately",
+            ));
+        }
+        let first =
+            if amends { first_day(moments).min(row.valid_from) } else { first_day(moments) };
+        let effective_ms =
+            self.effective_ms(row, undone_ms.unwrap_or(first.start_ms()))?.filter(|_| !is_older);
+        let is_by_then =
+            |it: &&Moment| effective_ms.is_some_and(|time_ms| it.effective_ms <= time_ms);
+        let is_scheduled = others.first().filter(|it| it.status == Some(wanted)).filter(is_by_then);
+        let (began, follows) = (Date::of_ms(began_ms), moments.len() + usize::from(amends));
+        let due = |code, action, detail: String| {
+            let change = StatusChange {
+                undoes: undone_ms.map(|_| began.to_string()),
+                ..StatusChange::new(code, detail)
+            };
+            Ok(Some(self.due(row, change, (action, follows), effective_ms)))
+        };
+        let is_out = present == AeoStatus::Suspended || is_scheduled.is_some();
+        match (listed, ends.first(), is_scheduled) {
+            (Listed::Ended, Some(end), _) if is_out || is_by_then(&end) => recorded(end),
+            (Listed::Ended, Some(end), _) => {
+                due("suspend", Action::Suspend, format!("to suspend until its end on {}", day(end)))
+            }
+            (Listed::Ended, None, _) if *has_proposal && is_out => {
+                let detail = "stays suspended until the pending proposal is approved";
+                Ok(Some(StatusChange::new("proposal-pending", detail)))
+            }
+            (Listed::Ended, None, _) if *has_proposal => due(
+                "suspend",
+                Action::Suspend,
+                "to suspend until the pending proposal is approved".into(),
+            ),
+            (Listed::Ended, None, _) if !self.renews && !is_out => {
+                let detail = "to suspend; until the channel's aeo contract is upgraded, only a second import proposes the revocation";
+                due("suspend", Action::Suspend, detail.into())
+            }
+            (Listed::Ended, None, _) => {
+                let detail = "to propose its revocation, and to keep it suspended until another person approves";
+                due("revoke", Action::Revoke, detail.into())
+            }
+            (_, _, Some(change)) => recorded(change),
+            (Listed::Valid, end, None) => {
+                if let Some(next) = others.first().or(end) {
                     let reason =
                         format!("contradicts a change that is scheduled for {}", day(next));
                     let hint = "correct the status, or reinstate the authorization separately";
                     return Err(status_error(row, "status-scheduled", reason, hint));
                 }
-                let detail = format!("to reinstate, which ends the suspension of {began}");
-                let change = StatusChange::new("reinstate", detail);
-                self.due(row, change, (Action::Reinstate, follows), Some(effective_ms))
+                let cause = if *was_missing { ", when a list lacked it" } else { "" };
+                due(
+                    "reinstate",
+                    Action::Reinstate,
+                    format!("to reinstate, which ends the suspension of {began}{cause}"),
+                )
             }
-            (Listed::Suspended, AeoStatus::Valid) => {
-                let reinstated_ms = Some(effective_ms).filter(|it| *it > moments[0].effective_ms);
-                let undone = reinstated_ms.map(|_| format!(", after the reinstatement of {began}"));
+            _ => {
+                let undone = undone_ms.map(|_| format!(", after the reinstatement of {began}"));
                 let replaced = others.first().map(|it| {
                     format!("; this replaces the suspension that is scheduled for {}", day(it))
                 });
-                let detail = format!(
-                    "to suspend{}{}",
-                    undone.unwrap_or_default(),
-                    replaced.unwrap_or_default()
-                );
-                let change = StatusChange::new("suspend", detail);
-                self.due(row, change, (Action::Suspend, follows), reinstated_ms)
+                due(
+                    "suspend",
+                    Action::Suspend,
+                    format!(
+                        "to suspend{}{}",
+                        undone.unwrap_or_default(),
+                        replaced.unwrap_or_default()
+                    ),
+                )
             }
-            _ => Err(differs),
         }
     }
 
-    /// Adds the request to a change, unless the row's date is in the future or before the decision of `undone_ms`.
+    /// Returns the earliest effective time that the contract accepts during all of today and tomorrow.
+    pub(super) fn earliest_ms(self) -> u64 {
+        (self.today.end_ms() + DAY_MS).saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)
+    }
+
+    /// Returns the time from which the row's status counts, but not before `floor_ms` or the contract's limit.
+    fn effective_ms(self, row: &Row, floor_ms: u64) -> Result<Option<u64>, RowError> {
+        if row.since == Since::Unreadable {
+            let hint = "write status_since as YYYY-MM-DD, or as a time with its offset";
+            return Err(status_error(row, "bad-status-date", "has an unreadable date", hint));
+        }
+        let Some((since_ms, _)) = row.since.span_ms() else { return Ok(None) };
+        if since_ms > self.today.start_ms() + MAX_EFFECTIVE_DISTANCE_MS {
+            let reason = format!("begins only on {}", Date::of_ms(since_ms));
+            return Err(status_error(
+                row,
+                "status-in-future",
+                reason,
+                "correct the date, which is more than a year ahead",
+            ));
+        }
+        Ok(Some(since_ms.max(floor_ms).max(self.earliest_ms())))
+    }
+
+    /// Adds the request to a change.
     fn due(
         self,
         row: &Row,
-        change: StatusChange,
+        mut change: StatusChange,
         (action, follows): (Action, usize),
-        undone_ms: Option<u64>,
-    ) -> Result<StatusChange, RowError> {
-        match (row.since, undone_ms) {
-            (Since::Unreadable, _) => {
-                let hint = "write status_since as YYYY-MM-DD, or as a time with its offset";
-                return Err(status_error(row, "bad-status-date", "has an unreadable date", hint));
-            }
-            (Since::NoLaterThan(time_ms), _) if Date::of_ms(time_ms) > self.today => {
-                let reason = format!("begins only on {}", Date::of_ms(time_ms));
-                let hint = "import the list on that day (UTC), or schedule the change separately";
-                return Err(status_error(row, "status-in-future", reason, hint));
-            }
-            (Since::NoLaterThan(time_ms), Some(undone_ms)) if time_ms < undone_ms => {
-                let reason = format!(
-                    "dates from {}, and would undo the later change of {}",
-                    Date::of_ms(time_ms),
-                    Date::of_ms(undone_ms)
-                );
-                let hint = "import a current list, or change the status separately";
-                return Err(status_error(row, "status-outdated", reason, hint));
-            }
-            _ => {}
-        }
-        let request = json!({
+        effective_ms: Option<u64>,
+    ) -> StatusChange {
+        let mut request = json!({
             "action": action.name(),
             "number": row.number,
             "class": self.reason.name(),
             "reference": "",
             "follows": follows,
         });
-        let undoes = undone_ms.map(|it| Date::of_ms(it).to_string());
-        Ok(StatusChange { undoes, request: Some(request), ..change })
+        if action == Action::Revoke && self.renews {
+            request["suspend"] = true.into();
+        }
+        if let Some((time_ms, (since_ms, _))) = effective_ms.zip(row.since.span_ms()) {
+            request["effective"] = time_ms.into();
+            change.detail += &format!("; counts from {}", Date::of_ms(time_ms));
+            if Date::of_ms(since_ms) < Date::of_ms(time_ms) {
+                change.detail +=
+                    &format!(", because the ledger cannot date it {}", Date::of_ms(since_ms));
+            }
+        }
+        StatusChange { effective_ms, request: Some(request), ..change }
     }
 }

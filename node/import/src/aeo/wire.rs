@@ -53,6 +53,8 @@ struct ListedStatus {
     value: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     since_ms: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    since_day: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     since_unreadable: bool,
     column: Option<String>,
@@ -65,11 +67,8 @@ impl From<Row> for ListedRow {
             row.identifier.map(|(scheme, it)| (scheme.to_string(), it)).unzip();
         let status = |Status { column, text, listed }| ListedStatus {
             value: listed.name().into(),
-            since_ms: if let Since::NoLaterThan(time_ms) = row.since {
-                Some(time_ms)
-            } else {
-                None
-            },
+            since_ms: if let Since::Second(time_ms) = row.since { Some(time_ms) } else { None },
+            since_day: if let Since::Day(day) = row.since { Some(day.to_string()) } else { None },
             since_unreadable: row.since == Since::Unreadable,
             column: Some(column),
             text: Some(text),
@@ -115,8 +114,9 @@ impl TryFrom<ListedRow> for Row {
         let since = match &row.status {
             Some(ListedStatus { since_unreadable: true, .. }) => Since::Unreadable,
             Some(ListedStatus { since_ms: Some(time_ms), .. }) => {
-                Since::NoLaterThan((*time_ms).min(Date::LAST.end_ms() - 1))
+                Since::Second((*time_ms).min(Date::LAST.start_ms()))
             }
+            Some(ListedStatus { since_day: Some(day), .. }) => Since::Day(date("since_day", day)?),
             _ => Since::Unstated,
         };
         let status = |ListedStatus { value, column, text, .. }| {

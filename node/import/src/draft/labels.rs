@@ -69,7 +69,7 @@ impl Labels {
 }
 
 /// Returns the ISO 3166-1 code of a country that is named in English, Spanish, Portuguese or French, or by a code.
-pub(crate) fn country(text: &str) -> Option<&'static str> {
+pub fn country(text: &str) -> Option<&'static str> {
     let countries = Labels::named("countries")?;
     let by_code = countries.codes.iter().map(|it| it.0).find(|it| it.eq_ignore_ascii_case(text));
     let names = [text.to_owned(), text.replace(" and ", " & ").replace("Saint ", "St ")];

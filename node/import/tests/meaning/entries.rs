@@ -82,3 +82,36 @@ fn a_longer_list_is_refused_with_the_limit() {
         assert!(read(list(count).as_bytes(), None).unwrap_err().message.contains("10000"));
     }
 }
+
+#[test]
+fn the_columns_about_one_party_are_read_together() {
+    for (headings, column, expected) in [
+        ("B/L,Shipper,Country", None, "name=Shipper country=Country"),
+        ("B/L,Shipper,RUT", None, "identifier=RUT name=Shipper"),
+        (
+            "RUT,Razón social,País",
+            Some("Razón social"),
+            "identifier=RUT name=Razón social country=País",
+        ),
+        ("Shipper,Country of origin,Weight", None, "identifier=Shipper"),
+        (
+            "Shipper,Consignee,Shipper country",
+            Some("Shipper"),
+            "name=Shipper country=Shipper country",
+        ),
+        ("Shipper,Consignee,Consignee RUT", None, "identifier=Consignee RUT name=Consignee"),
+        ("Shipper,Consignee,Consignee RUT", Some("Shipper"), "identifier=Shipper"),
+        ("Shipper,Consignee,RUT", None, "identifier=RUT unclear-columns"),
+        ("Shipper,Consignee,Country", Some("Shipper"), "identifier=Shipper unclear-columns"),
+    ] {
+        let found = read(format!("{headings}\nLanas,Sur,Norte").as_bytes(), column).unwrap();
+        let columns = found.columns.iter().map(|it| format!("{}={}", it.0, found.headings[it.1]));
+        let told: Vec<String> =
+            columns.chain(found.notices.iter().map(|it| it.code.into())).collect();
+        assert_eq!(
+            (told.join(" "), found.entries[0].cells.len()),
+            (expected.into(), 3),
+            "{headings}"
+        );
+    }
+}

@@ -118,6 +118,7 @@ fn other_leading_zeros_do_not_give_a_second_authorization() {
             &row,
             Some(Hash([operator; 32])),
             &Ledger::from_iter([(known.into(), recorded)]),
+            None,
         ) == Verdict::New
     };
     for (known, listed) in [("0042", "42"), ("42", "0042"), ("A-007", "A-07"), ("77", "OEA-0077")] {

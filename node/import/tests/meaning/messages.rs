@@ -64,7 +64,7 @@ fn whole(parties: &str) -> String {
 }
 
 fn verdict(row: &Row, known: &Recorded) -> Verdict {
-    Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), known.clone())]))
+    Verdict::of(row, Some(TAG), &Ledger::from_iter([(row.number.clone(), known.clone())]), None)
 }
 
 #[test]
@@ -184,8 +184,11 @@ fn consent_and_publication_are_off_for_a_grant_and_stay_in_an_amendment() {
     let mut known = recorded(&row);
     assert_eq!(verdict(&row, &known), Verdict::Unchanged);
     known.terms.valid_until = None;
-    assert!(matches!(verdict(&row, &known), Verdict::Amend(changes) if changes.len() == 1));
-    for (request, kept) in [(row.request(None), false), (row.request(Some(&known)), true)] {
+    assert!(matches!(verdict(&row, &known), Verdict::Amend(changes, _) if changes.len() == 1));
+    for (request, kept) in [
+        (row.request(None), false),
+        (row.request(Some((&known, precinto_import::aeo::Amendment::Terms))), true),
+    ] {
         assert_eq!((&request["consent"], &request["publish"]), (&json!(kept), &json!(kept)));
     }
 }
@@ -248,5 +251,21 @@ fn the_sample_is_written_with_its_elements_in_order() {
 #[test]
 fn an_irregular_rfc_of_a_message_is_not_granted_unasked() {
     let row = only_row(edited("<ID>217770090017", "<ID schemeID='mx-rfc'>SAT970701NN4"), "");
-    assert!(matches!(Verdict::of(&row, Some(TAG), &Ledger::new()), Verdict::Conflict { .. }));
+    assert!(matches!(Verdict::of(&row, Some(TAG), &Ledger::new(), None), Verdict::Conflict { .. }));
+}
+
+#[test]
+fn a_message_names_its_sender_and_whether_it_is_complete() {
+    let read = |text: &str| List::read(Cursor::new(text), &Default::default(), false).unwrap();
+    let (whole, changes) =
+        (read(MESSAGE), read(&MESSAGE.replace("<FunctionCode>9", "<FunctionCode>4")));
+    assert_eq!(
+        (whole.sender.as_deref(), whole.is_partial, changes.is_partial),
+        (Some("UY"), false, true)
+    );
+    let is_own = |sender| precinto_import::aeo::wco::is_sent_by(sender, "dna", "UY");
+    assert_eq!(
+        ["UY", "UY-DNA", "URY", "DNA", "BR", "UYX", "858"].map(is_own),
+        [true, true, true, true, false, false, false]
+    );
 }

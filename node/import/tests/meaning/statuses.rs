@@ -4,7 +4,7 @@ use precinto_import::aeo::{Recorded, Row, Statuses, Timeline};
 use precinto_protocol::{
     aeo::{
         Action::{self, Amend, Certify, Reinstate, Revoke, Suspend, Withdraw},
-        Date, ReasonClass, Standing,
+        AeoStatus, Date, Moment, ReasonClass, Standing,
     },
     hash::Hash,
 };
@@ -32,7 +32,7 @@ const SUSPENDED: Known = Known(Standing::Suspended, &[(Suspend, "2026-05-10")]);
 const REINSTATED: Known =
     Known(Standing::Valid, &[(Suspend, "2026-04-01"), (Reinstate, "2026-05-10")]);
 
-/// Returns the code of the decision or of the error, then the request's action and version, and the undone day.
+/// Returns the code of the decision or of the error, then the request's action and version, the undone day, and the effective day.
 fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> String {
     let known = known.map(|Known(standing, changes)| {
         let mut terms = (*row.terms).clone();
@@ -49,16 +49,28 @@ fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> 
         };
         let changes = changes.iter().map(|it| (it.0, day(it.1).start_ms() + NOON_MS));
         let versions = [(Certify, valid_from.start_ms())].into_iter().chain(changes);
-        (recorded, Timeline::new(versions, day(TODAY).start_ms(), has_proposal))
+        let moment = |(action, effective_ms)| {
+            let status = match action {
+                Amend => None,
+                Suspend => Some(AeoStatus::Suspended),
+                Revoke => Some(AeoStatus::Revoked),
+                Withdraw => Some(AeoStatus::Withdrawn),
+                _ => Some(AeoStatus::Valid),
+            };
+            Moment { recorded_ms: 0, effective_ms, status }
+        };
+        let (moments, now_ms) = (versions.map(moment).collect(), day(TODAY).start_ms());
+        (recorded, Timeline { moments, now_ms, has_proposal, was_missing: false })
     });
-    let rules = Statuses { reason: ReasonClass::Criteria, today: day(TODAY) };
+    let rules = Statuses { reason: ReasonClass::Criteria, today: day(TODAY), renews: true };
     match rules.decide(row, known.as_ref().map(|it| (&it.0, &it.1)), amends) {
         Ok(None) => "agrees".into(),
         Ok(Some(change)) => {
             let request = change
                 .request
                 .map(|it| format!("{}@{}", it["action"].as_str().unwrap(), it["follows"]));
-            let words = [Some(change.code.to_owned()), request, change.undoes];
+            let from = change.effective_ms.map(|it| format!("from {}", Date::of_ms(it)));
+            let words = [Some(change.code.to_owned()), request, change.undoes, from];
             words.into_iter().flatten().collect::<Vec<_>>().join(" ")
         }
         Err(error) => format!("error {}", error.code),
@@ -84,7 +96,8 @@ fn a_different_status_gives_one_guarded_change() {
         ("revoked,,", None, "not-granted"),
     ]);
     assert_eq!(decide(&row("suspended,,"), Some(VALID), true, false), "suspend suspend@2");
-    assert_eq!(decide(&row("revoked,,"), Some(VALID), false, true), "proposal-pending");
+    assert_eq!(decide(&row("revoked,,"), Some(VALID), false, true), "suspend suspend@1");
+    assert_eq!(decide(&row("revoked,,"), Some(SUSPENDED), false, true), "proposal-pending");
 }
 
 #[test]
@@ -93,13 +106,18 @@ fn a_list_that_states_an_older_date_undoes_nothing() {
         ("valid,2026-05-09,", Some(SUSPENDED), "error status-outdated"),
         ("valid,2026-05-10T11:59:59Z,", Some(SUSPENDED), "error status-outdated"),
         ("valid,2026-05-10T00:00:00Z,", Some(SUSPENDED), "error status-outdated"),
-        ("valid,2026-05-10,", Some(SUSPENDED), "reinstate reinstate@2 2026-05-10"),
-        ("valid,2026-05-10T09:00:00-03:00,", Some(SUSPENDED), "reinstate reinstate@2 2026-05-10"),
+        ("valid,2026-05-10,", Some(SUSPENDED), "reinstate reinstate@2 2026-05-10 from 2026-05-10"),
+        (
+            "valid,2026-05-10T09:00:00-03:00,",
+            Some(SUSPENDED),
+            "reinstate reinstate@2 2026-05-10 from 2026-05-10",
+        ),
         ("valid,last week,", Some(SUSPENDED), "error bad-status-date"),
         ("suspended,2026-04-01,", Some(REINSTATED), "error status-outdated"),
         ("suspended,,", Some(REINSTATED), "suspend suspend@3 2026-05-10"),
-        ("suspended,2020-01-01,", Some(VALID), "suspend suspend@1"),
-        ("suspended,2026-06-16,", Some(VALID), "error status-in-future"),
+        ("suspended,2020-01-01,", Some(VALID), "suspend suspend@1 from 2025-06-16"),
+        ("suspended,2026-06-16,", Some(VALID), "suspend suspend@1 from 2026-06-16"),
+        ("suspended,2027-06-17,", Some(VALID), "error status-in-future"),
     ]);
 }
 
@@ -115,7 +133,9 @@ fn only_a_suspension_overrides_a_scheduled_change() {
         ("suspended,,", Some(lifted), "agrees"),
         ("valid,,", Some(announced), "agrees"),
         ("suspended,,", Some(announced), "suspend suspend@3"),
-        ("withdrawn,,", Some(ending), "already-recorded"),
+        ("suspended,2026-07-02,", Some(announced), "already-recorded"),
+        ("withdrawn,,", Some(ending), "suspend suspend@2"),
+        ("withdrawn,2026-07-02,", Some(ending), "already-recorded"),
         ("suspended,,", Some(overtaken), "already-recorded"),
     ]);
 }
@@ -128,6 +148,11 @@ fn an_expired_or_ended_authorization_keeps_its_status() {
         ("expired,,", Some(VALID), "error status-differs"),
         ("revoked,,2026-01-31", Some(Known(Standing::Expired, &[])), "expired"),
         ("suspended,,2026-01-31", None, "expired"),
+        (
+            "suspended,2026-01-20,2026-01-31",
+            Some(Known(Standing::Expired, &[])),
+            "suspend suspend@1 from 2026-01-20",
+        ),
         // Without the amendment, the authorization stays in force.
         ("suspended,,2026-01-31", Some(VALID), "suspend suspend@1"),
     ]);

@@ -1,5 +1,6 @@
 //! The index of operators' names, and of the identifiers in their private records.
 
+mod overlap;
 mod query;
 mod sketch;
 mod spelling;
@@ -18,13 +19,21 @@ use precinto_protocol::{
 use serde_json::Value;
 
 pub use self::query::{Grade, NameQuery};
+pub(crate) use self::spelling::is_longer;
 use self::{
+    overlap::{MAX_WORDS, overlap},
     sketch::Sketch,
     spelling::{Spelling, is_searched_within},
 };
 
 /// Number of entries up to which the words of a query are counted, to find the rarest one.
 const SAMPLE: usize = 2_000;
+
+/// Names with one word of a text that are compared with all its words. A more frequent word says little.
+const MAX_SHARING: usize = 200;
+
+/// Bytes at the start of a first word by which names are found that differ later in that word.
+const STEM: usize = 4;
 
 /// The name and identifiers in an `aeo` record.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -39,6 +48,8 @@ pub struct OperatorDetails {
     pub name: String,
     /// Identifiers; empty if an agreement withholds them.
     pub identifiers: Vec<PublicIdentifier>,
+    /// Country of the registered address, if the record has one.
+    pub country: Option<String>,
 }
 
 impl OperatorDetails {
@@ -55,7 +66,10 @@ impl OperatorDetails {
             Some(PublicIdentifier { scheme: scheme.name().into(), value })
         };
         let identifiers = document["identifiers"].as_array().into_iter().flatten();
+        let mut addresses = document["addresses"].as_array().into_iter().flatten();
+        let registered = addresses.find(|it| it["kind"] == "registered");
         Some(OperatorDetails {
+            country: registered.and_then(|it| it["country"].as_str()).map(Into::into),
             member: member.into(),
             number: number.into(),
             id,
@@ -86,6 +100,7 @@ impl Name {
     fn keys(&self) -> Vec<u64> {
         let OperatorDetails { member, number, identifiers, .. } = &*self.record;
         let mut keys = vec![digest(&*self.spelling.core)];
+        keys.extend((!self.is_first).then(|| digest((member, number, true))));
         if self.is_first {
             keys.push(authorization_key(member, number));
             keys.extend(identifiers.iter().map(|it| digest((&it.scheme, &it.value))));
@@ -197,6 +212,13 @@ impl NameIndex {
             .find(|it| it.record.member == member && it.record.number == number)
     }
 
+    /// Whether a text can be taken for a legal or trading name of a record.
+    pub(crate) fn confirms(&self, query: &NameQuery, record: &OperatorDetails) -> bool {
+        let (member, number) = (&record.member, &record.number);
+        let mut names = self.under((member, number)).chain(self.under((member, number, true)));
+        names.any(|it| *it.record == *record && query.confirms(&it.spelling))
+    }
+
     /// Returns the records that list an identifier.
     pub(crate) fn with_identifier(&self, scheme: Scheme, value: &str) -> Vec<&OperatorDetails> {
         let has = |it: &PublicIdentifier| it.scheme == scheme.name() && it.value == value;
@@ -214,21 +236,22 @@ impl NameIndex {
     }
 
     /// Returns the matching records, each once, with the grade of the first name that matched. Matches of the whole name
-    /// come first, and typing errors last; the caller pays only for those that it takes.
+    /// come first, then typing errors, then names with some of the words; the caller pays only for those that it takes.
     pub fn find<'a>(
         &'a self,
         query: &'a NameQuery,
     ) -> impl Iterator<Item = (&'a OperatorDetails, Grade)> {
         let mut whole: Vec<_> = self.with_core(query).collect();
         whole.sort_by_key(|it| it.1);
-        let entries =
-            |word: &str| self.words.range((head(word, 0), 0)..=(head(word, u8::MAX), u32::MAX));
+        let entries = |word: &str| self.beginning(word);
         // Initials are joined in the core, so each of the two spellings has its own rarest word.
         let Spelling { folded, core, .. } = &query.spelling;
         let spellings =
             [core, folded].into_iter().take(if folded.starts_with(&**core) { 1 } else { 2 });
         let rarest = spellings.filter_map(move |it| {
-            it.split_whitespace().min_by_key(|word| entries(word).take(SAMPLE).count())
+            it.split_whitespace()
+                .take(MAX_WORDS)
+                .min_by_key(|word| entries(word).take(SAMPLE).count())
         });
         let by_words = rarest.flat_map(entries).filter_map(move |(_, slot)| {
             let name = self.names[*slot as usize].as_ref()?;
@@ -239,14 +262,54 @@ impl NameIndex {
         let misspelt =
             sketches.filter(move |it| typed.may_be_within(it.1, errors)).filter_map(|(slot, _)| {
                 let name = self.names[slot].as_ref()?;
-                Some((&*name.record, query.grade(&name.spelling, name.is_legal)?))
+                let is_misspelt = || query.is_misspelt(&name.spelling).then_some(Grade::Similar);
+                Some((
+                    &*name.record,
+                    query.grade_words(&name.spelling, name.is_legal).or_else(is_misspelt)?,
+                ))
             });
         let mut seen = BTreeSet::new();
         whole
             .into_iter()
             .chain(by_words)
             .chain(misspelt)
+            .chain(std::iter::once(query).flat_map(|it| self.overlapping(it)))
             .filter(move |(it, _)| seen.insert((&it.member, it.id)))
+    }
+
+    /// Returns the entries of the words that begin like `word`.
+    fn beginning(&self, word: &str) -> impl Iterator<Item = &(u64, u32)> + use<'_> {
+        self.words.range((head(word, 0), 0)..=(head(word, u8::MAX), u32::MAX))
+    }
+
+    /// Returns the names that share their leading words with a text, the best first.
+    fn overlapping(&self, query: &NameQuery) -> Vec<(&OperatorDetails, Grade)> {
+        let words: Vec<&str> = query.spelling.core.split_whitespace().take(MAX_WORDS).collect();
+        let Some(first) = words.first() else { return Vec::new() };
+        let joined = words[..words.len().min(2)].concat();
+        let mut slots = BTreeSet::new();
+        for word in
+            words.iter().copied().chain([&*joined, &first[..first.floor_char_boundary(STEM)]])
+        {
+            if self.beginning(word).nth(MAX_SHARING).is_none() {
+                slots.extend(self.beginning(word).map(|it| it.1));
+            }
+        }
+        // A name of frequent words is found only if the text begins with all of them.
+        for count in 1..=words.len() {
+            slots.extend(
+                self.keys
+                    .get(&digest(&*words[..count].join(" ")))
+                    .into_iter()
+                    .flatten()
+                    .take(MAX_SHARING),
+            );
+        }
+        let names = slots.into_iter().filter_map(|slot| self.names[slot as usize].as_ref());
+        let mut found: Vec<_> =
+            names.filter_map(|it| Some((overlap(&query.spelling, &it.spelling)?, it))).collect();
+        found.sort_by_key(|it| std::cmp::Reverse(it.0));
+        found.into_iter().map(|it| (&*it.1.record, Grade::Similar)).collect()
     }
 
     fn under<K: Hash>(&self, key: K) -> impl Iterator<Item = &Name> + use<'_, K> {

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::{
     current_names,
+    overlap::{MAX_WORDS, overlap},
     spelling::{Spelling, is_searched_within},
 };
 
@@ -14,7 +15,7 @@ pub enum Grade {
     Same,
     /// Each typed word begins a word of a legal or trading name.
     Words,
-    /// Another or no legal form, an abbreviated word, or up to two typing errors.
+    /// Another or no legal form, an abbreviated word, up to two typing errors, or the name's leading words among others.
     Similar,
 }
 
@@ -38,9 +39,24 @@ impl NameQuery {
         names.filter_map(|(name, is_legal)| self.grade(&Spelling::of(name), is_legal)).min()
     }
 
-    pub(super) fn grade(&self, name: &Spelling, is_legal: bool) -> Option<Grade> {
-        self.grade_words(name, is_legal)
-            .or_else(|| self.is_misspelt(name).then_some(Grade::Similar))
+    fn grade(&self, name: &Spelling, is_legal: bool) -> Option<Grade> {
+        self.grade_words(name, is_legal).or_else(|| {
+            (self.is_misspelt(name) || overlap(&self.spelling, name).is_some())
+                .then_some(Grade::Similar)
+        })
+    }
+
+    /// Whether the text can be taken for a name, if an identifier names that company too: it is a spelling of the name with
+    /// no other legal form, or the whole name followed by an address or a remark.
+    pub(super) fn confirms(&self, name: &Spelling) -> bool {
+        let Spelling { folded, form, .. } = &self.spelling;
+        let is_whole = |at: usize| {
+            let start = Spelling::of(&folded[..at]);
+            start.core == name.core && start.form == name.form
+        };
+        let has_other_form = form.is_some() && name.form.is_some() && *form != name.form;
+        (!has_other_form && (self.grade_words(name, true).is_some() || self.is_misspelt(name)))
+            || folded.match_indices(' ').take(2 * MAX_WORDS).any(|it| is_whole(it.0))
     }
 
     /// Compares whole words and their beginnings only.
@@ -61,7 +77,7 @@ impl NameQuery {
         }
     }
 
-    fn is_misspelt(&self, name: &Spelling) -> bool {
+    pub(super) fn is_misspelt(&self, name: &Spelling) -> bool {
         let (letters, allowed) = (name.letters(), self.typing_errors());
         let text = |letters: &[char]| letters.iter().collect::<String>();
         !self.letters.is_empty()

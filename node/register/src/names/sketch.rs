@@ -14,13 +14,12 @@ pub(super) struct Sketch {
 
 impl Sketch {
     pub(super) fn of(letters: &[char]) -> Sketch {
-        let mut sketch = Sketch::default();
-        for (at, &letter) in letters.iter().enumerate() {
-            let earlier = &letters[..at];
-            sketch.letters |=
-                bit(letter, earlier.iter().filter(|it| **it == letter).count() as u32);
-            sketch.pairs |= earlier.last().map_or(0, |it| bit(*it, letter.into()));
+        let (mut sketch, mut sorted) = (Sketch::default(), letters.to_vec());
+        sorted.sort_unstable();
+        for run in sorted.chunk_by(|one, next| one == next) {
+            (0..).zip(run).for_each(|(earlier, it)| sketch.letters |= bit(*it, earlier));
         }
+        letters.windows(2).for_each(|it| sketch.pairs |= bit(it[0], it[1].into()));
         sketch
     }
 

@@ -1,6 +1,6 @@
 //! The comparable form of a company's name: without case, accents and punctuation, and with its legal form apart.
 
-use icu_normalizer::DecomposingNormalizerBorrowed;
+use icu_normalizer::{ComposingNormalizerBorrowed, DecomposingNormalizerBorrowed};
 
 /// Legal forms, folded and without spaces. The spellings of one line are the same form.
 const LEGAL_FORMS: &[&str] = &[
@@ -95,10 +95,13 @@ impl Spelling {
 
     /// Returns the letters of the core without spaces, and with abbreviations written out.
     pub(super) fn letters(&self) -> Vec<char> {
-        let written_out =
-            |word| ABBREVIATIONS.iter().find(|it| it.0 == word).map_or(word, |it| it.1);
         self.core.split(' ').map(written_out).flat_map(str::chars).collect()
     }
+}
+
+/// Returns the word that an abbreviation stands for, or else the word itself.
+pub(super) fn written_out(word: &str) -> &str {
+    ABBREVIATIONS.iter().find(|it| it.0 == word).map_or(word, |it| it.1)
 }
 
 /// Returns a folded name without the longest legal form at its end, and that form.
@@ -123,6 +126,14 @@ fn is_unspaced(letter: char) -> bool {
 /// Whether a search may begin within a word at this letter. Arabic and Korean attach particles and articles to words.
 pub(super) fn is_searched_within(letter: char) -> bool {
     is_unspaced(letter) || matches!(letter, '\u{621}'..='\u{6d3}' | '\u{1100}'..='\u{1112}')
+}
+
+/// Whether a text has more characters than `limit`, as written or with its ligatures written out.
+pub(crate) fn is_longer(text: &str, limit: usize) -> bool {
+    let written_out =
+        || ComposingNormalizerBorrowed::new_nfkc().normalize_iter(text.chars()).nth(limit);
+    (text.len() > limit && text.chars().nth(limit).is_some())
+        || (!text.is_ascii() && written_out().is_some())
 }
 
 /// Returns a text in lower case and without accents, with one space for each run of punctuation.

@@ -15,7 +15,7 @@ use crate::world::*;
 const RUT: &str = "217770250014";
 
 /// Returns the match, the reason, the deciding number and the other numbers.
-fn brief(checked: &Checked) -> String {
+pub(crate) fn brief(checked: &Checked) -> String {
     let deciding =
         checked.verdict.as_ref().map_or("-", |it| &it.authorization.authorization.number);
     let others: Vec<_> = checked.others.iter().map(|it| &*it.authorization.number).collect();
@@ -24,7 +24,7 @@ fn brief(checked: &Checked) -> String {
         .into()
 }
 
-fn expect(world: &World, cases: &[(&str, &str)]) {
+pub(crate) fn expect(world: &World, cases: &[(&str, &str)]) {
     for (entry, expected) in cases {
         assert_eq!(brief(&world.check(entry)), *expected, "{entry}");
     }
@@ -54,7 +54,7 @@ fn an_identifier_is_found_as_people_write_it() {
         &[
             ("uy oea/4", "number due UY-OEA-4"),
             ("CURTIEMBRE EJEMPLO S.A.", "name due UY-OEA-4"),
-            ("Otra Firma, RUT 217770250014", "similar similar - UY-OEA-4"),
+            ("Otra Firma, RUT 217770250014", "similar name-differs - UY-OEA-4"),
         ],
     );
 }
@@ -149,7 +149,7 @@ fn a_former_name_or_a_name_beside_another_identifier_gets_no_verdict() {
         &[
             ("Frigorifico Peñarol SRL", "similar similar - RN-2,RN-1"),
             ("Carnes del Yi SRL", "name due RN-2 RN-1"),
-            ("Arrocera S.A. RUT 217770250014", "similar similar - RN-2,A-3,RN-1"),
+            ("Arrocera S.A. RUT 217770250014", "similar name-differs - RN-2,A-3,RN-1"),
         ],
     );
 }

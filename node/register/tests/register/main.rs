@@ -5,4 +5,5 @@ mod changes;
 mod checks;
 mod lists;
 mod names;
+mod rows;
 mod world;

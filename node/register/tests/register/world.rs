@@ -8,7 +8,7 @@ use precinto_protocol::{
     proof::Removals,
     records::RecordId,
 };
-use precinto_register::{Checked, Checker, NameIndex, Register};
+use precinto_register::{Checked, Checker, Entry, NameIndex, Register};
 use serde_json::json;
 
 pub(crate) const BR: &str = "br-rfb";
@@ -158,9 +158,21 @@ impl World {
         scheme: Option<Scheme>,
         inquiry: &Inquiry,
     ) -> Checked {
+        self.check_row(entry.into(), scheme, inquiry)
+    }
+
+    pub(crate) fn check_row(
+        &self,
+        entry: Entry<'_>,
+        scheme: Option<Scheme>,
+        inquiry: &Inquiry,
+    ) -> Checked {
+        const COUNTRIES: [&str; 4] = ["BR", "CL", "PE", "UY"];
         let (World { register, names, removals, .. }, countries) =
-            (self, &["BR", "CL", "PE", "UY"].map(String::from));
-        Checker { register, names: Some(names), removals, countries, tag: &tag }
+            (self, &COUNTRIES.map(String::from));
+        let members = &[BR, CL, "pe-sunat", UY].map(String::from);
+        let country = |text: &str| COUNTRIES.into_iter().find(|it| *it == text);
+        Checker { register, names: Some(names), removals, members, countries, tag: &tag, country }
             .check(entry, scheme, inquiry)
     }
 }

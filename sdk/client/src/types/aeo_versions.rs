@@ -39,7 +39,7 @@ pub struct AuthorizationVersion {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ChangedTerm {
-    /// `types`, `roles`, `valid_until`, `consent`, `publish` or `record`.
+    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `record`.
     pub term: String,
     /// The value before the amendment.
     pub from: String,
@@ -55,4 +55,8 @@ pub struct ChangeGuard {
     pub follows: Option<u32>,
     /// The terms ([`ChangedTerm::term`]) in which an amendment may overwrite amendments that take effect later.
     pub overwrite: Vec<String>,
+    /// The first day (UTC) of a new period that an amendment grants under the same number.
+    pub renew_from: Option<String>,
+    /// The right first day (UTC), with which an amendment replaces a mistyped one.
+    pub correct_from: Option<String>,
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::Comparison;
+use super::{AuthorizationRow, Comparison};
 
 /// The choices for the import of a list.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
@@ -18,6 +18,52 @@ pub struct ImportOptions {
     /// Whether differing terms and names are only reported.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub no_amend: bool,
+    /// `renew` or `correct`: the meaning of a new first day, if the row's last day is not later too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_day: Option<String>,
+    /// The reason class of [`ListedNumbers::suspend_missing`]. A row then reinstates what was suspended for its absence.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub suspend_missing: Option<String>,
+    /// For [`Client::aeo_plan`](crate::Client::aeo_plan): the sender of the XML message that has the rows.
+    #[serde(skip)]
+    pub sender: Option<String>,
+}
+
+/// The numbers of a list, and the choices for the authorizations that it lacks.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct ListedNumbers {
+    /// The number of every row that could be read.
+    pub numbers: Vec<String>,
+    /// Number of the other rows.
+    pub unread_rows: usize,
+    /// Whether the file has only additions or changes.
+    pub partial: bool,
+    /// The reason class with which the missing authorizations are to be suspended.
+    pub suspend_missing: Option<String>,
+    /// The number of suspensions that the user has confirmed after the problem `truncated-list`.
+    pub expect_missing: Option<usize>,
+}
+
+/// The authorizations that a list lacks.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[non_exhaustive]
+pub struct MissingAuthorizations {
+    /// The valid, not yet valid and suspended ones, by number.
+    pub authorizations: Vec<MissingAuthorization>,
+    /// The reason why none has a request, although they were to be suspended.
+    pub problem: Option<PlannedRefusal>,
+}
+
+/// An authorization that a list lacks.
+#[derive(Clone, Debug, Deserialize)]
+#[non_exhaustive]
+pub struct MissingAuthorization {
+    /// The authorization.
+    #[serde(flatten)]
+    pub authorization: AuthorizationRow,
+    /// The request that suspends it, for [`Client::aeo_send`](crate::Client::aeo_send).
+    pub request: Option<serde_json::Value>,
 }
 
 /// What an import does with one row.
@@ -28,10 +74,14 @@ pub struct PlannedRow {
     pub lines: Vec<u64>,
     /// Position among the rows, if rows share a line.
     pub position: Option<u32>,
-    /// The reasons why the row cannot be imported.
+    /// The reasons why the row cannot be imported. A `status_change` beside them is due all the same.
     pub errors: Vec<PlannedError>,
     /// `new`, `amend`, `unchanged`, `conflict`, or `status` for a row that has only a `status_change`.
     pub verdict: Option<String>,
+    /// With `amend`: `renewal`, `extension`, `correction` or `consent`; absent for other amendments.
+    pub amendment: Option<String>,
+    /// With `new`: another member that has granted this number to this operator.
+    pub partner: Option<String>,
     /// The terms and the name that differ from the ledger.
     #[serde(default)]
     pub differences: Vec<PlannedChange>,
@@ -88,7 +138,7 @@ pub struct PlannedRemedy {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedChange {
-    /// `types`, `roles`, `valid_until`, `consent`, `publish` or `name`.
+    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`.
     pub field: String,
     /// The present value.
     pub from: String,
@@ -110,7 +160,7 @@ pub struct PlannedStatus {
     pub request: Option<Box<RawValue>>,
 }
 
-/// The reason why a name is not stored.
+/// The reason why a name is not stored, or why nothing is suspended.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRefusal {
@@ -120,4 +170,6 @@ pub struct PlannedRefusal {
     pub detail: String,
     /// Suggested action.
     pub hint: String,
+    /// The option to which the hint refers.
+    pub remedy: Option<PlannedRemedy>,
 }

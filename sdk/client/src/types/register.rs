@@ -1,5 +1,7 @@
 //! List checks, the sorted register, status changes and watch lists.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use super::{AsKnown, AsOf, Eligibility, Fault, Identifier, OperatorHit, SearchAnswer};
@@ -10,6 +12,9 @@ use super::{AsKnown, AsOf, Eligibility, Fault, Identifier, OperatorHit, SearchAn
 pub struct ListCheck {
     /// 1 to 10,000 identifiers, authorization numbers or names, in any mixture.
     pub entries: Vec<String>,
+    /// In place of `entries`: rows of a manifest, each with any of `identifier`, `number`, `name` and `country`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rows: Vec<BTreeMap<String, String>>,
     /// The only scheme in which the entries are read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scheme: Option<String>,
@@ -82,6 +87,9 @@ pub struct CheckedEntry {
     /// The eligibility.
     #[serde(flatten)]
     pub decision: MraDecision,
+    /// The parts of the entry that fit the operator: `identifier`, `branch`, `number`, `name` and `country`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub evidence: Vec<String>,
     /// The identifier as which the entry was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read_as: Option<Identifier>,

@@ -240,7 +240,7 @@ class Aeo:
         return self._command(_AUTHORIZATIONS, form, wait)
 
     def amend(self, form: Amendment, *, wait: float | None = WAIT) -> Transaction:
-        """Gives an authorization other terms."""
+        """Gives an authorization other terms, renews it, or corrects its first day."""
         return self._command((*_AUTHORIZATIONS, "amend"), form, wait)
 
     def suspend(self, form: Change, *, wait: float | None = WAIT) -> Transaction:

@@ -94,6 +94,10 @@ class Amendment:
     """The version that the authorization must have (`Aeo.versions`); otherwise `not-newest`."""
     overwrite: Sequence[str] | None = None
     """The terms in which later amendments may be overwritten; otherwise `later-amendment`."""
+    renew_from: date | None = None
+    """First day (UTC) of a new period under the same number. Earlier days keep their status."""
+    correct_from: date | None = None
+    """The right first day (UTC), in place of a mistyped one."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

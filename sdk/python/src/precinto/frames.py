@@ -84,6 +84,7 @@ _CHECKED = {
     "valid_until": _DATE,
     "effective": _TIME,
     "known": _TIME,
+    "evidence": _TEXT,
 }
 
 
@@ -103,7 +104,7 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
             row.flaw and row.flaw.explanation,
             *((it.member, it.number, it.operator, it.name) if it else (None,) * 4),
             *((it.standing.value, it.since, it.valid_until) if it else (None,) * 3),
-            *(checked.effective, checked.known),
+            *(checked.effective, checked.known, "+".join(row.evidence)),
         )
 
     return _frame(list(map(values, checked.rows)), _CHECKED)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from functools import partial
 from typing import Any, Unpack
@@ -25,6 +25,9 @@ from precinto.transport import Transport
 _AEO = ("v1", "aeo")
 _MAX_PAGE = 1000
 
+Entry = str | Mapping[str, str]
+"""A text, or a manifest's row with any of the keys `identifier`, `number`, `name` and `country`."""
+
 
 class Register:
     """The operators of all members, with their eligibility at the node's member (`Client.register`).
@@ -36,12 +39,12 @@ class Register:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
 
-    def check(self, entries: Iterable[str], **question: Unpack[CheckQuestion]) -> CheckedList:
-        """Checks up to 10,000 identifiers, authorization numbers or names. Every entry gets a row."""
+    def check(self, entries: Iterable[Entry], **question: Unpack[CheckQuestion]) -> CheckedList:
+        """Checks up to 10,000 identifiers, authorization numbers, names or rows. Every entry gets a row."""
         return read(CheckedList, self._post("check", _list(entries, question)))
 
     def prove(
-        self, entries: Iterable[str], *, short: bool = False, **question: Unpack[CheckQuestion]
+        self, entries: Iterable[Entry], *, short: bool = False, **question: Unpack[CheckQuestion]
     ) -> bytes:
         """Returns the proof of a list, for `precinto.verify.verify_list`.
 
@@ -106,11 +109,16 @@ class Register:
         return when_loaded(self._transport, request, "index-incomplete")
 
 
-def _list(entries: Iterable[str], question: CheckQuestion) -> dict[str, object]:
-    return {"entries": _texts(entries), **{name: str(it) for name, it in to_form(question).items()}}
+def _list(entries: Iterable[Entry], question: CheckQuestion) -> dict[str, object]:
+    form: dict[str, object] = {name: str(it) for name, it in to_form(question).items()}
+    items = _texts(entries) if isinstance(entries, str) else list(entries)
+    if not any(isinstance(it, Mapping) for it in items):
+        return {"entries": _texts(items), **form}
+    rows = (it if isinstance(it, Mapping) else {"identifier": it} for it in items)
+    return {"rows": [dict(zip(it, _texts(it.values()), strict=True)) for it in rows], **form}
 
 
-def _texts(texts: Iterable[str]) -> list[str]:
+def _texts(texts: Iterable[Any]) -> list[str]:
     items = list(texts)
     if isinstance(texts, str) or not all(isinstance(it, str) for it in items):
         message = "expected a list of strings: a number may have lost its leading zeros or its last digits"

@@ -134,6 +134,8 @@ class CheckedEntry:
     others: tuple[AuthorizationRow, ...]
     """Up to 10 other authorizations of the operator, or candidates for a similar or ambiguous entry."""
     flaw: Flaw | None
+    evidence: tuple[str, ...] = ()
+    """The parts of the entry that fit the operator: `identifier`, `branch`, `number`, `name`, `country`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -46,7 +46,7 @@ pub(crate) struct AuthorizationAnswer {
     member: String,
     /// The member's authorization number.
     number: String,
-    /// First day (UTC) of validity.
+    /// First day (UTC) of validity; after a renewal, that of the period.
     #[schema(format = Date)]
     valid_from: String,
     #[serde(flatten)]
@@ -188,7 +188,7 @@ pub(crate) struct TransitionAnswer {
     action: String,
     /// Effective time as stated by the member, Unix time in milliseconds.
     effective_ms: u64,
-    /// Reason class; absent for `certify` and `amend`.
+    /// Reason class; absent for `certify`, and for `amend` unless it corrects the first day.
     #[serde(skip_serializing_if = "Option::is_none")]
     class: Option<String>,
     /// The member's reference for its decision; may be empty.

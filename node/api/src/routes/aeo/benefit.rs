@@ -10,7 +10,7 @@ use axum::{
 use precinto_protocol::{
     aeo::{
         self, BenefitQuery, Mra,
-        query::{FindAnswer, FindQuery, MraQuery},
+        query::{FindQuery, MraQuery},
     },
     genesis::is_member_id,
 };
@@ -20,7 +20,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
-    queries::read_operator,
+    queries::{find_company, read_operator},
 };
 use crate::{
     access::reading::Reading,
@@ -102,6 +102,10 @@ pub(crate) struct BenefitAnswer {
     /// Time at which the granting party was removed from the network, if it was, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     party_left_ms: Option<u64>,
+    /// For the identifier of a branch that its company's authorizations cover: the identifier of the head office, about
+    /// which the decision and a proof are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    head_office: Option<String>,
     #[serde(flatten)]
     as_of: AsKnown,
 }
@@ -129,11 +133,12 @@ pub(crate) async fn benefit(
             "cannot be combined with a date or time: the proof covers all times",
         ));
     }
-    let query = BenefitQuery {
+    let operator = read_operator(&*node, &params.scheme, &params.identifier)?;
+    let mut query = BenefitQuery {
         mra: params.mra,
         member: params.member.unwrap_or_else(|| node.member()),
         partner: params.partner,
-        tag: read_operator(&*node, &params.scheme, &params.identifier)?.tag,
+        tag: operator.tag,
         role: fields::named("role", &params.role).map_err(Wrong::parameter)?,
         aeo_type: fields::named("type", &params.aeo_type).map_err(Wrong::parameter)?,
         as_of: times::as_of(params.date.as_deref(), params.known.as_deref())?,
@@ -147,7 +152,8 @@ pub(crate) async fn benefit(
     }
     // The node decides, so that it agrees with the verifiers whichever module the network runs.
     let find = FindQuery { tag: query.tag, viewer: Some(query.member.clone()), as_of: query.as_of };
-    let (found, at): (FindAnswer, _) = ask(&*node, "find", &find, params.consistency).await?;
+    let (found, at, head) = find_company(&*node, &operator, find, params.consistency).await?;
+    query.tag = head.as_ref().map_or(query.tag, |it| it.tag);
     // This read may see a later state; the decision ignores what was recorded after `found.as_of`.
     let id = MraQuery { id: query.mra.clone() };
     let (mra, _): (Option<Mra>, _) = ask(&*node, "mra", &id, ConsistencyParam::Local).await?;
@@ -174,6 +180,7 @@ pub(crate) async fn benefit(
         since_ms: answer.since_ms,
         issuer_left_ms: left_ms(&query.partner),
         party_left_ms: left_ms(&query.member),
+        head_office: head.map(|it| it.identifier),
         as_of,
         authorization: answer.authorization.map(|it| StandingAnswer::new(it, &removals, as_of)),
     };

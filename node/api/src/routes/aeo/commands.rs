@@ -35,7 +35,9 @@ pub(crate) async fn certify(
     run(&*node, officer, &wait, form.read(&*node)?).await
 }
 
-/// Amends the terms of an authorization of the caller's member.
+/// Amends or renews an authorization of the caller's member.
+///
+/// An expired authorization can be extended or renewed. The holder's consent can be withdrawn in every status.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/amend", tag = "aeo", params(WaitParams), request_body = AmendForm,
     responses(

@@ -129,8 +129,15 @@ pub(crate) struct AmendForm {
     publish: Option<bool>,
     /// Commitment of the private record, 64 hexadecimal characters, if there is one.
     record: Option<String>,
-    /// Effective time of the new terms. Default: now.
+    /// Effective time of the new terms. Default: now, or the end of the old or the new last day if that has passed.
     effective: Option<TimeForm>,
+    /// Renew the authorization: the first day (UTC) of a new period, from which the terms apply. Earlier days keep their
+    /// status. Excludes `effective`.
+    #[schema(format = Date)]
+    renew_from: Option<String>,
+    /// Correct a mistyped first day: the right first day (UTC) of the last period. Excludes `effective` and `renew_from`.
+    #[schema(format = Date)]
+    correct_from: Option<String>,
     /// The version that the caller saw: see `/v1/aeo/numbers/{member}/{number}/versions`. If the
     /// authorization has another version, the request fails with `not-newest`.
     follows: Option<u32>,
@@ -168,6 +175,20 @@ impl AmendForm {
         };
         let args = Amend { operator, number, effective_ms, terms: written.read(identifier)? };
         let mut guard = guarding::following(self.follows);
+        guard.renews_from = self.renew_from.map(|it| date("renew_from", &it)).transpose()?;
+        guard.corrected_from = self.correct_from.map(|it| date("correct_from", &it)).transpose()?;
+        if [guard.renews_from.is_some(), guard.corrected_from.is_some(), effective_ms.is_some()]
+            .iter()
+            .filter(|it| **it)
+            .count()
+            > 1
+        {
+            return Err(Wrong::new(
+                "effective",
+                "only one of `effective`, `renew_from` and `correct_from` is possible",
+            )
+            .into());
+        }
         if !self.overwrite.is_empty() {
             guard.overwrite = set("overwrite", &self.overwrite)?;
         }
@@ -260,6 +281,10 @@ pub(crate) struct ChangeForm {
     /// The version that the caller saw: see `/v1/aeo/numbers/{member}/{number}/versions`. If the
     /// authorization has another version, the request fails with `not-newest`.
     follows: Option<u32>,
+    /// For a revocation: also suspend the authorization from the effective time, so that it is not in force while the
+    /// proposal awaits approval.
+    #[serde(default)]
+    suspend: bool,
 }
 
 impl ChangeForm {
@@ -282,7 +307,12 @@ impl ChangeForm {
             class: named("class", &self.class)?,
             reference: reference(self.reference)?,
         };
-        guarding::status_change(node, action, args, guarding::following(self.follows)).await
+        if self.suspend && action != Action::Revoke {
+            return Err(Wrong::new("suspend", "applies only to a revocation").into());
+        }
+        let mut guard = guarding::following(self.follows);
+        guard.suspends = self.suspend.then_some(true);
+        guarding::status_change(node, action, args, guard).await
     }
 }
 

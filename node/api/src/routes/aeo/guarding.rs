@@ -6,8 +6,11 @@
 use minicbor::Encode;
 use precinto_protocol::{
     aeo::{
-        Action, AeoStatus, Amend, ChangeStatus,
-        schedule::{GUARDED_REVISION, Guard, amendments_after, deciding_at, statuses_after},
+        Action, AeoStatus, Amend, ChangeStatus, Date, Terms,
+        schedule::{
+            GUARDED_REVISION, Guard, RENEWING_REVISION, amendments_after, deciding_at,
+            statuses_after,
+        },
     },
     hash::Hash,
 };
@@ -34,7 +37,11 @@ pub(super) async fn amendment(
     args: Amend,
     guard: Guard,
 ) -> Result<OfficerCall, ApiError> {
-    if contract_checks(node).await? {
+    let revision = revision(node).await?;
+    if revision < RENEWING_REVISION {
+        check_renewing(node, &args, &guard).await?;
+    }
+    if revision >= GUARDED_REVISION {
         return Ok(guarded(Action::Amend, args, guard));
     }
     if let Some((history, effective_ms)) =
@@ -63,7 +70,11 @@ pub(super) async fn status_change(
     args: ChangeStatus,
     guard: Guard,
 ) -> Result<OfficerCall, ApiError> {
-    if contract_checks(node).await? {
+    let revision = revision(node).await?;
+    if revision < RENEWING_REVISION && guard.suspends.is_some() {
+        return Err(outdated("suspend an authorization together with a proposal"));
+    }
+    if revision >= GUARDED_REVISION {
         return Ok(guarded(action, args, guard));
     }
     if let Some((history, effective_ms)) =
@@ -95,11 +106,42 @@ fn guarded<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall 
     }
 }
 
-async fn contract_checks(node: &dyn NodePort) -> Result<bool, ApiError> {
-    match ask::<_, u32>(node, "revision", &(), ConsistencyParam::Local).await {
-        Err(error) if error.problem().code == "unknown-method" => Ok(false),
-        answer => Ok(answer?.0 >= GUARDED_REVISION),
+/// Returns the revision of the channel's contract.
+pub(in crate::routes) async fn revision(node: &dyn NodePort) -> Result<u32, ApiError> {
+    match ask(node, "revision", &(), ConsistencyParam::Local).await {
+        Err(error) if error.problem().code == "unknown-method" => Ok(1),
+        answer => Ok(answer?.0),
     }
+}
+
+/// Refuses an amendment that needs [`RENEWING_REVISION`]. An earlier module would say that the change is impossible.
+async fn check_renewing(node: &dyn NodePort, args: &Amend, guard: &Guard) -> Result<(), ApiError> {
+    if guard.renews_from.or(guard.corrected_from).is_some() {
+        return Err(outdated(
+            "renew an authorization from a new first day, or correct a first day",
+        ));
+    }
+    let history = History::read(node, args.operator, &node.member(), &args.number).await?;
+    let Some(last) = history.all.last().map(|it| &it.transition.authorization) else {
+        return Ok(());
+    };
+    let end_ms = |terms: &Terms| terms.valid_until.map_or(u64::MAX, Date::end_ms);
+    let has_ended = last.status.is_terminal() && last.effective_ms <= history.at.time_ms;
+    let has_expired = end_ms(&last.terms) <= history.at.time_ms;
+    if (has_ended || has_expired) && last.terms.consent && !args.terms.consent {
+        return Err(outdated("withdraw a consent after the authorization's end"));
+    }
+    if has_expired && !has_ended && end_ms(&args.terms) > end_ms(&last.terms) {
+        return Err(outdated("extend an authorization that has expired"));
+    }
+    Ok(())
+}
+
+fn outdated(change: &str) -> ApiError {
+    ApiError::new(
+        codes::CONTRACT_OUTDATED,
+        format!("this channel's aeo contract cannot {change}: it needs an upgrade to release 0.4"),
+    )
 }
 
 /// Checks the version, and returns the history and the change's effective time. Returns `None` if this node does not

@@ -9,7 +9,7 @@ pub(super) mod commands;
 pub(super) mod eligibility;
 pub(super) mod fields;
 mod forms;
-mod guarding;
+pub(super) mod guarding;
 pub(super) mod history;
 pub(super) mod list;
 pub(super) mod mras;

@@ -8,6 +8,7 @@ use axum::{
 use precinto_protocol::{
     aeo::{
         Authorization, StandingAuthorization,
+        establishment::{decides_alone, head_office},
         query::{FindAnswer, FindQuery, FoundOperator, NumberQuery},
     },
     hash::Hash,
@@ -92,6 +93,10 @@ pub(crate) struct FoundOperatorsAnswer {
     identifier: String,
     /// Lookup tag under the channel's lookup key.
     tag: String,
+    /// For the identifier of a branch that its company's authorizations cover: the identifier of the head office. The
+    /// operators and a proof are then those of that identifier.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    head_office: Option<String>,
     /// The matching operators: first the operator with this identifier, then the operators to which
     /// aliases resolve for this node's member. An empty list means that no member granted an
     /// authorization.
@@ -163,18 +168,19 @@ pub(crate) async fn find(
     let operator = read_operator(&*node, &scheme, &identifier)?;
     let as_of = params.as_of()?;
     let query = FindQuery { tag: operator.tag, viewer: Some(node.member()), as_of };
-    let (found, at): (FindAnswer, _) = ask(&*node, "find", &query, params.consistency).await?;
+    let (found, at, head) = find_company(&*node, &operator, query, params.consistency).await?;
+    let company = head.as_ref().unwrap_or(&operator);
     let all = found.operators.iter().flat_map(|it| &it.authorizations);
     let keys: Vec<_> = all.map(|it| key(&it.authorization)).collect();
     let results = keys.len();
     let names = Names::read(&state, &caller, params.has_names(), keys).await;
-    let asked = names.audited(json!({ "operator": operator.tag.to_hex() }));
+    let asked = names.audited(json!({ "operator": company.tag.to_hex() }));
     reading.record(asked, at.height, results)?;
     let names = names.reported(&state, &caller).await;
     if let Some(format) = params.proof {
-        let name = format!("{}-{}", operator.scheme, operator.identifier);
+        let name = format!("{}-{}", company.scheme, company.identifier);
         let operators = found.operators.iter().map(|it| it.operator);
-        let what = proof::of_identifier(operator.tag, operators);
+        let what = proof::of_identifier(company.tag, operators);
         return proof::bundle(&*node, format, &name, what).await;
     }
     let (removals, as_of) = (removals(&*node).await?, AsKnown::new(at, found.as_of));
@@ -183,6 +189,7 @@ pub(crate) async fn find(
         scheme: operator.scheme.to_string(),
         identifier: operator.identifier,
         tag: operator.tag.to_hex(),
+        head_office: head.map(|it| it.identifier),
         operators: found
             .operators
             .into_iter()
@@ -193,7 +200,31 @@ pub(crate) async fn find(
     Ok(Json(answer).into_response())
 }
 
+/// Looks up an identifier, or else the head office whose authorizations cover that branch, which is then returned too.
+pub(super) async fn find_company(
+    node: &dyn NodePort,
+    operator: &Operator,
+    query: FindQuery,
+    consistency: ConsistencyParam,
+) -> Result<(FindAnswer, AsOf, Option<Operator>), ApiError> {
+    let (own, at): (FindAnswer, _) = ask(node, "find", &query, consistency).await?;
+    let is_alone = decides_alone(own.operators.iter().flat_map(|it| &it.authorizations));
+    let Some(identifier) = head_office(operator.scheme, &operator.identifier).filter(|_| !is_alone)
+    else {
+        return Ok((own, at, None));
+    };
+    let head = Operator {
+        scheme: operator.scheme,
+        tag: node.lookup_tag(operator.scheme, &identifier),
+        identifier,
+    };
+    let query = FindQuery { tag: head.tag, as_of: Some(own.as_of), ..query };
+    let (found, _): (FindAnswer, _) = ask(node, "find", &query, ConsistencyParam::Local).await?;
+    Ok(if found.operators.is_empty() { (own, at, None) } else { (found, at, Some(head)) })
+}
+
 /// One authorization.
+
 #[derive(Serialize, ToSchema)]
 pub(crate) struct NumberAnswer {
     /// The authorization with its status at the effective time.

@@ -106,6 +106,9 @@ struct AuthorizationVersion {
     /// `applied`; `scheduled`: the change will take effect; `replaced`: the change was cancelled or replaced
     /// before its effective time; `cancellation`: the version only cancels a scheduled change.
     phase: String,
+    /// First day (UTC) of the period to which this version belongs.
+    #[schema(format = Date)]
+    valid_from: String,
     /// The terms that were recorded with this version.
     terms: TermsAnswer,
     /// For an amendment, the terms that it changed.
@@ -115,7 +118,7 @@ struct AuthorizationVersion {
 /// A term before and after an amendment. Lists are joined by `+`, and an absent value is empty.
 #[derive(Serialize, ToSchema)]
 struct ChangedTerm {
-    /// `types`, `roles`, `valid_until`, `consent`, `publish` or `record`.
+    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `record`.
     term: String,
     /// The value before the amendment.
     from: String,
@@ -140,8 +143,12 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
     // An amendment that replaces one of the same time is compared with the terms before both.
     let is_ahead = transition.effective_ms > history.all[index].recorded_ms;
     let before_ms = transition.effective_ms - u64::from(is_ahead);
-    let before = history.terms(deciding_at(&history.moments[..index], before_ms).terms);
-    let after = history.terms(index);
+    let earlier = deciding_at(&history.moments[..index], before_ms).terms;
+    let (before, after) = (history.terms(earlier), history.terms(index));
+    let [from, to] =
+        [earlier, index].map(|at| history.all[at].transition.authorization.valid_from.to_string());
+    let moved =
+        (from != to).then(|| ChangedTerm { term: "valid_from".into(), from, to: to.clone() });
     let changed = Term::ALL
         .iter()
         .filter(|it| transition.action == Action::Amend && it.differs(before, after));
@@ -155,8 +162,9 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
         action: transition.action.to_string(),
         effective_ms: transition.effective_ms,
         phase: phase.to_string(),
+        valid_from: to,
         terms: after.clone().into(),
-        changes: changed.map(describe).collect(),
+        changes: moved.into_iter().chain(changed.map(describe)).collect(),
     }
 }
 

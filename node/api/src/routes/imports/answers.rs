@@ -38,6 +38,12 @@ pub(crate) struct ImportPreviewAnswer {
     /// The sheet of a workbook that was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     sheet: Option<String>,
+    /// The sender of an XML message.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) sender: Option<String>,
+    /// Whether an XML message has only additions or changes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) partial: bool,
     /// Line of the headings, from 1.
     heading_line: u64,
     /// The columns of the file.
@@ -159,12 +165,21 @@ pub(crate) struct ImportRowAnswer {
     /// For a declaration with errors: its reference, if the rows have one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reference: Option<String>,
-    /// The errors. A row with errors has neither `request` nor `document`.
+    /// The errors. A row with errors has neither `request` nor `document`. It has a `status_change` if only its terms are
+    /// refused and it states a suspension or an end: send that request all the same.
     pub(super) errors: Vec<ImportErrorAnswer>,
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`. With `statuses`, also
     /// `status`: the row has a `status_change` and no `request`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) verdict: Option<&'static str>,
+    /// With `amend`: `renewal`, `extension` (after the last day), `correction` (of the first day), or `consent` (only its
+    /// withdrawal, after the end). Absent for other amendments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) amendment: Option<&'static str>,
+    /// With `new`: another member that has granted this number to this operator. Warn the user: the file may be a copy of
+    /// that partner's list, and a grant can only be undone by an annulment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) partner: Option<String>,
     /// For authorizations: the differences from the ledger, for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) change: Option<String>,
@@ -179,7 +194,7 @@ pub(crate) struct ImportRowAnswer {
     /// With `not-stored`: the reason.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) name_refusal: Option<ImportProblemAnswer>,
-    /// For authorizations: the status of the authorization after the import. A proposed revocation does not change it.
+    /// For authorizations: the status of the authorization after the import.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) standing: Option<&'static str>,
     /// For authorizations: the row of `POST /v1/aeo/authorizations/batch` that makes the change.
@@ -192,7 +207,11 @@ pub(crate) struct ImportRowAnswer {
     /// For entries: the row's value; empty if the row has values only in other columns.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) entry: Option<String>,
-    /// For authorizations and reference tables: the values as they were understood, by name.
+    /// For entries: all values of the row, in the order of `columns`, without empty ones at the end.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    pub(super) cells: Vec<String>,
+    /// For authorizations and reference tables: the values as they were understood, by name. For entries: the row of a check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) understood: Option<BTreeMap<String, String>>,
     /// The record to file, or the declaration to score. For authorizations: the `aeo` record, unless it already has the row's name.
@@ -207,7 +226,7 @@ pub(crate) struct ImportRowAnswer {
 /// A field of an authorization that a row changes.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportDifferenceAnswer {
-    /// `types`, `roles`, `valid_until`, `consent`, `publish` or `name`.
+    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`.
     field: &'static str,
     /// The present value, as a list writes it.
     from: String,
@@ -227,6 +246,10 @@ pub(crate) struct ImportStatusAnswer {
     /// list would undo a colleague's decision.
     #[serde(skip_serializing_if = "Option::is_none")]
     undoes: Option<String>,
+    /// The time from which the change counts, Unix time in milliseconds: the row's `status_since`, within the contract's
+    /// limits. If absent, the change counts from its recording.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    effective_ms: Option<u64>,
     /// The row of `POST /v1/aeo/authorizations/batch` that makes the change. If the row has a `request` too, send this one
     /// only after that one is committed.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -235,8 +258,16 @@ pub(crate) struct ImportStatusAnswer {
 }
 
 impl From<StatusChange> for ImportStatusAnswer {
-    fn from(StatusChange { code, detail, undoes, request }: StatusChange) -> ImportStatusAnswer {
-        ImportStatusAnswer { code, detail, undoes, request: request.as_ref().map(raw) }
+    fn from(
+        StatusChange { code, detail, undoes, effective_ms, request }: StatusChange,
+    ) -> ImportStatusAnswer {
+        ImportStatusAnswer {
+            code,
+            detail,
+            undoes,
+            effective_ms,
+            request: request.as_ref().map(raw),
+        }
     }
 }
 
@@ -278,6 +309,8 @@ impl ImportPreviewAnswer {
             format: head.format.to_string(),
             encoding: head.encoding.map(str::to_owned),
             sheet: head.sheet.clone(),
+            sender: None,
+            partial: false,
             heading_line: head.line,
             columns: head.headings.iter().map(column).collect(),
             fields: Vec::new(),
@@ -345,8 +378,8 @@ impl ImportRowAnswer {
     }
 
     /// Refuses a row of a list that the ledger would not take.
-    pub(super) fn conflict(&mut self, Refusal { error, cause }: Refusal) {
-        self.verdict = Some("conflict");
+    pub(super) fn conflict(&mut self, Refusal { error, cause, status }: Refusal) {
+        (self.verdict, self.status_change) = (Some("conflict"), status.map(Into::into));
         self.errors.push(ImportErrorAnswer { cause, ..error.into() });
     }
 
@@ -388,7 +421,7 @@ impl ImportRowAnswer {
             .chain(understood)
             .chain(errors)
             .chain(self.differences.iter().map(|it| ERROR_FRAME + it.from.len() + it.to.len()))
-            .chain(self.change.iter().chain(&self.entry).map(String::len))
+            .chain(self.change.iter().chain(&self.entry).chain(&self.cells).map(String::len))
             .chain(self.status_change.iter().flat_map(serde_json::to_vec).map(|it| it.len()))
             .sum()
     }

@@ -25,6 +25,7 @@ pub struct ImportJob {
     pub(super) mapping: Mapping,
     pub(super) accept_irregular_rfc: bool,
     pub(super) column: Option<String>,
+    pub(super) parts: BTreeMap<String, String>,
     pub(super) table: Option<ImportTableForm>,
     pub(super) defaults: Defaults,
     pub(super) draft: bool,
@@ -62,6 +63,7 @@ impl Job for ImportJob {
             mapping,
             accept_irregular_rfc,
             column,
+            parts,
             table,
             defaults,
             draft,
@@ -75,7 +77,7 @@ impl Job for ImportJob {
                 records::read(file, &mapping, record_type, &member, output)
             }
             Kind::Declarations => declarations::read(file, &mapping, &defaults, output),
-            Kind::Entries => entries::read(file, &mapping, column.as_deref(), output),
+            Kind::Entries => entries::read(file, &mapping, (column.as_deref(), &parts), output),
             Kind::Table => table::read(file, &mapping, table, output),
         };
         let answer = Kind::read(&kind).and_then(|kind| {
@@ -131,9 +133,15 @@ pub(super) fn receive(
                     ..ImportRowAnswer::default()
                 })?;
             }
-            Message::Entry(Entry { line, text }) => {
-                let (lines, entry) = (vec![line], Some(text));
-                rows.push(ImportRowAnswer { lines, entry, ..ImportRowAnswer::default() })?;
+            Message::Entry(Entry { line, text, parts, cells }) => {
+                let (lines, entry, understood) = (vec![line], Some(text), Some(parts));
+                rows.push(ImportRowAnswer {
+                    lines,
+                    entry,
+                    understood,
+                    cells,
+                    ..ImportRowAnswer::default()
+                })?;
             }
             Message::Authorization(row) => {
                 check_size(child.received())?;

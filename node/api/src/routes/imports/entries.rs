@@ -1,7 +1,12 @@
 //! The entries of a list of operators, which the client then has checked.
 
+use std::collections::BTreeMap;
+
 use precinto_decoder::Output;
-use precinto_import::{Error, Mapping, entries::Sheet};
+use precinto_import::{
+    Error, Mapping,
+    entries::{PARTS, Sheet},
+};
 use serde_json::json;
 
 use super::{
@@ -11,14 +16,14 @@ use super::{
 };
 use crate::{codes, error::ApiError};
 
-/// The only field of this kind of import.
+/// The field of the column that the user chose, or else of the best one.
 const FIELD: &str = "entry";
 
 /// Sends the entries of a file, and returns the preview without rows.
 pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
-    column: Option<&str>,
+    (column, parts): (Option<&str>, &BTreeMap<String, String>),
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let Mapping { encoding, separator, sheet, .. } = mapping.clone();
@@ -33,17 +38,24 @@ pub(super) fn read(
         column.samples = samples.map(|it| it.chars().take(SAMPLE_LENGTH).collect()).collect();
     }
     let mut bound = Vec::new();
-    match sheet.entries() {
+    match sheet.entries(parts) {
         Ok(found) => {
-            answer.unread.clone_from(&sheet.head.headings);
-            bound.push((FIELD.to_owned(), answer.unread.remove(found.column)));
+            let headings = &sheet.head.headings;
+            let unread =
+                (0..headings.len()).filter(|at| found.columns.iter().all(|it| it.1 != *at));
+            answer.unread = unread.map(|at| headings[at].clone()).collect();
+            let read = [(FIELD, found.column)].into_iter().chain(found.columns);
+            bound.extend(read.map(|(field, at)| (field.to_owned(), headings[at].clone())));
             answer.notices = found.notices.into_iter().map(Into::into).collect();
             answer.total_rows = found.entries.len() as u64;
             found.entries.into_iter().for_each(|it| output.message(&Message::Entry(it)));
         }
         Err(error) => answer.problem = Some(error.into()),
     }
-    answer.set_fields(vec![(FIELD.to_owned(), true)], bound);
+    answer.set_fields(
+        [FIELD].into_iter().chain(PARTS).map(|it| (it.to_owned(), it == FIELD)).collect(),
+        bound,
+    );
     Ok(answer)
 }
 

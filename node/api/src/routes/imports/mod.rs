@@ -14,7 +14,7 @@ mod survey;
 mod table;
 pub(crate) mod templates;
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{
     extract::{FromRequest, Request, State},
@@ -30,6 +30,7 @@ use serde_json::{json, value::RawValue};
 use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
 use utoipa::ToSchema;
 
+pub(super) use self::answers::ImportProblemAnswer;
 pub use self::decoding::ImportJob;
 use self::{answers::ImportPreviewAnswer, records::Checker, table::ImportTableForm};
 use super::records::{authors, check_reader};
@@ -70,11 +71,21 @@ pub(crate) struct ImportForm {
     /// For `authorizations`: report differing terms and names, but return no request that amends them.
     #[serde(default)]
     no_amend: bool,
+    /// For `authorizations`: whether a new first day renews an authorization (`renew`) or corrects a mistyped one
+    /// (`correct`), if the row's last day is not later too. Without it, such a row is in conflict.
+    first_day: Option<String>,
+    /// For `authorizations`: the reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an
+    /// authorization that was suspended for its absence from a list.
+    suspend_missing: Option<String>,
     /// For `authorizations` and records: also return the `draft` of a mapping that completes `mapping`.
     #[serde(default)]
     draft: bool,
     /// For `entries`: the heading of the column to read, or its position from 1. Default: the only or best column.
     column: Option<String>,
+    /// For `entries`: the column of `identifier`, `number`, `name` or `country`, or an empty text to read none. Default:
+    /// the columns whose headings describe the same party as `column`.
+    #[serde(default)]
+    parts: BTreeMap<String, String>,
     /// Required for `table`: the version as which the file would be published.
     table: Option<ImportTableForm>,
     /// For `declarations`: the value of each field that no column supplies, such as `direction`, `transport_mode`,
@@ -155,10 +166,10 @@ pub(super) fn check_importer(kind: &str, caller: &Caller) -> Result<(), ApiError
 }
 
 /// The right to run one preview.
-struct Slot(Arc<OwnedSemaphorePermit>);
+pub(super) struct Slot(Arc<OwnedSemaphorePermit>);
 
 impl Slot {
-    async fn take(state: &AppState) -> Result<Slot, ApiError> {
+    pub(super) async fn take(state: &AppState) -> Result<Slot, ApiError> {
         match timeout(PREVIEW_WAIT, state.previews.clone().acquire_owned()).await {
             Ok(Ok(permit)) => Ok(Slot(Arc::new(permit))),
             _ => {
@@ -168,9 +179,19 @@ impl Slot {
         }
     }
 
+    /// Waits for the body of a request, for a limited time.
+    pub(super) async fn upload<T>(
+        &self,
+        body: impl Future<Output = Result<T, ApiError>>,
+    ) -> Result<T, ApiError> {
+        timeout(PREVIEW_UPLOAD_TIMEOUT, body)
+            .await
+            .map_err(|_| preview_timed_out("the upload", PREVIEW_UPLOAD_TIMEOUT))?
+    }
+
     /// Runs work on a blocking thread. The slot stays taken until the work ends, even if the request
     /// ends first.
-    async fn run<T: Send + 'static>(
+    pub(super) async fn run<T: Send + 'static>(
         &self,
         work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
@@ -199,7 +220,7 @@ impl From<Error> for ApiError {
 /// rows or 128 MiB of results, or that needs too much memory or time, with `too-many-items`.
 ///
 /// The kind `declarations` converts a table for `POST /v1/analytics/score`, and needs the same role as that route.
-/// The kind `entries` reads one identifier, authorization number or name from each of up to 10,000 rows, for any account.
+/// The kind `entries` reads up to 10,000 rows of a manifest for `POST /v1/aeo/check`, for any account.
 #[utoipa::path(
     post, path = "/v1/imports/{kind}", operation_id = "preview_import", tag = "imports",
     params(("kind" = String, Path, description = "`authorizations`, `declarations`, `entries`, `table` (the file of a reference table), or a record type: `control-result`, `reference-data`, `reference-table`, `document` or `aeo`", example = "authorizations")),
@@ -217,10 +238,7 @@ pub(crate) async fn preview(
     let kind = Kind::read(&name)?;
     kind.check_role(&caller)?;
     let slot = Slot::take(&state).await?;
-    let upload =
-        timeout(PREVIEW_UPLOAD_TIMEOUT, ApiJson::<ImportForm>::from_request(request, &state));
-    let ApiJson(form) =
-        upload.await.map_err(|_| preview_timed_out("the upload", PREVIEW_UPLOAD_TIMEOUT))??;
+    let ApiJson::<ImportForm>(form) = slot.upload(ApiJson::from_request(request, &state)).await?;
     let ImportForm {
         file,
         mapping,
@@ -228,8 +246,11 @@ pub(crate) async fn preview(
         statuses,
         restore,
         no_amend,
+        first_day,
+        suspend_missing,
         draft,
         column,
+        parts,
         table,
         defaults,
     } = form;
@@ -237,7 +258,13 @@ pub(crate) async fn preview(
     if !defaults.is_empty() && !matches!(kind, Kind::Declarations) {
         return Err(ApiError::field("defaults", "applies only to declarations"));
     }
-    let of_lists = [("statuses", statuses.is_some()), ("restore", restore), ("no_amend", no_amend)];
+    let of_lists = [
+        ("statuses", statuses.is_some()),
+        ("restore", restore),
+        ("no_amend", no_amend),
+        ("first_day", first_day.is_some()),
+        ("suspend_missing", suspend_missing.is_some()),
+    ];
     if let Some((name, _)) =
         of_lists.into_iter().find(|it| it.1 && !matches!(kind, Kind::Authorizations))
     {
@@ -246,10 +273,10 @@ pub(crate) async fn preview(
     if draft && kind.drafted().is_none() {
         return Err(ApiError::field("draft", "applies only to authorizations and records"));
     }
-    if column.is_some() && !matches!(kind, Kind::Entries) {
+    if (column.is_some() || !parts.is_empty()) && !matches!(kind, Kind::Entries) {
         return Err(ApiError::field("column", "applies only to entries"));
     }
-    let options = planning::options(statuses, restore, no_amend)?;
+    let options = planning::options([statuses, suspend_missing, first_day], restore, no_amend)?;
     let file = slot.run(move || decode(&file)).await?;
     let asked = json!({ "kind": name, "bytes": file.len() });
     let checker = match kind {
@@ -262,6 +289,7 @@ pub(crate) async fn preview(
         mapping,
         accept_irregular_rfc,
         column,
+        parts,
         table,
         defaults,
         draft,
@@ -269,6 +297,7 @@ pub(crate) async fn preview(
     };
     let (mut answer, mut rows, listed) =
         state.decoder.run(job, file, |child| decoding::receive(child, checker)).await?;
+    planning::check_sender(&state, answer.sender.as_deref()).await?;
     planner::plan_all(&state, &caller, &listed, options, &mut rows).await?;
     if answer.problem.is_none() {
         answer.rows = rows.into_sorted();

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use precinto_import::aeo::{Facts, Ledger, Plan, PlanOptions, Recorded, Refusal, Row, Timeline};
+use precinto_import::aeo::{Facts, Plan, PlanOptions, Refusal, Row};
 use precinto_protocol::{
     aeo::{
-        Date, Moment, StandingAuthorization,
+        StandingAuthorization,
         query::{FindAnswer, FindQuery, NumberQuery, PendingPage, PendingQuery},
-        schedule::deciding_at,
+        schedule::RENEWING_REVISION,
     },
     identity::Role,
     statement::OnBehalf,
@@ -25,7 +25,7 @@ use crate::{
     model::ConsistencyParam,
     ports::port::NodePort,
     routes::{
-        aeo::{read_row, versions::History},
+        aeo::{guarding::revision, read_row, versions::History},
         common::calls::ask,
         transactions::miscounted,
     },
@@ -44,6 +44,8 @@ struct Planner<'a> {
     node: &'a dyn NodePort,
     officer: OnBehalf,
     options: PlanOptions,
+    /// See [`Facts::renews`].
+    renews: bool,
     /// Numbers of the authorizations with a proposal that can still be approved.
     proposed: BTreeSet<String>,
 }
@@ -59,9 +61,10 @@ pub(super) async fn plan_all(
     let Some(first) = listed.first() else { return Ok(()) };
     let node = &*state.node;
     let officer = caller.simulating(Role::Officer, &node.channel());
-    let mut planner = Planner { node, officer, options, proposed: BTreeSet::new() };
+    let mut planner = Planner { node, officer, options, renews: false, proposed: BTreeSet::new() };
     // After one linearizable read, this node's state is at least as new as the request.
     planner.facts(first, ConsistencyParam::Linearizable).await?;
+    planner.renews = revision(node).await? >= RENEWING_REVISION;
     planner.read_proposals().await?;
     let names = match listed.iter().any(|row| row.name.is_some()) {
         true => Some(Names::read(state, caller, options.no_amend).await?),
@@ -91,7 +94,8 @@ fn answer(row: &Row, planned: Planned) -> ImportRowAnswer {
         ..ImportRowAnswer::default()
     };
     match planned {
-        Ok(Plan { verdict, changes, request, status, standing }) => {
+        Ok(Plan { verdict, changes, amendment, partner, request, status, standing }) => {
+            (answer.amendment, answer.partner) = (amendment.and_then(|it| it.name()), partner);
             changes.into_iter().for_each(|it| answer.add_difference(it));
             (answer.verdict, answer.standing) = (Some(verdict), Some(standing.name()));
             (answer.request, answer.status_change) =
@@ -117,11 +121,18 @@ impl Planner<'_> {
         for ((row, planned), mut rejection) in rows.iter().zip(&mut plans).zip(rejections) {
             for attempt in 1..=ATTEMPTS {
                 let Some(error) = rejection else { break };
-                let again = self.decide(row).await?;
+                let facts = self.facts(row, ConsistencyParam::Local).await?;
+                let again = Plan::of(row, &facts, self.options);
                 if again == *planned || attempt == ATTEMPTS {
                     let problem = error.explain_older_contract().problem();
-                    *planned =
-                        Err(Refusal::rejected(row, problem.code, problem.detail, problem.hint));
+                    let refusal =
+                        Refusal::rejected(row, problem.code, problem.detail, problem.hint);
+                    let has_terms = again.is_ok_and(|it| it.request.is_some());
+                    *planned = Err(if has_terms {
+                        refusal.with_suspension(row, &facts, self.options)
+                    } else {
+                        refusal
+                    });
                     break;
                 }
                 *planned = again;
@@ -132,7 +143,7 @@ impl Planner<'_> {
     }
 
     async fn decide(&self, row: &Row) -> Result<Planned, ApiError> {
-        Ok(Plan::of(row, self.facts(row, ConsistencyParam::Local).await?, self.options))
+        Ok(Plan::of(row, &self.facts(row, ConsistencyParam::Local).await?, self.options))
     }
 
     /// Returns, for each plan, the error with which the batch route or the contract would refuse its first request.
@@ -182,35 +193,20 @@ impl Planner<'_> {
         let query = NumberQuery { member: node.member(), number: number.clone(), as_of: None };
         let (present, at): (Option<StandingAuthorization>, _) =
             ask(node, "number", &query, consistency).await?;
-        let mut facts =
-            Facts { tag, ledger: Ledger::new(), timeline: None, today: Date::of_ms(at.time_ms) };
+        let mut facts = Facts::new(tag, at.time_ms, self.renews);
         if let Some(present) = present {
-            let mut recorded = Recorded::from(&present);
-            let mut history =
-                History::read(node, recorded.operator, &query.member, number).await?.all;
-            history.retain(|it| it.recorded_ms <= at.time_ms);
-            let versions =
-                history.iter().map(|it| (it.transition.action, it.transition.effective_ms));
-            facts.timeline =
-                Some(Timeline::new(versions, at.time_ms, self.proposed.contains(number)));
-            recorded.versions =
-                history.iter().map(|it| (&it.transition.authorization.terms).into()).collect();
-            let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
-            let last = moments.first().map(|_| deciding_at(&moments, Date::LAST.start_ms()).terms);
-            recorded.later = last
-                .and_then(|at| recorded.versions.get(at))
-                .filter(|it| **it != recorded.terms)
-                .cloned();
-            facts.ledger.insert(query.number, recorded);
+            let history =
+                History::read(node, present.authorization.operator, &query.member, number).await?;
+            facts.add_history(&history.all, at.time_ms, self.proposed.contains(number));
         } else if let Some(tag) = tag.or(row.operator) {
             let find = FindQuery { tag, viewer: None, as_of: None };
             let (found, _): (FindAnswer, _) =
                 ask(node, "find", &find, ConsistencyParam::Local).await?;
-            let all = found.operators.iter().flat_map(|it| &it.authorizations);
-            let others = all.filter(|it| {
-                it.authorization.member == query.member && it.authorization.number != *number
-            });
-            facts.ledger = others.map(|it| (it.authorization.number.clone(), it.into())).collect();
+            facts.add_others(
+                &query.member,
+                row,
+                found.operators.iter().flat_map(|it| &it.authorizations),
+            );
         }
         Ok(facts)
     }

@@ -1,7 +1,7 @@
 //! The plan of rows that a client has read from a list of any size.
 
 use axum::{Json, extract::State};
-use precinto_import::aeo::{PlanOptions, Row};
+use precinto_import::aeo::{FirstDay, PlanOptions, Row, wco};
 use precinto_protocol::aeo::ReasonClass;
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
@@ -13,6 +13,7 @@ use super::{
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
+    codes,
     error::ApiError,
     http::extract::ApiJson,
     routes::{common::fields::named, transactions::check_count},
@@ -34,6 +35,14 @@ pub(crate) struct PlanForm {
     /// Report differing terms and names, but return no request that amends them.
     #[serde(default)]
     no_amend: bool,
+    /// Whether a new first day renews an authorization (`renew`) or corrects a mistyped one (`correct`), if the row's last
+    /// day is not later too. Without it, such a row is in conflict.
+    first_day: Option<String>,
+    /// The reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an authorization that was suspended
+    /// for its absence from a list.
+    suspend_missing: Option<String>,
+    /// The sender of the XML message that has the rows. Another administration's message is refused with `partner-message`.
+    sender: Option<String>,
 }
 
 /// A row of a list.
@@ -93,8 +102,11 @@ pub(crate) struct PlanStatus {
     /// `valid`, `suspended`, `expired` or `ended`.
     #[schema(example = "valid")]
     value: String,
-    /// The latest time at which the status may have begun, Unix time in milliseconds.
+    /// The time at which the status began, Unix time in milliseconds.
     since_ms: Option<u64>,
+    /// The day (UTC) on which the status began, if the list has no time.
+    #[schema(format = Date)]
+    since_day: Option<String>,
     /// Whether the list has an unreadable date of the status, which refuses a change of status.
     since_unreadable: Option<bool>,
     /// Heading of the status column, which an error repeats.
@@ -123,12 +135,38 @@ pub(crate) struct PlanAnswer {
 
 /// Reads the options that the plan and the preview have in common.
 pub(super) fn options(
-    statuses: Option<String>,
+    [statuses, suspend_missing, first_day]: [Option<String>; 3],
     restore: bool,
     no_amend: bool,
 ) -> Result<PlanOptions, ApiError> {
-    let statuses = statuses.map(|it| named::<ReasonClass>("statuses", &it)).transpose()?;
-    Ok(PlanOptions { statuses, restore, no_amend })
+    let reason =
+        |field, text: Option<String>| text.map(|it| named::<ReasonClass>(field, &it)).transpose();
+    let first_day = match first_day.as_deref() {
+        None => None,
+        Some("renew") => Some(FirstDay::Renew),
+        Some("correct") => Some(FirstDay::Correct),
+        Some(_) => return Err(ApiError::field("first_day", "must be renew or correct")),
+    };
+    let (statuses, suspend_missing) =
+        (reason("statuses", statuses)?, reason("suspend_missing", suspend_missing)?);
+    Ok(PlanOptions { statuses, restore, no_amend, first_day, suspend_missing })
+}
+
+/// Refuses a message that another administration sent: its import would grant that partner's authorizations again.
+pub(super) async fn check_sender(state: &AppState, sender: Option<&str>) -> Result<(), ApiError> {
+    let Some(sender) = sender else { return Ok(()) };
+    let own = state.node.member();
+    let Some(member) = state.node.members().await?.into_iter().find(|it| it.id == own) else {
+        return Ok(());
+    };
+    if wco::is_sent_by(sender, &member.id, &member.country) {
+        return Ok(());
+    }
+    let detail = format!(
+        "the message is from {sender:?}, so it is not a list of {own} ({})",
+        member.country
+    );
+    Err(ApiError::new(codes::PARTNER_MESSAGE, detail))
 }
 
 /// Plans the import of rows of a list of authorizations.
@@ -147,7 +185,12 @@ pub(crate) async fn plan(
     ApiJson(form): ApiJson<PlanForm>,
 ) -> Result<Json<PlanAnswer>, ApiError> {
     check_count(form.rows.len())?;
-    let options = options(form.statuses, form.restore, form.no_amend)?;
+    let options = options(
+        [form.statuses, form.suspend_missing, form.first_day],
+        form.restore,
+        form.no_amend,
+    )?;
+    check_sender(&state, form.sender.as_deref()).await?;
     let read = |(at, row): (usize, &RawValue)| {
         serde_json::from_str::<Row>(row.get())
             .map_err(|error| ApiError::field("rows", format!("row {}: {error}", at + 1)))

@@ -12,7 +12,7 @@ use precinto_protocol::{
     hash::Hash,
     proof::list::{ListProof, ListRow, ListSubject, MAX_LIST_BYTES, MAX_LIST_ROWS},
 };
-use precinto_register::{Checked, Match, Register};
+use precinto_register::{Checked, Checker, Entry, Match, Part, Register};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
@@ -44,9 +44,13 @@ const ROWS_PER_PART: usize = 500;
 #[serde(deny_unknown_fields)]
 pub(crate) struct CheckForm {
     /// 1 to 10,000 identifiers, authorization numbers or names, in any mixture. An identifier may have its register or
-    /// country in front, as in `RUT 217770250014`.
+    /// country in front, as in `RUT 217770250014`. An entry may have several parts, as in `Lanas S.A., RUT 217770250014`.
+    #[serde(default)]
     entries: Vec<String>,
-    /// Read every entry as an identifier of this scheme only.
+    /// In place of `entries`: 1 to 10,000 rows of a manifest.
+    #[serde(default)]
+    rows: Vec<EntryForm>,
+    /// Read every entry, or the `identifier` of every row, as an identifier of this scheme only.
     scheme: Option<String>,
     /// The supply chain role that the operators have in the consignments; default: any role.
     role: Option<String>,
@@ -59,6 +63,20 @@ pub(crate) struct CheckForm {
     /// Recorded time, in the same formats: only data that the ledger had recorded by this time is used. Default: all
     /// recorded data.
     known: Option<String>,
+}
+
+/// What a row of a manifest says about one operator. All parts must fit the operator, or else the row gets no decision.
+#[derive(Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct EntryForm {
+    /// The operator's identifier.
+    identifier: String,
+    /// The authorization number.
+    number: String,
+    /// The company's name.
+    name: String,
+    /// The operator's country: an ISO 3166-1 code, or a name in English, Spanish, Portuguese or French.
+    country: String,
 }
 
 /// The format of the response.
@@ -91,7 +109,7 @@ pub(crate) struct CheckAnswer {
 /// The result for one entry.
 #[derive(Serialize, ToSchema)]
 struct CheckRow {
-    /// The entry, as it was sent.
+    /// The entry, as it was sent. For a row: its identifier, or else its number or its name.
     entry: String,
     #[serde(flatten)]
     result: CheckedAnswer,
@@ -116,14 +134,23 @@ pub(crate) async fn check(
     ApiQuery(params): ApiQuery<CheckParams>,
     ApiJson(form): ApiJson<CheckForm>,
 ) -> Result<Response, ApiError> {
-    if form.entries.is_empty() {
+    let rows = form.rows.iter().map(|EntryForm { identifier, number, name, country }| Entry {
+        identifier,
+        number,
+        name,
+        country,
+    });
+    let entries: Vec<Entry<'_>> =
+        form.entries.iter().map(|it| it.as_str().into()).chain(rows).collect();
+    if entries.is_empty() {
         return Err(ApiError::field("entries", "at least one entry is required"));
     }
-    if form.entries.len() > MAX_LIST_ROWS {
-        let detail = format!(
-            "the list has {} entries, but the limit is {MAX_LIST_ROWS}",
-            form.entries.len()
-        );
+    if !form.entries.is_empty() && !form.rows.is_empty() {
+        return Err(ApiError::field("rows", "cannot be combined with `entries`"));
+    }
+    if entries.len() > MAX_LIST_ROWS {
+        let detail =
+            format!("the list has {} entries, but the limit is {MAX_LIST_ROWS}", entries.len());
         return Err(
             ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint("Check the list in parts.")
         );
@@ -139,21 +166,20 @@ pub(crate) async fn check(
     let as_of = reader.as_of(requested);
     let mut inquiry = Inquiry::new(state.node.member(), as_of.times());
     (inquiry.aeo_type, inquiry.role) = (aeo_type, role);
-    let results: Vec<Checked> = reader.checking(&state, |it| {
-        form.entries.iter().map(|entry| it.check(entry, scheme, &inquiry)).collect()
-    });
-    let (asked, height) = (audited(results.iter().flat_map(shown)), reader.register.state().0);
+    let height = reader.register.state().0;
+    let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
+    let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
+    let (asked, texts) =
+        (audited(results.iter().flat_map(shown)), entries.iter().map(|it| it.text().to_owned()));
+    let texts: Vec<String> = texts.collect();
     if let Some(format) = params.proof {
         // The proof has no name, but a match by a private record discloses whose record that is.
-        let private =
-            results.iter().filter(|it| matches!(it.matched, Match::Name | Match::OtherIdentifier));
+        let private = results
+            .iter()
+            .filter(|it| it.matched == Match::OtherIdentifier || it.evidence.contains(&Part::Name));
         let read: Vec<_> = private.flat_map(shown).cloned().collect();
-        let rows = form
-            .entries
-            .into_iter()
-            .zip(results)
-            .map(|it| to_prove(it, &reader.register))
-            .collect();
+        let rows =
+            texts.into_iter().zip(results).map(|it| to_prove(it, &reader.register)).collect();
         let (names, _) = reader.finish(read.iter());
         reading.record(names.audited(asked), height, None)?;
         names.report(&state, &caller).await?;
@@ -167,7 +193,7 @@ pub(crate) async fn check(
     let eligible =
         results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
     let row = |(entry, checked)| CheckRow { entry, result: rows.checked(checked) };
-    let rows = form.entries.into_iter().zip(results).map(row).collect();
+    let rows = texts.into_iter().zip(results).map(row).collect();
     Ok(Json(CheckAnswer { rows, eligible, names: has_names, unnamed, as_of }).into_response())
 }
 

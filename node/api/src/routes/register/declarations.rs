@@ -97,9 +97,10 @@ pub(crate) async fn check(
     let _slot = state.checks.acquire().await;
     let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
     let ((height, time_ms), party) = (reader.register.state(), state.node.member());
-    let declared: Vec<Result<Declared, Vec<Fault>>> = reader.checking(&state, |checker| {
-        read.into_iter().map(|it| Ok(check_one(checker, &it?, (&party, time_ms)))).collect()
-    });
+    let check = |checker: &Checker<'_>, it: Result<Value, Vec<Fault>>| {
+        it.map(|it| check_one(checker, &it, (&party, time_ms)))
+    };
+    let (reader, declared) = reader.check_all(&state, read, check).await?;
     let all_shown = || {
         let results = declared.iter().flatten().flat_map(|it| &it.2).filter_map(|it| it.1.as_ref());
         results.flat_map(|it| shown(&it.1))
@@ -155,7 +156,10 @@ fn check_one(
         (
             role,
             stated.map(|(role, scheme)| {
-                (role, checker.check(&text(&operator["value"]), Some(scheme), &inquiry))
+                (
+                    role,
+                    checker.check(text(&operator["value"]).as_str().into(), Some(scheme), &inquiry),
+                )
             }),
         )
     };

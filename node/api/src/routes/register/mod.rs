@@ -4,11 +4,15 @@ pub(super) mod changes;
 pub(super) mod check;
 pub(super) mod declarations;
 pub(super) mod list;
+pub(super) mod missing;
 pub(super) mod rows;
 pub(super) mod watch;
 
+use std::time::Instant;
+
 use precinto_protocol::{
     aeo::{self, Scheme, StandingAuthorization},
+    identity::MemberId,
     proof::Removals,
 };
 use precinto_records::RecordType;
@@ -25,7 +29,7 @@ use super::{
 use crate::{
     access::auth::Caller,
     error::ApiError,
-    http::limits::{INDEX_WAIT, NAMES_WAIT},
+    http::limits::{CHECK_SLICE, INDEX_WAIT, NAMES_WAIT},
     model::AsOf,
     ports::search::Held,
     state::AppState,
@@ -37,6 +41,8 @@ struct Reader {
     /// Absent if the caller may not read names, or the node cannot serve them yet.
     names: Option<Held<NameIndex>>,
     removals: Removals,
+    members: Vec<MemberId>,
+    /// The countries of `members`.
     countries: Vec<String>,
 }
 
@@ -57,7 +63,8 @@ fn reads_names(caller: &Caller) -> bool {
 
 impl Reader {
     async fn new(state: &AppState, caller: &Caller, unnamed: Unnamed) -> Result<Reader, ApiError> {
-        let countries = state.node.members().await?.into_iter().map(|it| it.country).collect();
+        let (members, countries) =
+            state.node.members().await?.into_iter().map(|it| (it.id, it.country)).unzip();
         let names = match unnamed {
             Unnamed::Fail if reads_names(caller) => Some(state.search.names(INDEX_WAIT).await?),
             Unnamed::Continue if may_read(state, caller, RecordType::Aeo).await => {
@@ -66,7 +73,13 @@ impl Reader {
             _ => None,
         };
         let register = state.search.register().await?;
-        Ok(Reader { register, names, countries, removals: filters::removals(&*state.node).await? })
+        Ok(Reader {
+            register,
+            names,
+            members,
+            countries,
+            removals: filters::removals(&*state.node).await?,
+        })
     }
 
     /// Returns the state with the requested times, by default the present.
@@ -80,11 +93,37 @@ impl Reader {
         self.names.as_ref().map(|it| &***it)
     }
 
-    /// Runs `check` with a checker of this state.
-    fn checking<T>(&self, state: &AppState, check: impl FnOnce(&Checker<'_>) -> T) -> T {
-        let tag = |scheme: Scheme, identifier: &str| state.node.lookup_tag(scheme, identifier);
-        let Reader { register, removals, countries, .. } = self;
-        check(&Checker { register, names: self.name_index(), removals, countries, tag: &tag })
+    /// Runs `check` on each item, and returns the results with the reader of a possibly later state. `check` must therefore
+    /// query a fixed recorded time.
+    ///
+    /// Between slices of the work, the indexes follow the ledger, other requests run, and an ended request is dropped.
+    async fn check_all<I, T>(
+        mut self,
+        state: &AppState,
+        items: impl IntoIterator<Item = I>,
+        check: impl Fn(&Checker<'_>, I) -> T,
+    ) -> Result<(Reader, Vec<T>), ApiError> {
+        let (mut results, mut began) = (Vec::new(), Instant::now());
+        for item in items {
+            if began.elapsed() > CHECK_SLICE {
+                let has_names = self.names.take().is_some();
+                drop(self.register);
+                tokio::task::yield_now().await;
+                if has_names {
+                    self.names = Some(state.search.names(INDEX_WAIT).await?);
+                }
+                self.register = state.search.register().await?;
+                began = Instant::now();
+            }
+            let tag = |scheme: Scheme, identifier: &str| state.node.lookup_tag(scheme, identifier);
+            let Reader { register, removals, members, countries, .. } = &self;
+            let (names, country) = (self.name_index(), precinto_import::country);
+            results.push(check(
+                &Checker { register, names, removals, members, countries, tag: &tag, country },
+                item,
+            ));
+        }
+        Ok((self, results))
     }
 
     /// Releases the register, and returns the names of the authorizations that a response shows, with the removals.

@@ -54,7 +54,8 @@ pub(crate) struct DecisionAnswer {
     eligible: bool,
     /// A reason code of `/v1/aeo/benefit`, such as `due` or `suspended`; `own-authorization` if this node's member is
     /// the issuer; `no-arrangement` if it has no arrangement with the issuer. An entry that names no single operator
-    /// has `similar`, `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`.
+    /// has `similar`, `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`. If a part
+    /// contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or `country-differs`.
     #[schema(example = "due")]
     reason: &'static str,
     /// The result under each arrangement with the issuer, closest to eligibility first.
@@ -83,6 +84,11 @@ pub(crate) struct CheckedAnswer {
     matched: &'static str,
     #[serde(flatten)]
     decision: DecisionAnswer,
+    /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the identifier of a branch,
+    /// which led to the head office), `number`, `name` and `country`. A part that the node cannot compare is absent.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    evidence: Vec<&'static str>,
     /// The identifier as which the entry was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     read_as: Option<IdentifierAnswer>,
@@ -146,6 +152,7 @@ impl Rows {
         CheckedAnswer {
             matched: checked.matched.name(),
             decision: decision.unwrap_or(undecided),
+            evidence: checked.evidence.iter().map(|it| it.name()).collect(),
             read_as: read_as.map(|it| public(it).into()),
             authorization,
             others: checked.others.into_iter().map(|it| self.authorization(it)).collect(),

@@ -84,7 +84,7 @@ impl Certify {
 
 /// `aeo amend`.
 #[derive(Debug, Args)]
-#[group(id = "change", required = true, multiple = true, args = ["types", "roles", "until", "no_until", "consent", "publish", "record"])]
+#[group(id = "change", required = true, multiple = true, args = ["types", "roles", "until", "no_until", "consent", "publish", "record", "renew_from", "correct_from"])]
 pub struct Amend {
     #[command(flatten)]
     authorization: Existing,
@@ -94,13 +94,19 @@ pub struct Amend {
     /// Roles in the supply chain, separated by +
     #[arg(long, value_delimiter = '+', value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     roles: Vec<SupplyChainRole>,
-    /// Last day (UTC) of validity, YYYY-MM-DD
-    #[arg(long, value_name = "DATE")]
+    /// Last day (UTC) of validity, YYYY-MM-DD. An expired authorization is extended from its old last day
+    #[arg(long, value_name = "DATE", group = "last_day")]
     until: Option<String>,
     /// Remove the end date
-    #[arg(long, conflicts_with = "until")]
+    #[arg(long, group = "last_day")]
     no_until: bool,
-    /// Whether the holder consents to benefits abroad
+    /// Renew the authorization: first day (UTC) of a new period, which needs --until or --no-until. Earlier days keep their status
+    #[arg(long, value_name = "DATE", requires = "last_day", conflicts_with_all = ["correct_from", "effective"])]
+    renew_from: Option<String>,
+    /// Correct a mistyped first day (UTC). The days between the wrong and the right one change their status
+    #[arg(long, value_name = "DATE", conflicts_with = "effective")]
+    correct_from: Option<String>,
+    /// Whether the holder consents to benefits abroad; can be withdrawn in every status
     #[arg(long, action = ArgAction::Set, value_name = "BOOL")]
     consent: Option<bool>,
     /// Whether the identifier is on the ledger in plaintext
@@ -136,17 +142,23 @@ impl Amend {
         let member = client.status().await?.member;
         let mut guard = ChangeGuard::default();
         guard.overwrite = self.named_terms();
+        (guard.renew_from, guard.correct_from) =
+            (self.renew_from.clone(), self.correct_from.clone());
         let mut attempts = if self.follows.is_some() { 1 } else { AMEND_ATTEMPTS };
         loop {
             let read =
                 client.aeo_versions(&member, number, None, Consistency::Linearizable).await?;
             guard.follows = self.follows.or(Some(read.version));
             // What is not valid yet is amended from its first day on, unless another time is named.
-            let first_ms = read.versions.first().map_or(0, |grant| grant.effective_ms);
+            let first_ms = read.versions.iter().map(|it| it.effective_ms).min().unwrap_or(0);
             let begins = match &self.effective {
                 // In a query, a date would mean the end of the day.
                 Some(text) => {
                     Date::parse(text).map_or_else(|| text.clone(), |day| day.start_ms().to_string())
+                }
+                // A first day concerns the last period, which may not have begun.
+                None if self.renew_from.is_some() || self.correct_from.is_some() => {
+                    Date::LAST.start_ms().to_string()
                 }
                 None => first_ms.max(read.as_of.time_ms).to_string(),
             };

@@ -109,6 +109,7 @@ impl Shown<'_> {
             )
             .await?;
         }
+        let identifier = company(&answer.json, self.json).unwrap_or(identifier);
         self.prove(ProofOf::Operator { scheme, identifier }, &answer.as_of).await?;
         Ok(authorizations(&answer).any(|it| it.public.in_force))
     }
@@ -194,6 +195,17 @@ impl Shown<'_> {
 
 fn authorizations(answer: &DetailedFound) -> impl Iterator<Item = &Detailed> {
     answer.operators.iter().flat_map(|it| &it.authorizations)
+}
+
+/// Returns the identifier of the head office if a response is about a branch, and says so unless the output is JSON.
+fn company(response: &serde_json::Value, json: bool) -> Option<&str> {
+    let head_office = response["head_office"].as_str()?;
+    if !json {
+        output::line(format_args!(
+            "The identifier is that of a branch; the result is that of its head office, {head_office}"
+        ));
+    }
+    Some(head_office)
 }
 
 /// Returns the cell of the column NAME.
@@ -423,7 +435,7 @@ impl Benefit {
         for member in [Some(&self.partner), self.member.as_ref()].into_iter().flatten() {
             known_member(client, member).await?;
         }
-        let question = BenefitQuestion {
+        let mut question = BenefitQuestion {
             mra: self.mra,
             partner: self.partner,
             member: self.member,
@@ -447,6 +459,9 @@ impl Benefit {
                 Schedule::read(client, &it.authorization, &answer.as_of).await?.print();
             }
             print_as_known(&answer.as_of);
+        }
+        if let Some(head_office) = company(&answer.json, json) {
+            question.identifier = head_office.into();
         }
         self.proof.write_benefit(client, channel, question, &answer).await?;
         if self.check && !answer.due { Err(Negative.into()) } else { Ok(()) }

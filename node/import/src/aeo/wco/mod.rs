@@ -42,6 +42,12 @@ const REGISTERED: &str = "4";
 /// Characters of a party's name.
 pub(super) const MAX_NAME: usize = 70;
 
+/// Whether the sender of a message is a member: its id, its country, or the country with an agency, as in `UY-DNA`.
+pub fn is_sent_by(sender: &str, member: &str, country: &str) -> bool {
+    let first = sender.split(|it: char| !it.is_alphabetic()).next().unwrap_or_default();
+    sender.eq_ignore_ascii_case(member) || crate::country(first) == Some(country)
+}
+
 /// Returns the country whose tax register a scheme is.
 fn register_of(scheme: Scheme) -> Option<String> {
     let (country, _) = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid)?;

@@ -37,6 +37,9 @@ const STATUS_AT: usize = 10;
 /// The functions addition, change, replacement and original (list 1225), whose parties state what applies.
 const FUNCTIONS: [&str; 4] = ["2", "4", "5", "9"];
 
+/// The functions of a message that need not have all authorizations.
+const PARTIAL_FUNCTIONS: [&str; 2] = ["2", "4"];
+
 /// The elements that are read, by their parent.
 const OF_HEADER: [&str; 4] =
     ["FunctionalReferenceID", "TypeCode", "PackageTypeCode", "MasterDataRecipient"];
@@ -62,6 +65,10 @@ pub struct Message {
     pub head: Head,
     /// The rows whose codes are known, and whose parties agree.
     pub rows: Vec<Row>,
+    /// The sender's id in upper case, if the message has one.
+    pub sender: Option<String>,
+    /// Whether the message has only additions or changes.
+    pub is_partial: bool,
     /// The errors of the other rows.
     pub(in crate::aeo) errors: Vec<RowError>,
     pub(in crate::aeo) notices: Vec<Notice>,
@@ -79,7 +86,7 @@ struct Draft {
 
 struct Reader<'a> {
     mapping: &'a Mapping,
-    has_function: bool,
+    function: Option<String>,
     sender: String,
     drafts: Vec<Draft>,
     /// Index of each draft by its scheme, identifier and number.
@@ -96,7 +103,7 @@ impl Message {
     pub fn read(input: impl Read + Seek, mapping: &Mapping) -> Result<Option<Message>, Error> {
         let mut reader = Reader {
             mapping,
-            has_function: false,
+            function: None,
             sender: String::new(),
             drafts: Vec::new(),
             indexes: HashMap::new(),
@@ -107,7 +114,7 @@ impl Message {
         else {
             return Ok(None);
         };
-        if !reader.has_function {
+        if reader.function.is_none() {
             return Err(bad_message("the message has no FunctionCode", "write 9 for an original"));
         }
         Ok(Some(reader.finish(encoding)))
@@ -119,7 +126,7 @@ impl Reader<'_> {
     fn add(&mut self, element: &Element) -> Result<(), Error> {
         match element.name.as_str() {
             "FunctionCode" if FUNCTIONS.contains(&element.text.as_str()) => {
-                self.has_function = true
+                self.function = Some(element.text.clone())
             }
             "FunctionCode" => {
                 let message = format!(
@@ -342,7 +349,7 @@ impl Reader<'_> {
     }
 
     fn finish(self, encoding: &'static str) -> Message {
-        let Reader { mapping, drafts, ignored, .. } = self;
+        let Reader { mapping, drafts, ignored, sender, function, .. } = self;
         let has_status = drafts.iter().any(|it| {
             !it.cells[STATUS_AT].is_empty() || it.errors.iter().any(|it| it.0 == STATUS_AT)
         });
@@ -385,7 +392,17 @@ impl Reader<'_> {
             elements.notice("ignored-elements", "ignored elements"),
             unstated.notice("unstated-fields", kept),
         ];
-        Message { head, rows, errors, notices: notices.into_iter().flatten().collect(), mapping }
+        let is_partial = function.is_some_and(|it| PARTIAL_FUNCTIONS.contains(&&*it));
+        let sender = Some(shortened(&sender)).filter(|it| !it.is_empty());
+        Message {
+            head,
+            rows,
+            sender,
+            is_partial,
+            errors,
+            notices: notices.into_iter().flatten().collect(),
+            mapping,
+        }
     }
 }
 

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use futures::{StreamExt, stream};
 use precinto_client::{
     ClientError, Problem,
-    types::{BatchMode, BatchRow, ChangeGuard, ItemAnswer, PlannedRow, Status},
+    types::{BatchMode, ItemAnswer, PlannedRow, Status},
 };
 use precinto_import::RowError;
-use serde_json::{Value, value::RawValue};
+use serde_json::value::RawValue;
 
 use super::{
     planning::Planner,
@@ -26,7 +26,7 @@ const BATCH: usize = 250;
 const IN_FLIGHT: usize = 4;
 
 /// Changes of status that are in flight together.
-const STATUSES_IN_FLIGHT: usize = 16;
+pub(super) const STATUSES_IN_FLIGHT: usize = 16;
 
 /// Rounds in a row without a settled row, after which an import gives up. With their pauses, they outlast an election.
 pub(super) const MAX_STALLED: u32 = 8;
@@ -43,6 +43,8 @@ pub(super) struct Due {
     pub request: Option<Box<RawValue>>,
     /// The change of status, with its index in [`Report::statuses`].
     pub status: Option<(usize, Box<RawValue>)>,
+    /// The cause of the conflict that keeps the row's terms out, but not its suspension.
+    pub conflict: Option<String>,
 }
 
 /// What became of a request.
@@ -105,9 +107,10 @@ pub(super) async fn write(
     }
     if talk && (wanted > 0 || planner.options.statuses.is_none()) {
         let (done, seconds) = (report.done - earlier, began.elapsed().as_secs_f64());
-        let rate = done as f64 / seconds.max(0.001);
+        let (rate, other) =
+            (done as f64 / seconds.max(0.001), if changes > 0 { "other " } else { "" });
         output::line(format_args!(
-            "Imported {done} of {wanted} rows in {seconds:.1} s ({rate:.0} rows/s)"
+            "Imported {done} of {wanted} {other}rows in {seconds:.1} s ({rate:.0} rows/s)"
         ));
     }
     Ok(())
@@ -146,7 +149,8 @@ impl Writer<'_> {
 
     /// Compares a failed row with its new plan, and returns the row if it is to be sent again. Another import, or an
     /// earlier attempt whose response was lost, may have made the change.
-    fn review(&mut self, (mut due, mut problem): Failed, planned: PlannedRow) -> Option<Due> {
+    fn review(&mut self, (mut due, mut problem): Failed, mut planned: PlannedRow) -> Option<Due> {
+        planned.errors.retain(|it| due.conflict.is_none() || it.cause != due.conflict);
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
         let status = text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
         if planned.errors.is_empty() && planned.request.is_none() {
@@ -249,16 +253,7 @@ impl Writer<'_> {
 /// Sends a row's requests in order, while they are committed. An overloaded node refuses batches, but not suspensions.
 async fn change(client: &precinto_client::Client, due: &Due) -> Vec<Fate> {
     let send = async |request: &RawValue| {
-        let unknown = |error: serde_json::Error| ClientError::Unexpected {
-            status: 200,
-            reason: error.to_string(),
-        };
-        let change: BatchRow = serde_json::from_str(request.get()).map_err(unknown)?;
-        let mut guard = ChangeGuard::default();
-        let follows =
-            serde_json::from_str::<Value>(request.get()).map_err(unknown)?["follows"].as_u64();
-        guard.follows = follows.and_then(|it| u32::try_from(it).ok());
-        Ok(client.aeo_change(&change, &guard, Some(WAIT)).await?.status == Status::Committed)
+        Ok(client.aeo_send(&request, Some(WAIT)).await?.status == Status::Committed)
     };
     let mut fates = Vec::new();
     for request in due.request.iter().chain(due.status.iter().map(|it| &it.1)) {

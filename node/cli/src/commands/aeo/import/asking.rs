@@ -17,6 +17,29 @@ pub(super) fn confirm(columns: &[UnknownColumn]) -> anyhow::Result<()> {
     if is_person() { ask(columns, io::stdin().lock()) } else { Ok(()) }
 }
 
+/// Asks whether rows that repeat a partner's authorizations are to be granted, if the command runs on a terminal.
+///
+/// # Errors
+/// Unless the reply is yes.
+pub(super) fn confirm_partners(rows: usize) -> anyhow::Result<()> {
+    if rows == 0 || !is_person() {
+        return Ok(());
+    }
+    output::notice(format_args!(
+        "Grant these {rows} authorizations in your own administration's name? [y/N]"
+    ));
+    if is_yes(&mut io::stdin().lock())? {
+        return Ok(());
+    }
+    let hint = "import only your own administration's list";
+    Err(Failure::failed(
+        "not-agreed",
+        "nothing was imported: rows repeat a partner's authorizations",
+        hint,
+    )
+    .into())
+}
+
 /// Asks whether each remark is harmless, if the command runs on a terminal. Returns whether every reply is yes.
 pub(super) fn are_harmless(remarks: &[String]) -> io::Result<bool> {
     if is_person() { ask_remarks(remarks, io::stdin().lock()) } else { Ok(false) }

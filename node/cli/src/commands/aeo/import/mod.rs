@@ -7,6 +7,7 @@
 
 mod apply;
 mod asking;
+mod missing;
 pub mod names;
 mod outline;
 mod planning;
@@ -20,11 +21,14 @@ use std::{
     sync::Arc,
 };
 
-use precinto_client::types::ImportOptions;
+use precinto_client::{
+    ClientError,
+    types::{ImportOptions, ListedNumbers},
+};
 use precinto_import::{Error, Mapping, RowError, aeo::List, draft::Kind};
 use precinto_protocol::aeo::ReasonClass;
 
-use self::{outline::Outline, planning::Planner, report::Report};
+use self::{missing::Absence, outline::Outline, planning::Planner, report::Report};
 use crate::{
     draft::{Drafted, Drafting},
     exit::Failure,
@@ -61,8 +65,9 @@ also be an XML message that follows the structure of the WCO's AEO Master Data p
 
 Days are UTC: an authorization ends at 24:00 UTC on its last day. Use --dry-run to see how each row is understood.
 
-With --statuses, the import suspends and reinstates authorizations, and proposes to revoke those that the file lists as
-ended; another person must approve. A row is in conflict if its status_since is older than the change that it would undo.
+With --statuses, the import suspends and reinstates authorizations, each from its status_since. One that the file lists as
+ended is suspended, and its revocation is proposed; another person must approve. A row is in conflict if its status_since is
+older than the change that it would undo.
 Without --statuses, a row is invalid if its status differs from the status on the ledger, or if the row
 is new and is suspended or ended. Status columns and their values are also recognized in Spanish, Portuguese and French.
 Any other column whose heading or cells look like a status (\"Revoked on\", \"Suspendido desde junio\") stops the import,
@@ -70,7 +75,8 @@ unless you name it with --ignore-column.
 
 The node checks every row, also with the contract, before anything is written. The import then
 writes only the differences from the ledger: new authorizations are granted, and changed terms are amended. In an existing `aeo` record, only a
-differing legal name is changed. An authorization is never suspended or ended because it is missing from the file. The
+differing legal name is changed. A row with a later first day and a later last day renews its authorization.
+The import names the authorizations in force that the file lacks, and suspends them only with --suspend-missing. The
 import is idempotent: importing the same file again changes nothing, and you can run an interrupted import again. A row
 with terms that were amended since is a conflict, unless you specify --restore.
 ";
@@ -93,7 +99,16 @@ pub struct Options {
     /// Apply the file's statuses with this reason: suspend, reinstate, and propose revocations
     #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     statuses: Option<ReasonClass>,
-    /// Also list the authorizations that are on the ledger but not in the file
+    /// Suspend the authorizations in force that the file lacks, with this reason, and reinstate those that it lists again
+    #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    suspend_missing: Option<ReasonClass>,
+    /// Confirm that the file is complete although it lacks up to this many authorizations
+    #[arg(long, value_name = "COUNT", requires = "suspend_missing")]
+    expect_missing: Option<usize>,
+    /// Treat a new first day as a renewal or as a correction, in rows whose last day is not later too
+    #[arg(long, value_name = "MEANING", value_parser = ["renew", "correct"])]
+    first_day: Option<String>,
+    /// List the suspended authorizations that the file lacks too
     #[arg(long)]
     report_missing: bool,
     /// Accept Mexican RFCs whose check digit does not fit, after you have checked that they were issued so
@@ -177,7 +192,18 @@ async fn import_table(
     reading::print_notices(&name, &list.notices);
     report::print_unread(&name, &list);
     let (unreadable, all) = (list.bad(), list.bad() + list.rows.len());
-    let List { rows, errors, unread, unknown, notices, columns, unaddressed, .. } = list;
+    let List {
+        rows,
+        errors,
+        unread,
+        unknown,
+        notices,
+        columns,
+        unaddressed,
+        sender,
+        is_partial,
+        ..
+    } = list;
     let mut report = Report {
         file: name,
         read_as,
@@ -195,14 +221,17 @@ async fn import_table(
     let rows = Arc::new(rows);
     let mut outline = Outline::new(&rows, options);
     let planned =
-        plan(target, (table.input, &mapping), &rows, &mut outline, &mut report, talk).await;
+        plan(target, (table.input, &mapping, sender), &rows, &mut outline, &mut report, talk).await;
     report.errors.sort_by_key(RowError::place);
     if let Some(errors) = &options.errors {
         report::write_errors(errors, &report.errors)?;
     }
     report::print_errors(&report.file, &report.errors);
     // The errors of the file need no node.
-    if report.rows < all && !options.skip_bad {
+    let is_refused = |it: &anyhow::Error| {
+        it.downcast_ref().and_then(ClientError::code) == Some("partner-message")
+    };
+    if report.rows < all && !options.skip_bad && !planned.as_ref().is_err_and(is_refused) {
         if unreadable > 0 {
             offer_draft();
         }
@@ -212,16 +241,22 @@ async fn import_table(
         return Err(Failure::failed("bad-rows", message, hint).into());
     }
     let planner = planned?;
-    if options.report_missing {
-        report.missing = Some(planner.missing().await?);
-    }
+    let mut listed = ListedNumbers::default();
+    listed.numbers = rows.iter().map(|it| it.number.clone()).collect();
+    (listed.unread_rows, listed.partial) = (unreadable, is_partial);
+    (listed.suspend_missing, listed.expect_missing) =
+        (planner.options.suspend_missing.clone(), options.expect_missing);
+    report.absence = Absence::read(&planner.client, listed, options.report_missing).await?;
     if talk {
         report.print_difference();
     }
+    report.print_partners();
     if !options.dry_run {
         if talk && !report.new.is_empty() {
             asking::confirm(&report.unknown)?;
+            asking::confirm_partners(report.partners.len())?;
         }
+        report.absence.suspend(&planner.client, talk).await?;
         apply::write(&planner, outline.due, &mut report, talk).await?;
         // A name is filed only for an authorization that the ledger has for this operator.
         let refused: BTreeSet<_> = report.refused.iter().map(RowError::place).collect();
@@ -237,7 +272,7 @@ async fn import_table(
 /// Has the node plan all rows, and adds the plans to the outline.
 async fn plan<'a>(
     target: &Target,
-    (input, mapping): (&'a File, &'a Mapping),
+    (input, mapping, sender): (&'a File, &'a Mapping, Option<String>),
     rows: &'a [precinto_import::aeo::Row],
     outline: &mut Outline<'_>,
     report: &mut Report,
@@ -247,6 +282,8 @@ async fn plan<'a>(
     let mut options = ImportOptions::default();
     (options.statuses, options.restore, options.no_amend) =
         (statuses.map(|it| it.to_string()), restore, no_amend);
+    options.suspend_missing = outline.options.suspend_missing.map(|it| it.to_string());
+    (options.first_day, options.sender) = (outline.options.first_day.clone(), sender);
     let client = target.client()?;
     let client = if accept_irregular_rfc { client.accepting_irregular_rfc() } else { client };
     let planner = Planner { client, rows, options, input, mapping, accept_irregular_rfc };
@@ -317,7 +354,7 @@ fn conclude(report: &Report) -> anyhow::Result<()> {
         let hint = "see the reasons above; the other rows were processed";
         return Err(Failure::failed("rows-refused", message, hint).into());
     }
-    Ok(())
+    report.absence.conclude()
 }
 
 /// The first operator of a list (scheme and identifier) and its authorization's number.

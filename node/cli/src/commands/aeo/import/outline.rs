@@ -9,7 +9,7 @@ use super::{
     Options,
     apply::Due,
     names::Wanted,
-    report::{Amendment, Report, StatusRow, Understood},
+    report::{Amendment, Repeated, Report, StatusRow, Understood},
 };
 use crate::remedy::with_flags;
 
@@ -28,9 +28,22 @@ impl<'a> Outline<'a> {
 
     pub(super) fn add(&mut self, at: usize, mut planned: PlannedRow, report: &mut Report) {
         let row = &self.rows[at];
-        if !planned.errors.is_empty() {
-            return self.refuse(row, planned.errors.swap_remove(0), report);
+        let conflict = planned.errors.first().and_then(|it| it.cause.clone());
+        let is_refused = !planned.errors.is_empty();
+        if is_refused {
+            self.refuse(
+                row,
+                planned.errors.swap_remove(0),
+                planned.status_change.is_some(),
+                report,
+            );
         }
+        let partner = planned.partner.take();
+        report.partners.extend(partner.map(|member| Repeated {
+            place: row.place,
+            number: row.number.clone(),
+            member,
+        }));
         let standing = planned.standing.as_ref().and_then(|it| it.parse().ok());
         let understood = Understood { rows: Arc::clone(self.rows), at, standing };
         match planned.verdict.as_deref() {
@@ -38,7 +51,11 @@ impl<'a> Outline<'a> {
             Some("amend") => {
                 let changes =
                     planned.differences.iter().filter(|it| it.field != "name").cloned().collect();
-                report.to_amend.push(Amendment { row: understood, changes });
+                report.to_amend.push(Amendment {
+                    row: understood,
+                    changes,
+                    amendment: planned.amendment.take(),
+                });
             }
             Some("unchanged") => report.unchanged += 1,
             _ => {}
@@ -61,9 +78,9 @@ impl<'a> Outline<'a> {
         }
         let (request, writes) = (planned.request.take(), !self.options.dry_run);
         if writes && (request.is_some() || status.is_some()) {
-            self.due.push(Due { at, request, status });
+            self.due.push(Due { at, request, status, conflict });
         }
-        if row.name.is_some() && is_granted {
+        if row.name.is_some() && is_granted && !is_refused {
             let wanted =
                 report.names.get_or_insert_default().add(row, planned, self.options.restore);
             self.names.extend(wanted.filter(|_| writes));
@@ -71,12 +88,12 @@ impl<'a> Outline<'a> {
     }
 
     /// Reports a row as a conflict, which stops no other row, or as invalid.
-    fn refuse(&self, row: &Row, error: PlannedError, report: &mut Report) {
+    fn refuse(&self, row: &Row, error: PlannedError, suspends: bool, report: &mut Report) {
         let PlannedError { field, value, mut reason, hint, code, cause, remedy, .. } = error;
         let remedy =
             remedy.map(|it| Box::new(Remedy { option: it.option.into(), values: it.values }));
         let is_rejected = cause.as_deref() == Some("rejected");
-        if code == "conflict" {
+        if code == "conflict" || suspends {
             return report.note_conflict(row, reason, with_flags(&hint, remedy.as_deref()));
         }
         if self.options.statuses.is_some() && !is_rejected && code.contains("status") {

@@ -1,15 +1,15 @@
 //! Requests the plan of each row from the node.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     fs::File,
     io::{Read, Seek},
 };
 
 use futures::{StreamExt, stream};
 use precinto_client::{
-    Client, ClientError, Consistency,
-    types::{Asked, ImportOptions, ListFilter, PlannedRow},
+    Client, ClientError,
+    types::{ImportOptions, PlannedRow},
 };
 use precinto_import::{Mapping, Place, aeo::Row};
 
@@ -23,9 +23,6 @@ const IN_FLIGHT: usize = 2;
 
 /// Largest file that the preview of an earlier release reads, in bytes.
 const MAX_PREVIEW_BYTES: u64 = 32 << 20;
-
-/// Authorizations of one page: the most that the API returns.
-const PAGE: u32 = 100;
 
 /// A list, and the node that plans its rows.
 pub(super) struct Planner<'a> {
@@ -76,6 +73,7 @@ impl Planner<'_> {
                 "upgrade the node, or use the command of the node's release",
             )
         };
+
         let (mut input, mut file) = (self.input, Vec::new());
         input.rewind()?;
         if input.take(MAX_PREVIEW_BYTES + 1).read_to_end(&mut file)? as u64 > MAX_PREVIEW_BYTES {
@@ -107,31 +105,5 @@ impl Planner<'_> {
             );
         }
         Ok(())
-    }
-
-    /// Returns the numbers of the member's authorizations that have not ended, and that no valid row has.
-    pub(super) async fn missing(&self) -> Result<Vec<String>, ClientError> {
-        let listed: BTreeSet<&str> = self.rows.iter().map(|it| it.number.as_str()).collect();
-        let asked = Asked { consistency: Consistency::Linearizable, ..Asked::default() };
-        let filter = ListFilter {
-            member: Some(self.client.status().await?.member),
-            asked,
-            ..ListFilter::default()
-        };
-        let (mut missing, mut cursor) = (BTreeSet::new(), None::<String>);
-        loop {
-            let page = self.client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
-            let open = page
-                .authorizations
-                .into_iter()
-                .filter(|it| matches!(&*it.standing, "not-yet-valid" | "valid" | "suspended"));
-            missing.extend(
-                open.map(|it| it.authorization.number).filter(|it| !listed.contains(it.as_str())),
-            );
-            cursor = page.next;
-            if cursor.is_none() {
-                return Ok(missing.into_iter().collect());
-            }
-        }
     }
 }

@@ -10,7 +10,10 @@ use precinto_import::{
 use precinto_protocol::aeo::Standing;
 use serde::{Serialize, Serializer};
 
-use super::names::{Names, NotKept, Renaming};
+use super::{
+    missing::Absence,
+    names::{Names, NotKept, Renaming},
+};
 use crate::output::{self, error_file::ErrorFile};
 
 /// Lines of one kind that people are shown; `--errors` and `--json` give all.
@@ -74,6 +77,18 @@ pub struct Amendment {
     #[serde(flatten)]
     pub(super) row: Understood,
     pub(super) changes: Vec<PlannedChange>,
+    /// `renewal`, `extension`, `correction` or `consent`; absent for an ordinary amendment.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) amendment: Option<String>,
+}
+
+/// A new row whose number another member has granted to the same operator.
+#[derive(Debug, Serialize)]
+pub struct Repeated {
+    #[serde(flatten)]
+    pub(super) place: Place,
+    pub(super) number: String,
+    pub(super) member: String,
 }
 
 /// A row that cannot be done.
@@ -146,9 +161,12 @@ pub struct Report {
     pub unchanged: usize,
     /// Rows that cannot be done.
     pub conflicts: Vec<Conflict>,
-    /// Numbers on the ledger that the list does not have, where that was asked for.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub missing: Option<Vec<String>>,
+    /// New rows that repeat a partner's authorizations.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub partners: Vec<Repeated>,
+    /// The authorizations that the list lacks.
+    #[serde(flatten)]
+    pub absence: Absence,
     /// Rows that were granted or amended.
     pub done: usize,
     /// Rows that the ledger refused, or would refuse. Those that the plan foresaw are among `errors` too.
@@ -205,7 +223,7 @@ impl Report {
         output::line(format_args!("Recorded {} of {planned} changes of status", done().count()));
         if let proposals @ 1.. = done().filter(|it| it.code == "revoke").count() {
             output::line(format_args!(
-                "{proposals} revocations take effect only when another person approves them: see `precinto aeo pending`"
+                "{proposals} authorizations stay suspended until another person approves their revocation: see `precinto aeo pending`"
             ));
         }
     }
@@ -237,6 +255,17 @@ impl Report {
         }
     }
 
+    /// Warns of rows that repeat a partner's authorizations.
+    pub fn print_partners(&self) {
+        let Some(Repeated { place, number, member }) = self.partners.first() else { return };
+        output::notice(format_args!(
+            "warning: {} rows of {} have the number and the operator of a partner's authorization, first {number} of {member} on \
+             line {place}. A partner's list needs no import, and only an annulment undoes a grant",
+            self.partners.len(),
+            self.file
+        ));
+    }
+
     /// Prints what the rows mean.
     pub fn print_difference(&self) {
         if let Some(statuses) = &self.statuses {
@@ -258,20 +287,20 @@ impl Report {
             let row = it.row.row();
             let result =
                 if self.dry_run { format!("\n  becomes {}", it.row) } else { String::new() };
-            format!("{}: to amend: {changes}{result}", place(row.place, &row.number))
+            let action = match it.amendment.as_deref() {
+                Some("renewal") => "to renew",
+                Some("extension") => "to extend after its expiry",
+                Some("correction") => "to correct",
+                _ => "to amend",
+            };
+            format!("{}: {action}: {changes}{result}", place(row.place, &row.number))
         };
         shown(&self.to_amend, amendment, output::line);
         let conflict = |it: &Conflict| {
             format!("{}: conflict: {}; {}", place(it.place, &it.number), it.reason, it.hint)
         };
         shown(&self.conflicts, conflict, output::notice);
-        if let Some(missing) = &self.missing {
-            shown(
-                missing,
-                |number| format!("{number}: on the ledger, but not in the file"),
-                output::line,
-            );
-        }
+        self.absence.print(file);
         let counted = self.new.len() + self.to_amend.len() + self.unchanged + self.conflicts.len();
         let others = match self.rows.saturating_sub(counted) {
             0 => String::new(),
@@ -316,7 +345,7 @@ pub fn print_errors(file: &str, errors: &[RowError]) {
     shown(errors, text, output::notice);
 }
 
-fn shown<T>(all: &[T], text: impl Fn(&T) -> String, print: impl Fn(fmt::Arguments<'_>)) {
+pub(super) fn shown<T>(all: &[T], text: impl Fn(&T) -> String, print: impl Fn(fmt::Arguments<'_>)) {
     for one in all.iter().take(MAX_SHOWN) {
         print(format_args!("{}", text(one)));
     }

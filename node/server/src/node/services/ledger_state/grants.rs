@@ -128,10 +128,9 @@ impl Notarized {
         let Some(last) = self.authorization(&version.member, &details.number)? else {
             return Ok(Current::default());
         };
-        // An immediate amendment is dated by the leader's clock, and never before the first day of validity.
-        let effective_ms = wall_clock_ms().max(last.recorded_ms).max(last.valid_from.start_ms());
-        let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
-        if last.is_settled(as_of) {
+        // An immediate amendment is dated by the leader's clock, and never before the first day of the first period.
+        let now_ms = wall_clock_ms().max(last.recorded_ms);
+        if last.is_settled(AsOf { effective_ms: now_ms, recorded_ms: u64::MAX }) {
             return Ok(Current { authorization: Some(last), next_ms: None });
         }
         let (member, number) = (last.member.as_bytes(), last.number.as_bytes());
@@ -144,6 +143,8 @@ impl Notarized {
             history.push(Recorded { recorded_ms: entry.time_ms, transition });
         }
         let times = history.iter().map(|it| it.transition.effective_ms);
+        let effective_ms = now_ms.max(times.clone().min().unwrap_or(0));
+        let as_of = AsOf { effective_ms, recorded_ms: u64::MAX };
         Ok(Current {
             authorization: standing(&history, as_of).map(|it| it.authorization),
             next_ms: times.filter(|it| *it > effective_ms).min(),

@@ -1,13 +1,21 @@
-//! Lists of operators to check: one identifier, authorization number or name in each row of any table or text.
+//! Lists of operators to check: one operator in each row of any table or text, by its identifier, authorization number,
+//! name and country.
 //!
 //! Such a file often has no headings, and a name may contain commas. A line of text is therefore split only at tabs,
 //! unless the file is evidently delimited text.
 
-use std::io::Cursor;
+mod headings;
 
-use precinto_tabular::{Cell, Error, Format, Head, Options, Remedy, ascii, fold};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io::Cursor,
+};
+
+use precinto_tabular::{Cell, Error, Format, Head, Options, Remedy, ascii};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::headings::{Content, content};
+use self::headings::{is_country, party};
 use crate::{
     Notice, aeo,
     mapping::{is_same, label},
@@ -27,22 +35,11 @@ const MAX_COLUMNS: usize = 512;
 /// Columns that an error names.
 const MAX_NAMED: usize = 30;
 
-/// Folded words of headings in English, Spanish, Portuguese and French.
-const IDENTIFIERS: &str = "identifier identifiers identificador identificadores identifiant identifiants identification \
-    identificacion identificacao taxid tin eori duns rut ruc cnpj cuit nit rfc nif siren siret cedula";
-const AUTHORIZATIONS: &str = "authorization authorizations authorisation authorisations certificate autorizacion \
-    autorizacao autorisation certificado certificat";
-const PARTIES: &str = "operator company consignor consignee shipper exporter importer supplier trader holder seller buyer \
-    manufacturer carrier operador empresa exportador importador remitente consignador consignatario expedidor embarcador \
-    remetente destinatario proveedor fornecedor titular vendedor comprador fabricante transportista transportador \
-    operateur entreprise societe exportateur importateur expediteur destinataire chargeur fournisseur titulaire vendeur \
-    acheteur fabricant transporteur";
-const NAMES: &str =
-    "name names nombre nombres nome nomes nom noms razon razao raison denominacion denomination";
-const CODES: &str = "id number numero no n nro num code codigo";
-const TAXES: &str = "tax fiscal tributario tributaria";
-const PROGRAMMES: &str = "aeo oea";
-const FILLERS: &str = "of the s de del la el do da du d l legal social sociale business";
+/// The parts of an entry, as the request of a check names them.
+pub const PARTS: [&str; 4] = ["identifier", "number", "name", "country"];
+
+/// Parts of an entry, each with the position of its column.
+pub type Columns = Vec<(&'static str, usize)>;
 
 /// One row of a file.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -51,6 +48,10 @@ pub struct Entry {
     pub line: u64,
     /// The row's value as its author sees it; empty if the row has values only in other columns.
     pub text: String,
+    /// The row's values in the columns that are read, by part. Empty values are left out.
+    pub parts: BTreeMap<String, String>,
+    /// All values of the row, up to the last one that is not empty.
+    pub cells: Vec<String>,
 }
 
 /// The entries of a file.
@@ -62,6 +63,8 @@ pub struct Entries {
     pub headings: Vec<String>,
     /// Position of the chosen column, from 0.
     pub column: usize,
+    /// The position of each part's column, in the order of [`PARTS`].
+    pub columns: Columns,
     /// Facts about the reading that the user should check.
     pub notices: Vec<Notice>,
 }
@@ -71,49 +74,7 @@ pub struct Entries {
 /// # Errors
 /// See [`Sheet::read`] and [`Sheet::entries`].
 pub fn read(file: &[u8], column: Option<&str>) -> Result<Entries, Error> {
-    Sheet::read(file, column, &Options::default())?.entries()
-}
-
-/// What a heading says about its column, from the best source of entries to the worst.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Content {
-    Identifier,
-    Number,
-    Name,
-    /// A heading such as `ID` or `No.`, which may be that of a consignment or a row.
-    Vague,
-}
-
-/// Returns the content of a column, if all words of its heading are known.
-pub(crate) fn content(heading: &str) -> Option<Content> {
-    let is_in = |list: &str, word: &str| list.split(' ').any(|it| it == word);
-    let whole = fold(heading);
-    if is_in(IDENTIFIERS, &whole) {
-        return Some(Content::Identifier);
-    }
-    let words = heading.split(|it: char| it.is_whitespace() || "_-/.:()#°'’".contains(it));
-    let words: Vec<String> = words.map(fold).filter(|it| !it.is_empty()).collect();
-    let is_party = |word: &str| {
-        let forms = [Some(word), word.strip_suffix('s'), word.strip_suffix("es")];
-        forms.into_iter().flatten().any(|it| is_in(PARTIES, it))
-    };
-    let lists = [IDENTIFIERS, AUTHORIZATIONS, NAMES, CODES, TAXES, PROGRAMMES, FILLERS];
-    if !words.iter().all(|word| is_party(word) || lists.iter().any(|it| is_in(it, word))) {
-        return None;
-    }
-    let has = |list: &str| words.iter().any(|word| is_in(list, word));
-    let has_party = words.iter().any(|it| is_party(it));
-    if has(IDENTIFIERS) {
-        Some(Content::Identifier)
-    } else if has(AUTHORIZATIONS) || (has(PROGRAMMES) && has(CODES)) || whole == "number" {
-        Some(Content::Number)
-    } else if has(CODES) && (has_party || has(TAXES)) {
-        Some(Content::Identifier)
-    } else if has(NAMES) || has_party {
-        Some(Content::Name)
-    } else {
-        (has(CODES) || has(PROGRAMMES)).then_some(Content::Vague)
-    }
+    Sheet::read(file, column, &Options::default())?.entries(&BTreeMap::new())
 }
 
 /// Whether a text is a code with many digits, which neither a heading nor a part of a name is.
@@ -263,24 +224,42 @@ impl Sheet {
         self.rows().iter().map(move |it| it.cell(column)).filter(|it| !it.is_empty())
     }
 
-    /// Returns the entries of the column that the user named, or else of the only or best column.
+    /// Returns the entries of the column that the user named, or else of the only or best column, with the other columns
+    /// about the same party. `parts` has the user's column for a part, or an empty text if none is to be read.
     ///
     /// # Errors
     /// `bad-columns`, with the choices, if the named column does not exist or no single column is best.
-    pub fn entries(&self) -> Result<Entries, Error> {
-        let column = self.choose()?;
+    pub fn entries(&self, parts: &BTreeMap<String, String>) -> Result<Entries, Error> {
+        let named = PARTS[..3].iter().filter_map(|it| parts.get(*it)).find(|it| !it.is_empty());
+        let column = self.choose(self.named.as_ref().or(named).map(String::as_str))?;
+        let (columns, unclear) = self.companions(column, parts)?;
         let headings = self.heading.map(|at| self.lines[at].cells.clone()).unwrap_or_default();
         // Without its check digit, an identifier can be another operator's.
-        let has_digit = headings.get(column).and_then(|it| content(it))
-            == Some(Content::Identifier)
-            && headings.get(column + 1).and_then(|it| aeo::field(it)).as_deref()
-                == Some("check_digit");
+        let has_digit = |at: usize| {
+            headings.get(at).and_then(|it| content(it)) == Some(Content::Identifier)
+                && headings.get(at + 1).and_then(|it| aeo::field(it)).as_deref()
+                    == Some("check_digit")
+        };
+        let split: Vec<usize> = columns.iter().map(|it| it.1).filter(|at| has_digit(*at)).collect();
         let entry = |row: &Line| {
-            let (text, digit) = (row.cell(column), row.cell(column + 1));
-            let is_split =
-                has_digit && !text.is_empty() && !digit.is_empty() && !text.contains('-');
-            let text = if is_split { format!("{text}-{digit}") } else { text.to_owned() };
-            Entry { line: row.number, text }
+            let value = |at: usize| {
+                let (text, digit) = (row.cell(at), row.cell(at + 1));
+                let is_split = split.contains(&at)
+                    && !text.is_empty()
+                    && !digit.is_empty()
+                    && !text.contains('-');
+                if is_split { format!("{text}-{digit}") } else { text.to_owned() }
+            };
+            let parts = columns
+                .iter()
+                .map(|it| (it.0.to_owned(), value(it.1)))
+                .filter(|it| !it.1.is_empty());
+            Entry {
+                line: row.number,
+                text: value(column),
+                parts: parts.collect(),
+                cells: row.cells.clone(),
+            }
         };
         let entries: Vec<Entry> = self.rows().iter().map(entry).collect();
         let mut titles = Examples::default();
@@ -302,14 +281,108 @@ impl Sheet {
             sheets::notice(&self.head),
             titles.notice("titles", "skipped the lines above the headings"),
             decoded.notice("guessed-encoding", &guess),
+            unclear
+                .notice(
+                    "unclear-columns",
+                    "did not compare columns that may describe another party",
+                )
+                .map(|it| Notice { remedy: Some(Remedy::open("parts")), ..it }),
         ];
-        Ok(Entries { entries, headings, column, notices: notices.into_iter().flatten().collect() })
+        Ok(Entries {
+            entries,
+            headings,
+            column,
+            columns,
+            notices: notices.into_iter().flatten().collect(),
+        })
     }
 
-    fn choose(&self) -> Result<usize, Error> {
+    /// Returns the columns of the parts, one of which is `column`, and the headings that may be those of a part too.
+    fn companions(
+        &self,
+        column: usize,
+        named: &BTreeMap<String, String>,
+    ) -> Result<(Columns, Examples), Error> {
+        let (headings, mut unclear) = (&self.head.headings, Examples::default());
+        if let Some(other) = named.keys().find(|it| !PARTS.contains(&it.as_str())) {
+            let message = format!("{:?} is not one of {}", shortened(other), PARTS.join(", "));
+            return Err(Error::new("bad-columns", message, "name a part of an entry"));
+        }
+        let part_of = |at: usize| match content(&headings[at]) {
+            _ if is_country(&headings[at]) => Some("country"),
+            Some(Content::Identifier) => Some("identifier"),
+            Some(Content::Number) if !self.counts_rows(at) => Some("number"),
+            Some(Content::Name) => Some("name"),
+            _ => None,
+        };
+        let mut columns = BTreeMap::new();
+        for (part, name) in named.iter().filter(|it| !it.1.is_empty()) {
+            columns.insert(part.as_str(), self.choose(Some(name))?);
+        }
+        if !columns.values().any(|at| *at == column) {
+            // Any part takes the only cell of a row, so the order matters only beside other columns.
+            let own = part_of(column).filter(|it| *it != "country");
+            let own = own
+                .or_else(|| self.values(column).next().filter(|it| !is_code(it)).map(|_| "name"));
+            let mut free = own
+                .into_iter()
+                .chain(PARTS[..3].iter().copied())
+                .filter(|it| !columns.contains_key(it));
+            columns.extend(free.next().map(|it| (it, column)));
+        }
+        let known: Vec<usize> = (0..headings.len()).filter(|at| part_of(*at).is_some()).collect();
+        let parties: BTreeSet<&str> = known.iter().filter_map(|at| party(&headings[*at])).collect();
+        let own =
+            party(&headings[column]).or(parties.first().copied().filter(|_| parties.len() == 1));
+        for part in PARTS.into_iter().filter(|it| !named.contains_key(*it)) {
+            let is_free =
+                |at: &usize| part_of(*at) == Some(part) && !columns.values().any(|it| it == at);
+            let of = |whose| {
+                Vec::from_iter(
+                    known
+                        .iter()
+                        .copied()
+                        .filter(is_free)
+                        .filter(|at| party(&headings[*at]) == whose),
+                )
+            };
+            let (mut found, is_clear) = (of(own), own.is_some() || parties.is_empty());
+            let is_own = !found.is_empty();
+            if !is_own {
+                found = if is_clear {
+                    of(None)
+                } else {
+                    known.iter().copied().filter(is_free).collect()
+                };
+            }
+            match found[..] {
+                _ if columns.contains_key(part) => {}
+                [only] if parties.len() <= 1 || (is_own && is_clear) => {
+                    columns.extend([(part, only)]);
+                }
+                _ => found
+                    .iter()
+                    .for_each(|at| unclear.add(format_args!("{:?}", shortened(&headings[*at])))),
+            }
+        }
+        let mut columns: Vec<_> =
+            PARTS.into_iter().filter_map(|it| Some((it, *columns.get(it)?))).collect();
+        // A scheme applies to the identifier, which is the part of a list with one column.
+        if let [only] = &mut columns[..] {
+            only.0 = PARTS[0];
+        }
+        Ok((columns, unclear))
+    }
+
+    /// Whether a column numbers the rows, or is empty.
+    fn counts_rows(&self, at: usize) -> bool {
+        self.values(at).zip(1_u64..).all(|it| it.0 == it.1.to_string())
+    }
+
+    fn choose(&self, named: Option<&str>) -> Result<usize, Error> {
         let headings = &self.head.headings;
         let used = used_columns(&self.lines[self.heading.unwrap_or(0)..]);
-        let (found, cause): (Vec<usize>, String) = match self.named.as_deref() {
+        let (found, cause): (Vec<usize>, String) = match named {
             Some(named) => {
                 let is_it = |at: &usize| match position(named) {
                     Some(index) => index == *at,
@@ -321,10 +394,8 @@ impl Sheet {
             None if used.len() == 1 => return Ok(used[0]),
             None => {
                 let rank = |at: usize| {
-                    // An empty column passes this test too.
-                    let counts_rows =
-                        self.values(at).zip(1_u64..).all(|it| it.0 == it.1.to_string());
-                    content(&headings[at]).filter(|it| *it != Content::Vague && !counts_rows)
+                    content(&headings[at])
+                        .filter(|it| *it != Content::Vague && !self.counts_rows(at))
                 };
                 let best = used.iter().filter_map(|at| rank(*at)).min();
                 let found = used.iter().copied().filter(|at| best.is_some() && rank(*at) == best);

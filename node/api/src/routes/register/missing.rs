@@ -1,0 +1,121 @@
+//! The authorizations that a list of the member lacks.
+
+use axum::{
+    Json,
+    extract::{FromRequest, Request, State},
+};
+use precinto_import::aeo::{Completeness, Missing};
+use precinto_protocol::aeo::{StandingAuthorization, query::NumberQuery};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use utoipa::ToSchema;
+
+use super::{
+    Reader, Unnamed,
+    rows::{AuthorizationRow, Rows, audited},
+};
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    error::ApiError,
+    http::{extract::ApiJson, limits::MAX_BATCH},
+    model::ConsistencyParam,
+    routes::{
+        aeo::fields::number,
+        common::{calls::ask, fields::optional},
+        imports::{ImportProblemAnswer, Slot},
+    },
+    state::AppState,
+};
+
+/// The numbers of a list of the member's authorizations.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MissingForm {
+    /// The authorization number of every row that could be read.
+    #[schema(example = json!(["UY-OEC-0001"]))]
+    numbers: Vec<String>,
+    /// Number of the other rows. If there are any, nothing is suspended.
+    #[serde(default)]
+    unread_rows: usize,
+    /// Whether the file has only additions or changes, as `partial` of its preview says. Then nothing is suspended.
+    #[serde(default)]
+    partial: bool,
+    /// Return the requests that suspend the missing authorizations, with this reason class.
+    suspend_missing: Option<String>,
+    /// The number of suspensions that the user has confirmed after the problem `truncated-list`.
+    expect_missing: Option<usize>,
+}
+
+/// The authorizations that a list lacks.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct MissingAnswer {
+    /// The member's valid, not yet valid and suspended authorizations that the list lacks, by number. The first 1000 have
+    /// their names.
+    authorizations: Vec<MissingRow>,
+    /// Number of the member's authorizations that are valid or not yet valid.
+    in_force: usize,
+    /// The reason why no row has a request in spite of `suspend_missing`: `truncated-list`, `unread-rows` or `partial-list`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    problem: Option<ImportProblemAnswer>,
+}
+
+/// An authorization that a list lacks.
+#[derive(Serialize, ToSchema)]
+struct MissingRow {
+    #[serde(flatten)]
+    authorization: AuthorizationRow,
+    /// The row of `POST /v1/aeo/authorizations/batch` that suspends the authorization.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Object>)]
+    request: Option<Value>,
+}
+
+/// Lists the authorizations of the caller's member that a list lacks.
+///
+/// The request changes nothing. A list seems truncated if it lacks more than half of the authorizations in force, or more
+/// than three and more than a tenth.
+#[utoipa::path(
+    post, path = "/v1/aeo/authorizations/missing", operation_id = "missing_authorizations", tag = "imports",
+    request_body = MissingForm,
+    responses((status = 200, description = "The missing authorizations", body = MissingAnswer)),
+)]
+pub(crate) async fn missing(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    request: Request,
+) -> Result<Json<MissingAnswer>, ApiError> {
+    // The body may be as large as a file.
+    let slot = Slot::take(&state).await?;
+    let ApiJson::<MissingForm>(form) = slot.upload(ApiJson::from_request(request, &state)).await?;
+    let list = Completeness {
+        suspend: optional("suspend_missing", form.suspend_missing.as_deref())?,
+        expected: form.expect_missing,
+        unread_rows: form.unread_rows,
+        is_partial: form.partial,
+    };
+    let numbers = slot
+        .run(move || Ok(form.numbers.iter().map(|it| number(it)).collect::<Result<Vec<_>, _>>()?))
+        .await?;
+    // After one linearizable read, this node's state is at least as new as the request.
+    let any = NumberQuery { member: state.node.member(), number: "0".into(), as_of: None };
+    ask::<_, Option<StandingAuthorization>>(
+        &*state.node,
+        "number",
+        &any,
+        ConsistencyParam::Linearizable,
+    )
+    .await?;
+    let reader = Reader::new(&state, &caller, Unnamed::Continue).await?;
+    let compare =
+        move || Ok((Missing::of(&numbers, reader.register.issued_by(&any.member), list), reader));
+    let (Missing { authorizations, in_force, refusal }, reader) = slot.run(compare).await?;
+    let (as_of, height) = (reader.as_of(None).times(), reader.register.state().0);
+    let named = || authorizations.iter().take(MAX_BATCH).map(|it| &it.0);
+    let (names, removals) = reader.finish(named());
+    reading.record(names.audited(audited(named())), height, authorizations.len())?;
+    let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of };
+    let row = |(it, request)| MissingRow { authorization: rows.authorization(it), request };
+    let authorizations = authorizations.into_iter().map(row).collect();
+    Ok(Json(MissingAnswer { authorizations, in_force, problem: refusal.map(Into::into) }))
+}

@@ -1,0 +1,131 @@
+//! The contract `aeo` behind the fake node, on a ledger whose time a test sets. Without [`start`], the fake answers alone.
+
+use std::{cell::RefCell, collections::BTreeSet};
+
+use minicbor::{Encode, Encoder, encode};
+use precinto_api::{NodeError, OfficerCall, QueryAnswer, QueryCall};
+use precinto_contract::testing::{MockLedger, signer};
+use precinto_protocol::{
+    aeo::{
+        AcceptMra, AeoType, Date, Decide, MraTerms, ProposeMra, SupplyChainRole,
+        query::{HistoryQuery, ListFilter, ListPage, ListQuery, PendingPage, PendingQuery},
+        standing::Recorded,
+    },
+    cbor,
+    identity::Role,
+    outcome::Outcome,
+    state::RecordLogEntry,
+};
+use precinto_register::Register;
+
+const UY: &str = "uy-dna";
+
+thread_local! {
+    /// A test and the requests that it sends share one thread.
+    static LEDGER: RefCell<Option<MockLedger>> = const { RefCell::new(None) };
+}
+
+/// Arguments that are encoded already.
+struct Raw<'a>(&'a [u8]);
+
+impl<C> Encode<C> for Raw<'_> {
+    fn encode<W: encode::Write>(
+        &self,
+        e: &mut Encoder<W>,
+        _: &mut C,
+    ) -> Result<(), encode::Error<W::Error>> {
+        e.writer_mut().write_all(self.0).map_err(encode::Error::write)
+    }
+}
+
+fn with<T>(work: impl FnOnce(&mut MockLedger) -> T) -> Option<T> {
+    LEDGER.with_borrow_mut(|it| it.as_mut().map(work))
+}
+
+/// Starts a ledger on 1 January 2026, with the arrangement `south` between Brazil and Uruguay, which needs consent.
+pub(crate) fn start() {
+    let mut ledger = MockLedger::native::<aeo::Aeo>();
+    let terms = MraTerms {
+        parties: vec!["br-rfb".into(), UY.into()],
+        types: vec![AeoType::S],
+        roles: vec![SupplyChainRole::Exporter],
+        needs_consent: true,
+        valid_from: Date::parse("2020-01-01").unwrap(),
+        valid_until: None,
+        activations: Vec::new(),
+        text: None,
+    };
+    let supervisor = |member| [signer(member, &[Role::Supervisor])];
+    ledger.call(&supervisor(UY), "propose-mra", &ProposeMra { id: "south".into(), terms }).unwrap();
+    ledger.call(&supervisor("br-rfb"), "accept-mra", &AcceptMra { id: "south".into() }).unwrap();
+    LEDGER.set(Some(ledger));
+}
+
+/// Sets the ledger's time to noon of a day.
+pub(crate) fn pass_to(day: Date) {
+    with(|it| it.time_ms = day.start_ms() + 12 * 3_600_000);
+}
+
+/// Executes a call of an officer of a member.
+pub(crate) fn call(member: &str, call: &OfficerCall) -> Option<Outcome> {
+    with(|it| match it.call(&[signer(member, &[Role::Officer])], &call.method, &Raw(&call.args)) {
+        Ok(_) => Outcome::Committed,
+        Err(failure) => Outcome::Rejected { code: failure.code },
+    })
+}
+
+pub(crate) fn query(call: &QueryCall) -> Option<Result<QueryAnswer, NodeError>> {
+    with(|it| match it.query(&call.method, &Raw(&call.args)) {
+        Ok(result) => Ok(QueryAnswer { result, height: it.height(), time_ms: it.time_ms }),
+        Err(failure) => Err(NodeError::new(&failure.code, failure.message)),
+    })
+}
+
+/// Has a supervisor approve all of Uruguay's proposals that have not expired.
+pub(crate) fn approve_all() {
+    with(|ledger| {
+        let query = PendingQuery { member: UY.into(), after: Vec::new(), limit: 100 };
+        let page: PendingPage = cbor::decode(&ledger.query("pending", &query).unwrap()).unwrap();
+        let now_ms = ledger.time_ms;
+        for it in page.items.into_iter().filter(|it| it.expires_ms > now_ms) {
+            let decision = Decide { number: it.number, proposal: it.proposal };
+            ledger.call(&[signer(UY, &[Role::Supervisor])], "approve", &decision).unwrap();
+        }
+    });
+}
+
+/// Returns the histories of up to 100 authorizations with up to 100 versions, by issuer and number.
+pub(crate) fn histories() -> Vec<Vec<Recorded>> {
+    let read = |ledger: &mut MockLedger| {
+        let query =
+            ListQuery { filter: ListFilter::default(), as_of: None, after: Vec::new(), limit: 100 };
+        let page: ListPage = cbor::decode(&ledger.query("list", &query).unwrap()).unwrap();
+        let keys: BTreeSet<_> = page
+            .items
+            .into_iter()
+            .map(|it| it.authorization)
+            .map(|it| (it.member, it.number, it.operator))
+            .collect();
+        let history = |(member, number, operator)| {
+            let entries = ledger
+                .query("history", &HistoryQuery { operator, member, number, from: 0 })
+                .unwrap();
+            let entries: Vec<RecordLogEntry> = cbor::decode(&entries).unwrap();
+            let recorded = |it: RecordLogEntry| Recorded {
+                recorded_ms: it.time_ms,
+                transition: cbor::decode(&it.payload).unwrap(),
+            };
+            entries.into_iter().map(recorded).collect()
+        };
+        keys.into_iter().map(history).collect()
+    };
+    with(read).unwrap_or_default()
+}
+
+/// Returns the register of the ledger's authorizations; an empty one without a ledger.
+pub(crate) fn register() -> Register {
+    let mut register = Register::default();
+    histories().into_iter().for_each(|it| register.set_history(it));
+    with(|it| register.advance(it.height(), it.time_ms));
+    register
+}

@@ -1,0 +1,174 @@
+//! Imports of a national list with the real contract: renewals, conflicts, absences, and an outdated module.
+
+use precinto_api::OfficerCall;
+use precinto_protocol::{
+    aeo::{AeoType, Certify, Date, Scheme, SupplyChainRole, Terms, lookup_tag},
+    cbor,
+};
+use serde_json::{Value, json};
+
+use crate::{
+    executing,
+    fake::LOOKUP_KEY,
+    support::{Api, api},
+};
+
+const PATH: &str = "/v1/aeo/authorizations";
+
+pub(crate) fn day(text: &str) -> Date {
+    Date::parse(text).unwrap()
+}
+
+pub(crate) fn duns(operator: usize) -> String {
+    format!("{:09}", operator + 1)
+}
+
+/// Returns the row of an exporter. `status` is the status, and perhaps its day after a space.
+pub(crate) fn row(operator: usize, (from, until): (Date, Date), status: &str) -> Value {
+    let (value, since) = status.split_once(' ').map_or((status, None), |it| (it.0, Some(it.1)));
+    json!({
+        "line": operator + 2, "scheme": "duns", "identifier": duns(operator), "number": format!("N-{operator}"),
+        "types": ["AEOS"], "roles": ["exporter"], "valid_from": from.to_string(), "valid_until": until.to_string(),
+        "consent": true, "status": { "value": value, "since_day": since },
+    })
+}
+
+async fn send(api: &Api, request: &Value) {
+    if request.is_object() {
+        let sent = api
+            .post(&format!("{PATH}/batch?wait=committed"), json!({ "rows": [request] }))
+            .await
+            .json();
+        assert_eq!(sent["accepted"], 1, "{request}: {sent}");
+    }
+}
+
+/// Plans rows as the master of statuses, sends all requests, and returns the plans.
+pub(crate) async fn import(api: &Api, rows: &[Value], mut options: Value) -> Vec<Value> {
+    (options["rows"], options["statuses"]) = (rows.into(), "criteria".into());
+    let answer = api.post(&format!("{PATH}/plan"), options).await.json();
+    let plans = answer["rows"].as_array().unwrap_or_else(|| panic!("{answer}"));
+    for plan in plans {
+        send(api, &plan["request"]).await;
+        send(api, &plan["status_change"]["request"]).await;
+    }
+    plans.clone()
+}
+
+/// Suspends what the rows lack, and returns the response about them.
+pub(crate) async fn suspend_missing(api: &Api, rows: &[Value], mut options: Value) -> Value {
+    options["numbers"] = rows.iter().map(|it| it["number"].clone()).collect();
+    options["suspend_missing"] = "criteria".into();
+    let answer = api.post(&format!("{PATH}/missing"), options).await.json();
+    for it in answer["authorizations"].as_array().unwrap() {
+        send(api, &it["request"]).await;
+    }
+    answer
+}
+
+/// Returns the reason of Brazil's decision for the end of a day.
+pub(crate) async fn reason(api: &Api, operator: usize, day: Date) -> String {
+    let query = format!(
+        "mra=south&member=br-rfb&partner=uy-dna&scheme=duns&identifier={}&role=exporter&type=AEOS",
+        duns(operator)
+    );
+    api.get(&format!("/v1/aeo/benefit?{query}&date={day}")).await.json()["reason"]
+        .as_str()
+        .unwrap()
+        .into()
+}
+
+/// Starts a ledger on which `count` operators were granted until the end of March, and lets time pass to July.
+async fn granted(count: usize, until: &str) -> (Api, Vec<Value>) {
+    let api = api();
+    executing::start();
+    let rows: Vec<_> =
+        (0..count).map(|it| row(it, (day("2023-04-01"), day(until)), "valid")).collect();
+    import(&api, &rows, json!({})).await;
+    executing::pass_to(day("2026-07-01"));
+    (api, rows)
+}
+
+#[tokio::test]
+async fn a_conflict_in_the_terms_holds_back_no_suspension() {
+    let (api, _) = granted(3, "2029-03-31").await;
+    let moved = (day("2023-05-01"), day("2029-03-31"));
+    let mut stranger = row(2, moved, "suspended");
+    stranger["identifier"] = "150483782".into();
+    let plans = import(
+        &api,
+        &[row(0, moved, "suspended 2026-06-10"), row(1, moved, "ended"), stranger],
+        json!({}),
+    )
+    .await;
+    let causes = plans.iter().map(|it| it["errors"][0]["cause"].as_str().unwrap());
+    assert_eq!(Vec::from_iter(causes), ["other-start", "other-start", "number-taken"]);
+    for (operator, on, expected) in [
+        (0, "2026-06-09", "due"),
+        (0, "2026-06-10", "suspended"),
+        (1, "2026-07-01", "suspended"),
+        (2, "2026-07-01", "due"),
+    ] {
+        assert_eq!(reason(&api, operator, day(on)).await, expected, "{operator} {on}");
+    }
+}
+
+#[tokio::test]
+async fn nothing_is_suspended_for_a_file_that_may_be_incomplete() {
+    let (api, rows) = granted(8, "2029-03-31").await;
+    for (listed, options, expected) in [
+        (4, json!({}), "truncated-list"),
+        (4, json!({ "expect_missing": 3 }), "truncated-list"),
+        (7, json!({ "unread_rows": 1 }), "unread-rows"),
+        (7, json!({ "partial": true }), "partial-list"),
+    ] {
+        let answer = suspend_missing(&api, &rows[..listed], options).await;
+        assert_eq!(
+            (answer["problem"]["code"].as_str(), answer["authorizations"][0]["number"].as_str()),
+            (Some(expected), Some(&*format!("N-{listed}")))
+        );
+    }
+    assert_eq!(reason(&api, 7, day("2026-07-01")).await, "due");
+    suspend_missing(&api, &rows[..4], json!({ "expect_missing": 4 })).await;
+    assert_eq!(reason(&api, 7, day("2026-07-01")).await, "suspended");
+}
+
+#[tokio::test]
+async fn a_partners_list_is_not_taken_for_the_members_own() {
+    let (api, rows) = granted(1, "2029-03-31").await;
+    api.post(&format!("{PATH}/plan"), json!({ "rows": rows, "sender": "BR" }))
+        .await
+        .problem(422, "partner-message");
+    let (valid_from, operator) =
+        (day("2026-01-01"), lookup_tag(&LOOKUP_KEY, Scheme::Duns, &duns(5)));
+    let (types, roles) = (vec![AeoType::S], vec![SupplyChainRole::Exporter]);
+    let terms =
+        Terms { types, roles, valid_until: None, consent: true, identifier: None, record: None };
+    let args = cbor::encode(&Certify { operator, number: "N-5".into(), valid_from, terms });
+    executing::call(
+        "br-rfb",
+        &OfficerCall { contract: "aeo".into(), method: "certify".into(), args },
+    );
+    let new = [4, 5].map(|it| row(it, (valid_from, day("2029-03-31")), "valid"));
+    let plans = import(&api, &new, json!({ "sender": "UY" })).await;
+    assert_eq!((&plans[0]["partner"], &plans[1]["partner"]), (&Value::Null, &json!("br-rfb")));
+}
+
+#[tokio::test]
+async fn an_outdated_contract_names_its_upgrade() {
+    let (api, _) = granted(1, "2026-03-31").await;
+    api.node.answer("revision", &2);
+    let plans =
+        import(&api, &[row(0, (day("2026-04-01"), day("2029-03-31")), "valid")], json!({})).await;
+    assert_eq!(plans[0]["errors"][0]["cause"], "contract-outdated");
+    let amendment = json!({ "number": "N-0", "types": ["AEOS"], "roles": ["exporter"], "valid_until": "2026-03-31", "consent": true });
+    for (field, value) in [
+        ("valid_until", json!("2029-03-31")),
+        ("consent", json!(false)),
+        ("correct_from", json!("2023-01-01")),
+    ] {
+        let mut form = amendment.clone();
+        form[field] = value;
+        api.post(&format!("{PATH}/amend"), form).await.problem(409, "contract-outdated");
+    }
+}

@@ -1,0 +1,260 @@
+//! Ten years of monthly national lists. After each import, a partner's eligibility equals a model of the lists.
+//!
+//! `schemas/vectors/years.json` has the resulting histories with the model's results, which the verifiers in TypeScript
+//! and Python must derive too.
+#![allow(clippy::disallowed_methods, reason = "a test may write files")]
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::{
+    aeo::{AsOf, Date, Standing, standing},
+    cbor,
+    hash::sha256,
+};
+use serde_json::{Value, json};
+
+use crate::{
+    executing,
+    national::{day, import, reason, row, suspend_missing},
+    support::api,
+};
+
+const SEED: u8 = 1;
+const MONTHS: u32 = 120;
+const HOLDERS: usize = 6;
+const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../schemas/vectors/years.json");
+
+/// An operator in the national system.
+#[derive(Clone)]
+struct Listed {
+    from: u32,
+    until: u32,
+    status: &'static str,
+    since: Option<u32>,
+    consent: bool,
+    is_omitted: bool,
+    is_corrected: bool,
+}
+
+/// What all lists so far say about an operator.
+#[derive(Default)]
+struct Model {
+    /// The first and the last day of each period.
+    periods: Vec<(u32, u32)>,
+    /// The day from which the operator is out or in again, in the order of the lists.
+    out: Vec<(u32, bool)>,
+    /// The same for its consent.
+    withheld: Vec<(u32, bool)>,
+    was_omitted: bool,
+}
+
+fn on(changes: &[(u32, bool)], day: u32) -> bool {
+    changes.iter().rfind(|it| it.0 <= day).is_some_and(|it| it.1)
+}
+
+impl Model {
+    fn is_in_force(&self, day: u32) -> bool {
+        self.periods.iter().rfind(|it| it.0 <= day).is_some_and(|it| day <= it.1)
+            && !on(&self.out, day)
+    }
+
+    fn is_eligible(&self, day: u32) -> bool {
+        self.is_in_force(day) && !on(&self.withheld, day)
+    }
+
+    fn read(&mut self, listed: &Listed, today: u32) {
+        if listed.is_omitted {
+            if self.is_in_force(today) {
+                self.out.push((today, true));
+                self.was_omitted = true;
+            }
+            return;
+        }
+        // Only a renewal has both another first and another last day.
+        self.periods.pop_if(|it| it.0 == listed.from || it.1 == listed.until);
+        self.periods.push((listed.from, listed.until));
+        self.withheld.push((today, !listed.consent));
+        if self.was_omitted && listed.until >= today {
+            self.out.push((today, false));
+            self.was_omitted = false;
+        } else if on(&self.out, today) != (listed.status != "valid") && !self.was_omitted {
+            self.out.push((listed.since.unwrap_or(today), listed.status != "valid"));
+        }
+    }
+}
+
+impl Listed {
+    fn new(today: u32, dice: &[u8; 32]) -> Listed {
+        let from = today - u32::from(dice[2]);
+        let until = today + 100 + u32::from(dice[3]);
+        Listed {
+            from,
+            until,
+            status: "valid",
+            since: None,
+            consent: true,
+            is_omitted: false,
+            is_corrected: false,
+        }
+    }
+
+    /// Lets the 30 days before `today` pass.
+    fn live(&mut self, today: u32, dice: &[u8; 32], model: &Model) {
+        let (recent, days) = (today - u32::from(dice[2] % 29), u32::from(dice[3]));
+        let is_running = self.from < today - 30 && !model.was_omitted;
+        if self.is_omitted || self.status == "ended" {
+            self.is_omitted &= dice[0] > 128;
+            return;
+        }
+        match dice[0] % 32 {
+            0 | 1 if is_running && self.until >= today => {
+                (self.status, self.since) =
+                    (if self.status == "valid" { "suspended" } else { "valid" }, Some(recent));
+            }
+            2..8 if is_running && self.status == "suspended" && self.until >= today => {
+                (self.status, self.since) = ("valid", Some(recent).filter(|_| days > 64));
+            }
+            8..16
+                if is_running
+                    && self.status == "valid"
+                    && (recent..today).contains(&self.until) =>
+            {
+                (self.status, self.since) = ("suspended", Some(recent));
+            }
+            16 if is_running && self.until >= today && days < 64 => {
+                (self.status, self.since) = ("ended", Some(recent))
+            }
+            17 if self.status == "valid" => return self.is_omitted = true,
+            18 if is_running && self.until >= today => return self.consent ^= true,
+            19 if !self.is_corrected && self.status == "valid" => {
+                (self.from, self.is_corrected) =
+                    (self.from + 1 + days % 20 - if days < 128 { 21 } else { 0 }, true);
+                return;
+            }
+            _ => {}
+        }
+        // A renewal may come early or late, and may overlap the old period, follow it, or leave a gap.
+        if self.status != "ended"
+            && is_running
+            && self.until < today + 90
+            && (dice[1] < 48 || self.until + 200 < today)
+        {
+            if dice[4] < 170 {
+                (self.from, self.is_corrected) = (
+                    [self.until + 1, self.until - 20, self.until + 40][usize::from(dice[4] % 3)],
+                    false,
+                );
+            }
+            self.until = today + 400 + days;
+        }
+    }
+
+    fn row(&self, operator: usize, today: u32) -> Value {
+        let status =
+            if self.status == "valid" && self.until < today { "expired" } else { self.status };
+        let since = self.since.map(|it| format!(" {}", Date(it))).unwrap_or_default();
+        let mut row =
+            row(operator, (Date(self.from), Date(self.until)), &format!("{status}{since}"));
+        row["consent"] = self.consent.into();
+        row
+    }
+}
+
+#[tokio::test]
+async fn the_ledger_follows_ten_years_of_lists() {
+    let api = api();
+    executing::start();
+    let (mut operators, mut questions, mut seen) =
+        (Vec::<(Listed, Model)>::new(), Vec::new(), BTreeSet::new());
+    for today in (1..=MONTHS).map(|month| day("2026-01-01").0 + 30 * month) {
+        executing::pass_to(Date(today));
+        let dice = |operator: usize, round: u8| {
+            *sha256(&[&[SEED, operator as u8, round], &today.to_be_bytes()]).as_bytes()
+        };
+        for (operator, (listed, model)) in operators.iter_mut().enumerate() {
+            listed.live(today, &dice(operator, 0), model);
+        }
+        while operators.iter().filter(|it| it.0.status != "ended").count() < HOLDERS {
+            operators.push((Listed::new(today, &dice(operators.len(), 0)), Model::default()));
+        }
+        let listed = operators.iter().enumerate().filter(|it| !it.1.0.is_omitted);
+        let rows: Vec<_> = listed.map(|(operator, it)| it.0.row(operator, today)).collect();
+        let missing = suspend_missing(&api, &rows, json!({ "expect_missing": HOLDERS })).await;
+        seen.extend(
+            missing["authorizations"][0]["request"]["reference"].as_str().map(String::from),
+        );
+        for plan in import(&api, &rows, json!({ "first_day": "correct", "restore": true })).await {
+            assert_eq!(plan["errors"], json!([]), "{}: {rows:?}", Date(today));
+            seen.extend(
+                [&plan["amendment"], &plan["status_change"]["code"]]
+                    .into_iter()
+                    .filter_map(|it| Some(it.as_str()?.into())),
+            );
+        }
+        if dice(0, 1)[0] < 80 {
+            executing::approve_all();
+        }
+        for (operator, (listed, model)) in operators.iter_mut().enumerate() {
+            model.read(listed, today);
+            let dice = dice(operator, 2).map(u32::from);
+            if listed.status == "ended"
+                && listed.since.is_some_and(|it| it + 200 < today)
+                && dice[3] > 16
+            {
+                continue;
+            }
+            for asked in [today, today - dice[0] % 45, today - dice[1] * (1 + dice[2] % 8)] {
+                let (found, expected) =
+                    (reason(&api, operator, Date(asked)).await, model.is_eligible(asked));
+                assert_eq!(
+                    found == "due",
+                    expected,
+                    "N-{operator} on {} is {found} on {}",
+                    Date(asked),
+                    Date(today)
+                );
+                questions.push((format!("N-{operator}"), today, asked, expected));
+            }
+        }
+    }
+    for kind in
+        ["renewal", "extension", "correction", "suspend", "reinstate", "revoke", "not-listed"]
+    {
+        assert!(seen.contains(kind), "the seed gives no {kind}");
+    }
+    keep_vectors(&questions);
+}
+
+/// Checks the results of the Rust verifier, and compares the vectors with their file; `UPDATE_VECTORS` writes that file.
+fn keep_vectors(questions: &[(String, u32, u32, bool)]) {
+    let mut lines = Vec::new();
+    for history in executing::histories() {
+        let number = &history[0].transition.authorization.number;
+        let own: Vec<_> =
+            questions.iter().filter(|it| it.0 == *number).map(|it| (it.1, it.2, it.3)).collect();
+        for (known, asked, expected) in &own {
+            let as_of = AsOf {
+                effective_ms: Date(*asked).end_ms() - 1,
+                recorded_ms: Date(*known).end_ms() - 1,
+            };
+            let stood = standing(&history, as_of).unwrap();
+            assert_eq!(
+                stood.standing == Standing::Valid && stood.authorization.terms.consent,
+                *expected
+            );
+        }
+        let history: Vec<_> = history
+            .iter()
+            .map(|it| (it.recorded_ms, hex::encode(cbor::encode(&it.transition))))
+            .collect();
+        lines.push(json!({ "history": history, "known_day_eligible": own }).to_string());
+    }
+    let text = format!("[\n{}\n]\n", lines.join(",\n"));
+    if std::env::var_os("UPDATE_VECTORS").is_some() {
+        std::fs::write(VECTORS, &text).unwrap();
+    }
+    assert!(
+        std::fs::read_to_string(VECTORS).unwrap() == text,
+        "{VECTORS} differs: see CONTRIBUTING.md"
+    );
+}

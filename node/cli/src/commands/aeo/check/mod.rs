@@ -1,0 +1,276 @@
+//! `aeo check`: the status and the eligibility of a list of operators.
+
+mod results;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context;
+use clap::{ArgGroup, Args};
+use precinto_client::{
+    Client,
+    types::{CheckedList, CheckedRow, ListCheck},
+};
+use precinto_import::entries::{Entry, PARTS, Sheet};
+use precinto_protocol::{
+    aeo::{AeoType, Scheme, SupplyChainRole},
+    proof::list::{ListProof, ProvenRow},
+};
+use precinto_tabular::{MAX_FILE_BYTES, Options};
+
+pub(crate) use self::results::clipped;
+pub(super) use self::results::{cells, note, yes_or_no};
+use self::results::{print_rows, print_summary, warn_of_missing_names, write_table};
+use super::declared;
+use crate::{
+    commands::verify,
+    exit::{Failure, Negative},
+    input,
+    named::Named,
+    output::{self, loading::OPERATORS, received::Receive},
+    reading,
+};
+
+/// Characters of an entry that are sent. A node reports such a long entry as `too-long`.
+const MAX_SENT_CHARS: usize = 1000;
+
+/// The rows to check.
+#[derive(Default)]
+struct Manifest {
+    entries: Vec<Entry>,
+    /// The headings, if the rows have several columns.
+    headings: Vec<String>,
+    /// The position of each part's column, if the rows have several columns.
+    columns: Vec<(&'static str, usize)>,
+}
+
+impl Manifest {
+    /// Says which column was read as which part.
+    fn describe(&self) -> String {
+        let part = |(part, at): &(&str, usize)| {
+            format!(
+                "{}: {}",
+                if self.columns.len() > 1 { part } else { "entry" },
+                self.headings[*at]
+            )
+        };
+        self.columns.iter().map(part).collect::<Vec<_>>().join(", ")
+    }
+
+    /// Returns the request. A node of an earlier release takes it if only one column is read.
+    fn request(&self) -> ListCheck {
+        let sent = |text: &String| text.chars().take(MAX_SENT_CHARS).collect::<String>();
+        if self.columns.len() <= 1 {
+            return ListCheck::new(self.entries.iter().map(|it| sent(&it.text)));
+        }
+        let mut list = ListCheck::default();
+        let row =
+            |it: &Entry| it.parts.iter().map(|(part, text)| (part.clone(), sent(text))).collect();
+        list.rows = self.entries.iter().map(row).collect();
+        list
+    }
+}
+
+/// `aeo check`.
+#[derive(Debug, Args)]
+#[command(group(ArgGroup::new("input").required(true)))]
+pub struct Check {
+    /// Text or table (CSV, XLSX, XLS, ODS) with one operator in each of up to 10,000 rows: its identifier, authorization
+    /// number, name or country, in columns or in one line; - for standard input
+    #[arg(group = "input")]
+    file: Option<PathBuf>,
+    /// Check this identifier, number or name instead of a file; can be repeated
+    #[arg(long = "entry", value_name = "TEXT", group = "input", conflicts_with_all = ["column", "sheet", "encoding"])]
+    entries: Vec<String>,
+    /// Check the operators of the declarations in this file (JSON Lines), each at its time of acceptance
+    #[arg(long, value_name = "FILE", group = "input", conflicts_with_all = [
+        "column", "sheet", "encoding", "scheme", "role", "aeo_type", "date", "known", "output", "proof", "watch", "check",
+    ])]
+    declarations: Option<PathBuf>,
+    /// Column with the entries: a heading, or a position from 1; default: detected. The other columns about the same party
+    /// are read too
+    #[arg(long, value_name = "NAME")]
+    column: Option<String>,
+    /// Read the identifier, number, name or country from this column, such as country=Pais; an empty COLUMN reads none; can
+    /// be repeated
+    #[arg(long = "part", value_name = "PART=COLUMN", value_parser = part, conflicts_with_all = ["entries", "declarations"])]
+    parts: Vec<(String, String)>,
+    /// Sheet of a workbook that has several
+    #[arg(long, value_name = "NAME")]
+    sheet: Option<String>,
+    /// Character encoding, such as windows-1252; default: detected
+    #[arg(long, value_name = "NAME")]
+    encoding: Option<String>,
+    /// Read every entry as an identifier of this scheme
+    #[arg(long, value_parser = Named(Scheme::ALL, Scheme::name))]
+    scheme: Option<Scheme>,
+    /// Role of the operators in the consignments; default: any
+    #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
+    role: Option<SupplyChainRole>,
+    /// Authorization type that the benefit requires; default: any
+    #[arg(long = "type", value_name = "TYPE", value_parser = Named(AeoType::ALL, AeoType::name))]
+    aeo_type: Option<AeoType>,
+    /// Check for this effective time: a date (end of that day in UTC) or a time; default: now
+    #[arg(long, alias = "effective", value_name = "TIME")]
+    date: Option<String>,
+    /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
+    #[arg(long, value_name = "TIME")]
+    known: Option<String>,
+    /// Write the results to this file instead of printing them: XLSX if the name ends in .xlsx, otherwise CSV
+    #[arg(long, short, value_name = "FILE")]
+    output: Option<PathBuf>,
+    /// Write one proof of all results to this file, which `precinto verify` checks offline
+    #[arg(long, value_name = "FILE")]
+    proof: Option<PathBuf>,
+    /// Add every identified operator to your watch list
+    #[arg(long)]
+    watch: bool,
+    /// Exit with code 5 unless every entry is eligible
+    #[arg(long)]
+    check: bool,
+}
+
+fn part(text: &str) -> Result<(String, String), String> {
+    let (part, column) = text
+        .split_once('=')
+        .filter(|it| PARTS.contains(&it.0))
+        .ok_or_else(|| format!("expected one of {}, then = and a column", PARTS.join(", ")))?;
+    Ok((part.into(), column.into()))
+}
+
+impl Check {
+    /// Checks the list, and prints or writes its results.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        if let Some(file) = &self.declarations {
+            return declared::run(file, client, json).await;
+        }
+        let manifest = self.read()?;
+        let mut list = manifest.request();
+        (list.scheme, list.role) =
+            (self.scheme.map(|it| it.to_string()), self.role.map(|it| it.to_string()));
+        (list.aeo_type, list.date, list.known) =
+            (self.aeo_type.map(|it| it.to_string()), self.date, self.known);
+        let checked = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+        if let Some(file) = &self.output {
+            write_table(file, &manifest, &checked, &list)?;
+        }
+        if json {
+            let mut document = serde_json::json!(checked);
+            for (row, entry) in
+                document["rows"].as_array_mut().into_iter().flatten().zip(&manifest.entries)
+            {
+                row["line"] = entry.line.into();
+                if !manifest.headings.is_empty() {
+                    row["cells"] = entry.cells.clone().into();
+                }
+            }
+            if !manifest.headings.is_empty() {
+                let read = manifest
+                    .columns
+                    .iter()
+                    .map(|it| (it.0.to_owned(), manifest.headings[it.1].as_str().into()));
+                (document["headings"], document["columns_read"]) = (
+                    manifest.headings.clone().into(),
+                    read.collect::<serde_json::Map<_, _>>().into(),
+                );
+            }
+            output::json(&document);
+        } else {
+            if self.output.is_none() {
+                print_rows(&manifest, &checked.rows);
+            }
+            print_summary(&checked);
+        }
+        if list.scheme.is_none() {
+            warn_of_missing_names(&checked);
+        }
+        if self.watch {
+            let found = checked.rows.iter().filter_map(|it| it.result.authorization.as_ref());
+            let tags = Vec::from_iter(found.map(|it| it.operator.clone()).collect::<BTreeSet<_>>());
+            let all = client.aeo_watch(&tags, &[]).await?.operators.len();
+            output::notice(format_args!(
+                "Watching {} operators of this list, and {all} in all",
+                tags.len()
+            ));
+        }
+        if let Some(file) = &self.proof {
+            write_proof(client, &list.at(&checked.as_of), &checked, file).await?;
+        }
+        if self.check && checked.eligible < checked.rows.len() {
+            Err(Negative.into())
+        } else {
+            Ok(())
+        }
+    }
+
+    fn read(&self) -> anyhow::Result<Manifest> {
+        let Some(file) = &self.file else {
+            let entry =
+                |(line, text)| Entry { line, text, parts: BTreeMap::new(), cells: Vec::new() };
+            return Ok(Manifest {
+                entries: (1..).zip(self.entries.clone()).map(entry).collect(),
+                ..Manifest::default()
+            });
+        };
+        let bytes = input::whole(file, usize::try_from(MAX_FILE_BYTES)?)?;
+        let options = Options {
+            sheet: self.sheet.clone(),
+            encoding: self.encoding.clone(),
+            ..Options::default()
+        };
+        let refused = |error| reading::failure(file, error);
+        let sheet = Sheet::read(&bytes, self.column.as_deref(), &options).map_err(refused)?;
+        let read = sheet.entries(&self.parts.iter().cloned().collect()).map_err(refused)?;
+        reading::print_notices(&file.display().to_string(), &read.notices);
+        let mut manifest = Manifest { entries: read.entries, ..Manifest::default() };
+        if sheet.head.headings.len() > 1 {
+            (manifest.headings, manifest.columns) = (sheet.head.headings, read.columns);
+            output::notice(format_args!(
+                "{}: columns read: {}",
+                file.display(),
+                output::plain(&manifest.describe())
+            ));
+        }
+        Ok(manifest)
+    }
+}
+
+/// Writes the proof of a list, if a verifier derives the results of `checked` from it.
+async fn write_proof(
+    client: &Client,
+    list: &ListCheck,
+    checked: &CheckedList,
+    file: &Path,
+) -> anyhow::Result<()> {
+    let bytes = client.aeo_check_proof(list, false).await?;
+    let proof = ListProof::decode(&bytes).context("cannot read the node's proof")?;
+    let proven = verify::list::rows_at_node(client, &proof).await?;
+    let is_same = |(row, proven): (&CheckedRow, &ProvenRow)| match (
+        &row.result.authorization,
+        &proven.verdict,
+    ) {
+        (Some(shown), Some((verdict, standing))) => {
+            let it = &verdict.authorization.authorization;
+            (&shown.member, &shown.number) == (&it.member, &it.number)
+                && (shown.standing.as_str(), row.result.decision.reason.as_str())
+                    == (*standing, proven.reason)
+        }
+        (shown, verdict) => shown.is_none() && verdict.is_none(),
+    };
+    let entries = checked.rows.iter().map(|it| (&it.entry, &it.result.matched));
+    if !entries.eq(proof.rows().map(|it| (&it.entry, &it.matched)))
+        || !checked.rows.iter().zip(&proven).all(is_same)
+    {
+        let message = "no proof was written: the data changed between the results and their proof";
+        return Err(Failure::retry("result-changed", message, "run the command again").into());
+    }
+    let name = file.display();
+    std::fs::write(file, &bytes).with_context(|| format!("cannot write {name}"))?;
+    output::notice(format_args!(
+        "Wrote {name} ({} bytes). To check it, run: precinto verify {name}",
+        bytes.len()
+    ));
+    Ok(())
+}

@@ -1,0 +1,221 @@
+//! The results of a list, printed or as a table with the manifest's own columns.
+
+use std::path::Path;
+
+use precinto_client::types::{
+    AsKnown, AuthorizationRow, CheckedEntry, CheckedList, CheckedRow, ListCheck,
+};
+use precinto_import::entries::Entry;
+use precinto_protocol::aeo::Date;
+
+use super::Manifest;
+use crate::{
+    commands::aeo::show::print_as_known,
+    output::{
+        self, Table,
+        table_writer::{Destination, TableWriter, is_xlsx},
+    },
+};
+
+/// Characters of an entry or a name that a printed table shows.
+const MAX_SHOWN_CHARS: usize = 80;
+
+/// Columns of a manifest that a printed table shows besides those that were read.
+const MAX_SHOWN_COLUMNS: usize = 2;
+
+pub(in crate::commands::aeo) fn yes_or_no(yes: bool) -> String {
+    String::from(if yes { "yes" } else { "no" })
+}
+
+/// Returns a user's text as a cell of a printed table, whose other rows would be padded to its length.
+pub(crate) fn clipped(text: &str) -> String {
+    match text.char_indices().nth(MAX_SHOWN_CHARS) {
+        Some((end, _)) => output::plain(&text[..end]) + "...",
+        None => output::plain(text),
+    }
+}
+
+/// Returns the cells of a result: its match, eligibility, reason, issuer, number, status and name.
+pub(in crate::commands::aeo) fn cells(result: &CheckedEntry) -> [String; 7] {
+    let found = result.authorization.clone();
+    let found = found.map(|it| [it.member, it.number, it.standing, it.name.unwrap_or_default()]);
+    let ([member, number, standing, name], decision) =
+        (found.unwrap_or_default(), &result.decision);
+    [
+        result.matched.clone(),
+        yes_or_no(decision.eligible),
+        decision.reason.clone(),
+        member,
+        number,
+        standing,
+        name,
+    ]
+}
+
+/// Returns the flaw or the candidates of an entry that names no single operator; empty otherwise.
+pub(in crate::commands::aeo) fn note(result: &CheckedEntry) -> String {
+    let candidate = |it: &AuthorizationRow| {
+        let name = it.name.as_ref().map(|name| format!("{name}, ")).unwrap_or_default();
+        format!("{name}{} of {} ({})", it.number, it.member, it.standing)
+    };
+    match &result.flaw {
+        Some(flaw) => flaw.explanation.clone(),
+        None if result.authorization.is_some() || result.others.is_empty() => String::new(),
+        None => format!(
+            "candidates: {}",
+            result.others.iter().map(candidate).collect::<Vec<_>>().join("; ")
+        ),
+    }
+}
+
+pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow]) {
+    let is_read = |at: &usize| manifest.columns.iter().any(|it| it.1 == *at);
+    let (mut shown, others): (Vec<usize>, Vec<usize>) =
+        (0..manifest.headings.len()).partition(is_read);
+    shown.extend(others.iter().take(MAX_SHOWN_COLUMNS));
+    shown.sort_unstable();
+    let own = shown.iter().map(|at| clipped(&manifest.headings[*at]).to_uppercase());
+    let own = own.chain(shown.is_empty().then(|| "ENTRY".into()));
+    let results =
+        ["MATCH", "ELIGIBLE", "REASON", "ISSUED BY", "AUTHORIZATION NO.", "STATUS", "NAME"];
+    let mut table =
+        Table::new(["LINE".into()].into_iter().chain(own).chain(results.map(String::from)));
+    for (entry, row) in manifest.entries.iter().zip(rows) {
+        let own = shown.iter().map(|at| entry.cells.get(*at).map_or("", String::as_str));
+        let own = own.chain(shown.is_empty().then_some(&*row.entry)).map(clipped);
+        let mut results = cells(&row.result).map(|it| clipped(&it));
+        if row.result.evidence == ["name"] {
+            results[0] = "name only".into();
+        }
+        table.row([entry.line.to_string()].into_iter().chain(own).chain(results));
+    }
+    output::table(&table);
+    for (entry, note) in manifest
+        .entries
+        .iter()
+        .zip(rows)
+        .map(|it| (it.0, row_note(it.0, &it.1.result)))
+        .filter(|it| !it.1.is_empty())
+    {
+        output::line(format_args!("Line {}: {}", entry.line, output::plain(&note)));
+    }
+}
+
+/// Returns the [`note`] of a row, or else what a decision could not compare or had to derive.
+fn row_note(entry: &Entry, result: &CheckedEntry) -> String {
+    if result.authorization.is_none() {
+        return note(result);
+    }
+    let has = |part: &str| result.evidence.iter().any(|it| it == part);
+    let is_skipped =
+        |part: &&str| entry.parts.len() > 1 && entry.parts.contains_key(*part) && !has(part);
+    let skipped = ["name", "country"]
+        .into_iter()
+        .filter(is_skipped)
+        .map(|it| format!("the {it} could not be compared"));
+    let branch =
+        has("branch").then(|| "a branch, which its head office's authorization covers".to_owned());
+    branch.into_iter().chain(skipped).collect::<Vec<_>>().join("; ")
+}
+
+pub(super) fn print_summary(checked: &CheckedList) {
+    let (all, eligible) = (checked.rows.len(), checked.eligible);
+    let open = checked.rows.iter().filter(|it| it.result.authorization.is_none()).count();
+    let count = |counts: fn(&CheckedEntry) -> bool, text: &str| match checked
+        .rows
+        .iter()
+        .filter(|it| counts(&it.result))
+        .count()
+    {
+        0 => String::new(),
+        count => format!(" ({count} {text})"),
+    };
+    output::line(format_args!(
+        "Of {all} entries: {eligible} eligible{}, {} not eligible, {open} not identified{}",
+        count(|it| it.decision.eligible && it.evidence == ["name"], "by name only"),
+        all - eligible - open,
+        count(
+            |it| it.authorization.is_none() && !it.others.is_empty(),
+            "with candidates to confirm"
+        )
+    ));
+    print_as_known(&checked.as_of);
+}
+
+/// Warns that an entry that was not found may be the name of an operator whose name the node cannot show.
+pub(super) fn warn_of_missing_names(checked: &CheckedList) {
+    let may_be_name = |it: &CheckedRow| {
+        ["none", "similar"].contains(&it.result.matched.as_str())
+            && it.result.read_as.is_none()
+            && it.entry.contains(char::is_alphabetic)
+    };
+    if checked.unnamed > 0 && checked.rows.iter().any(may_be_name) {
+        let cause = match checked.names {
+            true => format!("this node lacks the names of {} authorizations", checked.unnamed),
+            false => "your account may not read names".into(),
+        };
+        output::notice(format_args!(
+            "warning: {cause}, so a name that was not found may be that of an AEO. Check its identifier or number"
+        ));
+    }
+}
+
+pub(super) fn write_table(
+    file: &Path,
+    manifest: &Manifest,
+    checked: &CheckedList,
+    list: &ListCheck,
+) -> anyhow::Result<()> {
+    const HEADINGS: &str = "line entry match eligible reason issuer number status name status_since valid_until arrangements \
+        scheme identifier note required_type required_role day_checked effective_at recorded_by checked_at evidence columns_read";
+    let time = |time_ms: u64| output::time(time_ms).replace(' ', "T") + "Z";
+    let AsKnown { state, effective_ms, known_ms } = checked.as_of;
+    let [aeo_type, role] =
+        [&list.aeo_type, &list.role].map(|it| it.clone().unwrap_or_else(|| "any".into()));
+    let day = Date::of_ms(effective_ms).to_string();
+    let question = [
+        aeo_type,
+        role,
+        day,
+        time(effective_ms),
+        time(known_ms),
+        time(state.time_ms + state.age_ms),
+    ];
+
+    let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
+    let mut headings: Vec<String> = HEADINGS.split(' ').map(Into::into).collect();
+    for mut own in manifest.headings.iter().cloned() {
+        while headings.iter().any(|it| it.eq_ignore_ascii_case(&own)) {
+            own.insert_str(0, "input_");
+        }
+        headings.push(own);
+    }
+    let mut table = TableWriter::new(
+        out,
+        is_xlsx(file),
+        headings.iter().map(|it| (it.as_str(), it == "line")),
+    )?;
+    let read = manifest.describe();
+    for (own, CheckedRow { entry, result, .. }) in manifest.entries.iter().zip(&checked.rows) {
+        let (found, due) = (
+            result.authorization.as_ref(),
+            result.decision.arrangements.iter().filter(|it| it.due),
+        );
+        let identifier = result.read_as.as_ref().or_else(|| found?.identifier.as_ref());
+        let details = [
+            found.map(|it| time(it.since_ms)),
+            found.and_then(|it| it.valid_until.clone()),
+            Some(due.map(|it| it.mra.as_str()).collect::<Vec<_>>().join("+")),
+            identifier.map(|it| it.scheme.clone()),
+            identifier.map(|it| it.value.clone()),
+            Some(row_note(own, result)),
+        ];
+        let row = [own.line.to_string(), entry.clone()].into_iter().chain(cells(result));
+        let row = row.chain(details.map(Option::unwrap_or_default)).chain(question.clone());
+        let kept =
+            (0..manifest.headings.len()).map(|at| own.cells.get(at).cloned().unwrap_or_default());
+        table.row(row.chain([result.evidence.join("+"), read.clone()]).chain(kept))?;
+    }
+    table.finish()?;
+    destination.publish()
+}

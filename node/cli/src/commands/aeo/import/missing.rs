@@ -1,0 +1,214 @@
+//! The authorizations that a list lacks: their report, and their suspension.
+
+use std::collections::BTreeSet;
+
+use futures::{StreamExt, stream};
+use precinto_client::{
+    Client, ClientError, Consistency,
+    types::{
+        Asked, ListFilter, ListedNumbers, MissingAuthorization, MissingAuthorizations,
+        PlannedRefusal,
+    },
+};
+use precinto_import::Remedy;
+use serde::Serialize;
+
+use super::{
+    apply::{MAX_STALLED, PAUSE, STATUSES_IN_FLIGHT},
+    report::shown,
+};
+use crate::{
+    WAIT,
+    exit::Failure,
+    output::{self, loading::OPERATORS},
+    remedy::with_flags,
+};
+
+/// Authorizations of one page: the most that the API returns.
+const PAGE: u32 = 100;
+
+/// What a list lacks.
+#[derive(Debug, Default, Serialize)]
+pub struct Absence {
+    /// Numbers of the authorizations in force that the list lacks; on request, also those of suspended ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    missing: Option<Vec<String>>,
+    /// With `--suspend-missing`: the numbers that the import suspended, or that a dry run would suspend.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    missing_suspended: Option<Vec<String>>,
+    #[serde(skip)]
+    listed: ListedNumbers,
+    #[serde(skip)]
+    found: MissingAuthorizations,
+    /// The number of suspensions that failed, and the last error.
+    #[serde(skip)]
+    failed: Option<(usize, Option<ClientError>)>,
+}
+
+fn number(it: &MissingAuthorization) -> String {
+    it.authorization.number.clone()
+}
+
+impl Absence {
+    /// Has the node compare the numbers of a list with the ledger.
+    pub(super) async fn read(
+        client: &Client,
+        listed: ListedNumbers,
+        with_suspended: bool,
+    ) -> anyhow::Result<Absence> {
+        let mut found = match OPERATORS.shown(client, client.aeo_missing(&listed)).await {
+            Err(error)
+                if error.code() == Some("unknown-path") && listed.suspend_missing.is_none() =>
+            {
+                let missing = Some(by_listing(client, &listed, with_suspended).await?);
+                return Ok(Absence { missing, ..Absence::default() });
+            }
+            found => found?,
+        };
+        found
+            .authorizations
+            .retain(|it| with_suspended || it.authorization.standing != "suspended");
+        let due = found.authorizations.iter().filter(|it| it.request.is_some());
+        Ok(Absence {
+            missing: Some(found.authorizations.iter().map(number).collect()),
+            missing_suspended: listed.suspend_missing.as_ref().map(|_| due.map(number).collect()),
+            listed,
+            found,
+            failed: None,
+        })
+    }
+
+    /// Prints the missing authorizations, and what the import does about them.
+    pub(super) fn print(&self, file: &str) {
+        let numbers = self.missing.iter().flatten().enumerate().collect::<Vec<_>>();
+        let line = |(at, number): &(usize, &String)| {
+            let found = self.found.authorizations.get(*at);
+            let name = found
+                .and_then(|it| it.authorization.name.as_deref())
+                .map(|it| format!(" ({})", output::plain(it)));
+            let change = found.map(|it| match it.request {
+                Some(_) => ": to suspend".to_owned(),
+                None => format!(": stays {}", it.authorization.standing),
+            });
+            format!(
+                "{number}: on the ledger, but not in the file{}{}",
+                name.unwrap_or_default(),
+                change.unwrap_or_default()
+            )
+        };
+        shown(&numbers, line, output::line);
+        let in_force = self
+            .found
+            .authorizations
+            .iter()
+            .filter(|it| it.authorization.standing != "suspended")
+            .count();
+        match (&self.missing_suspended, &self.found.problem) {
+            (None, _) if in_force > 0 => output::notice(format_args!(
+                "warning: {file} lacks {in_force} authorizations in force; if it is the whole list, suspend them with --suspend-missing REASON"
+            )),
+            (Some(due), None) => output::line(format_args!(
+                "{file}: {} missing authorizations to suspend",
+                due.len()
+            )),
+            (_, Some(problem)) => output::notice(format_args!(
+                "{file}: no missing authorization is suspended: {}",
+                problem.detail
+            )),
+            _ => {}
+        }
+    }
+
+    /// Sends the suspensions. After a failure, the node compares again: another import may have made the change.
+    pub(super) async fn suspend(&mut self, client: &Client, talk: bool) -> anyhow::Result<()> {
+        let Some(suspended) = self.missing_suspended.as_mut().filter(|it| !it.is_empty()) else {
+            return Ok(());
+        };
+        let mut open = self.found.authorizations.clone();
+        open.retain(|it| it.request.is_some());
+        let (planned, mut error) = (open.len(), None);
+        for attempt in 0..MAX_STALLED {
+            let sent =
+                open.iter().map(|it| client.aeo_send(&it.request, Some(WAIT))).collect::<Vec<_>>();
+            let results: Vec<_> =
+                stream::iter(sent).buffer_unordered(STATUSES_IN_FLIGHT).collect().await;
+            if results.iter().all(|it| it.as_ref().is_ok_and(|it| it.height.is_some())) {
+                open.clear();
+                break;
+            }
+            error = results.into_iter().filter_map(Result::err).max_by_key(ClientError::retryable);
+            tokio::time::sleep(PAUSE).await;
+            let now = client.aeo_missing(&self.listed).await?.authorizations;
+            let in_force: BTreeSet<_> = now
+                .iter()
+                .filter(|it| it.authorization.standing != "suspended")
+                .map(number)
+                .collect();
+            open.retain(|it| in_force.contains(&it.authorization.number));
+            if open.is_empty() || (attempt > 0 && error.as_ref().is_some_and(|it| !it.retryable()))
+            {
+                break;
+            }
+        }
+        let left: BTreeSet<_> = open.iter().map(number).collect();
+        suspended.retain(|it| !left.contains(it));
+        if talk {
+            output::line(format_args!(
+                "Suspended {} of {planned} missing authorizations",
+                suspended.len()
+            ));
+        }
+        self.failed = (!left.is_empty()).then_some((left.len(), error));
+        Ok(())
+    }
+
+    /// Fails if a suspension that the user asked for is not on the ledger.
+    pub(super) fn conclude(&self) -> anyhow::Result<()> {
+        if let Some(PlannedRefusal { code, detail, hint, remedy, .. }) = &self.found.problem {
+            let remedy =
+                remedy.clone().map(|it| Remedy { option: it.option.into(), values: it.values });
+            let message = format!("no missing authorization was suspended: {detail} [{code}]");
+            return Err(Failure::failed(
+                "missing-not-suspended",
+                message,
+                with_flags(hint, remedy.as_ref()),
+            )
+            .into());
+        }
+        let Some((count, error)) = &self.failed else { return Ok(()) };
+        let cause = error.as_ref().map_or("no confirmation".into(), ToString::to_string);
+        let message = format!("{count} missing authorizations are still in force: {cause}");
+        Err(Failure::failed("missing-not-suspended", message, "run the same import again").into())
+    }
+}
+
+/// Returns the missing numbers at a node of an earlier release.
+async fn by_listing(
+    client: &Client,
+    listed: &ListedNumbers,
+    with_suspended: bool,
+) -> Result<Vec<String>, ClientError> {
+    let asked = Asked { consistency: Consistency::Linearizable, ..Asked::default() };
+    let filter =
+        ListFilter { member: Some(client.status().await?.member), asked, ..ListFilter::default() };
+    let (mut missing, mut cursor) = (BTreeSet::new(), None::<String>);
+    loop {
+        let page = client.aeo_list(&filter, cursor.as_deref(), Some(PAGE)).await?;
+        let counts = |it: &str| {
+            matches!(it, "not-yet-valid" | "valid") || (with_suspended && it == "suspended")
+        };
+        missing.extend(
+            page.authorizations
+                .into_iter()
+                .filter(|it| counts(&it.standing))
+                .map(|it| it.authorization.number),
+        );
+        cursor = page.next;
+        if cursor.is_none() {
+            for number in &listed.numbers {
+                missing.remove(number);
+            }
+            return Ok(missing.into_iter().collect());
+        }
+    }
+}

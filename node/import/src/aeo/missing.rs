@@ -1,0 +1,108 @@
+//! The authorizations that a list lacks, and their suspension.
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::aeo::{Action, ReasonClass, Standing, StandingAuthorization};
+use precinto_tabular::{Error, Remedy};
+use serde_json::{Value, json};
+
+use super::ledger::without_zeros;
+
+/// The reference of a suspension for an absence. A later list that has the authorization again reinstates it.
+pub(super) const NOT_LISTED: &str = "not-listed";
+
+/// Absent authorizations that raise no suspicion, however short the list is.
+const FEW: usize = 3;
+
+/// A list that lacks more than one in so many authorizations in force may be truncated.
+const ONE_IN: usize = 10;
+
+/// What a client knows about a list, and what its user decided.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Completeness {
+    /// The reason with which the absent authorizations are suspended.
+    pub suspend: Option<ReasonClass>,
+    /// The number of suspensions that the user has confirmed.
+    pub expected: Option<usize>,
+    /// Rows whose number is unknown, because they could not be read.
+    pub unread_rows: usize,
+    /// Whether the file says that it has only additions or changes.
+    pub is_partial: bool,
+}
+
+/// The authorizations that have not ended or expired, and that a list lacks.
+#[derive(Debug)]
+pub struct Missing {
+    /// By number, each with the row of the batch route that suspends it.
+    pub authorizations: Vec<(StandingAuthorization, Option<Value>)>,
+    /// Number of the member's authorizations that are in force, or will be.
+    pub in_force: usize,
+    /// The reason why none is suspended, although the user asked for that.
+    pub refusal: Option<Error>,
+}
+
+impl Missing {
+    /// Compares the numbers of a list with the member's authorizations, each of which has its number of versions.
+    pub fn of<'a>(
+        numbers: &[String],
+        issued: impl Iterator<Item = (&'a StandingAuthorization, usize)>,
+        list: Completeness,
+    ) -> Missing {
+        let counts = |it: &StandingAuthorization| {
+            matches!(it.standing, Standing::Valid | Standing::NotYetValid)
+        };
+        let mut unknown: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
+        let (mut absent, mut in_force) = (Vec::new(), 0);
+        for (it, versions) in issued {
+            in_force += usize::from(counts(it));
+            if !unknown.remove(it.authorization.number.as_str())
+                && (counts(it) || it.standing == Standing::Suspended)
+            {
+                absent.push((it, versions));
+            }
+        }
+        // A spreadsheet may have dropped the zeros of a number. Its row is then in conflict, but not absent.
+        let unpadded: BTreeSet<_> = unknown.into_iter().map(without_zeros).collect();
+        absent.retain(|it| !unpadded.contains(&without_zeros(&it.0.authorization.number)));
+        absent.sort_by_key(|it| &it.0.authorization.number);
+        let due = absent.iter().filter(|it| counts(it.0)).count();
+        let refusal = list.suspend.filter(|_| due > 0).and_then(|_| list.refusal(due, in_force));
+        let suspension = |(it, follows): (&StandingAuthorization, usize)| {
+            let request = list.suspend.filter(|_| counts(it) && refusal.is_none()).map(|reason| {
+                json!({
+                    "action": Action::Suspend.name(),
+                    "number": it.authorization.number,
+                    "class": reason.name(),
+                    "reference": NOT_LISTED,
+                    "follows": follows,
+                })
+            });
+            (it.clone(), request)
+        };
+        Missing { authorizations: absent.into_iter().map(suspension).collect(), in_force, refusal }
+    }
+}
+
+impl Completeness {
+    fn refusal(self, due: usize, in_force: usize) -> Option<Error> {
+        if self.is_partial {
+            let message =
+                "the message has only additions or changes, so it does not show what is missing";
+            return Some(Error::new("partial-list", message, "import a complete list"));
+        }
+        if self.unread_rows > 0 {
+            let message = format!(
+                "{} rows could not be read, and may have the missing numbers",
+                self.unread_rows
+            );
+            return Some(Error::new("unread-rows", message, "correct the invalid rows"));
+        }
+        let is_many = (due > FEW && due * ONE_IN > in_force) || due * 2 > in_force;
+        // Another import may have suspended some since the user confirmed their number.
+        (is_many && self.expected.is_none_or(|it| it < due)).then(|| {
+            let message = format!("the file lacks {due} of the {in_force} authorizations in force, and may be truncated");
+            Error::new("truncated-list", message, "check that the file is complete, and then confirm that number")
+                .with(Remedy::new("expect_missing", &[due.to_string()]))
+        })
+    }
+}

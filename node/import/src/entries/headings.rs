@@ -1,0 +1,90 @@
+//! What the heading of a manifest's column says: the kind of its values, and the party that they describe.
+
+use precinto_tabular::fold;
+
+/// Folded words of headings in English, Spanish, Portuguese and French.
+const IDENTIFIERS: &str = "identifier identifiers identificador identificadores identifiant identifiants identification \
+    identificacion identificacao taxid tin eori duns rut ruc cnpj cuit nit rfc nif siren siret cedula";
+const AUTHORIZATIONS: &str = "authorization authorizations authorisation authorisations certificate autorizacion \
+    autorizacao autorisation certificado certificat";
+const PARTIES: &str = "operator company consignor consignee shipper exporter importer supplier trader holder seller buyer \
+    manufacturer carrier operador empresa exportador importador remitente consignador consignatario expedidor embarcador \
+    remetente destinatario proveedor fornecedor titular vendedor comprador fabricante transportista transportador \
+    operateur entreprise societe exportateur importateur expediteur destinataire chargeur fournisseur titulaire vendeur \
+    acheteur fabricant transporteur";
+const NAMES: &str =
+    "name names nombre nombres nome nomes nom noms razon razao raison denominacion denomination";
+const CODES: &str = "id number numero no n nro num code codigo";
+const TAXES: &str = "tax fiscal tributario tributaria";
+const PROGRAMMES: &str = "aeo oea";
+const FILLERS: &str = "of the s de del la el do da du d l legal social sociale business";
+const COUNTRIES: &str = "country countries pais paises pays";
+
+/// Words for a party that do not say which party of a consignment it is.
+const ANY_PARTY: &str =
+    "operator company holder trader operador empresa titular operateur entreprise societe";
+
+/// What a heading says about its column, from the best source of entries to the worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Content {
+    Identifier,
+    Number,
+    Name,
+    /// A heading such as `ID` or `No.`, which may be that of a consignment or a row.
+    Vague,
+}
+
+/// Returns the content of a column, if all words of its heading are known.
+pub(crate) fn content(heading: &str) -> Option<Content> {
+    let whole = fold(heading);
+    if is_in(IDENTIFIERS, &whole) {
+        return Some(Content::Identifier);
+    }
+    let (words, is_party) = (words(heading), |word: &str| party_of(word).is_some());
+    let lists = [IDENTIFIERS, AUTHORIZATIONS, NAMES, CODES, TAXES, PROGRAMMES, FILLERS];
+    if !words.iter().all(|word| is_party(word) || lists.iter().any(|it| is_in(it, word))) {
+        return None;
+    }
+    let has = |list: &str| words.iter().any(|word| is_in(list, word));
+    let has_party = words.iter().any(|it| is_party(it));
+    if has(IDENTIFIERS) {
+        Some(Content::Identifier)
+    } else if has(AUTHORIZATIONS) || (has(PROGRAMMES) && has(CODES)) || whole == "number" {
+        Some(Content::Number)
+    } else if has(CODES) && (has_party || has(TAXES)) {
+        Some(Content::Identifier)
+    } else if has(NAMES) || has_party {
+        Some(Content::Name)
+    } else {
+        (has(CODES) || has(PROGRAMMES)).then_some(Content::Vague)
+    }
+}
+
+/// Whether a heading names the country of a party. The origin and the destination are those of the goods.
+pub(super) fn is_country(heading: &str) -> bool {
+    let words = words(heading);
+    let is_known = |it: &String| {
+        party_of(it).is_some()
+            || [COUNTRIES, CODES, NAMES, FILLERS, "iso"].iter().any(|list| is_in(list, it))
+    };
+    words.iter().all(is_known) && words.iter().any(|it| is_in(COUNTRIES, it))
+}
+
+/// Returns the party of a consignment that a heading names, such as `shipper`.
+pub(super) fn party(heading: &str) -> Option<&'static str> {
+    words(heading).iter().filter_map(|it| party_of(it)).find(|it| !is_in(ANY_PARTY, it))
+}
+
+fn party_of(word: &str) -> Option<&'static str> {
+    let forms = [Some(word), word.strip_suffix('s'), word.strip_suffix("es")];
+    PARTIES.split(' ').find(|it| forms.contains(&Some(it)))
+}
+
+fn words(heading: &str) -> Vec<String> {
+    let words = heading.split(|it: char| it.is_whitespace() || "_-/.:()#°'’".contains(it));
+    words.map(fold).filter(|it| !it.is_empty()).collect()
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|it| it == word)
+}

@@ -1,0 +1,98 @@
+//! An entry of a list: the cells of a manifest's row, and the parts of a line of text.
+
+use std::ops::Range;
+
+use crate::readings::is_label;
+
+/// Digits of words that are looked up as an identifier within a line.
+const MIN_EMBEDDED_DIGITS: usize = 7;
+
+/// Texts within one line that are looked up as identifiers or numbers.
+const MAX_EMBEDDED: usize = 16;
+
+/// Characters that divide the parts of a line.
+const SEPARATORS: &str = ",;|()\t\n";
+
+/// What a row says about one operator. A cell may be empty. The only cell of a row may hold any of the first three, or
+/// several of them in one line.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct Entry<'a> {
+    /// An identifier.
+    pub identifier: &'a str,
+    /// An authorization number.
+    pub number: &'a str,
+    /// A company's name.
+    pub name: &'a str,
+    /// The operator's country, as a code or a name.
+    pub country: &'a str,
+}
+
+impl<'a> From<&'a str> for Entry<'a> {
+    fn from(text: &'a str) -> Entry<'a> {
+        Entry { identifier: text, ..Entry::default() }
+    }
+}
+
+impl<'a> Entry<'a> {
+    /// Returns the cell that stands for the entry in a response and in a proof: the first with a digit, or else the name.
+    pub fn text(&self) -> &'a str {
+        let codes = [self.identifier, self.number];
+        let filled = [self.name].into_iter().chain(codes).find(|it| !it.is_empty());
+        codes.into_iter().find(|it| has_digit(it)).or(filled).unwrap_or_default()
+    }
+}
+
+pub(crate) fn has_digit(text: &str) -> bool {
+    text.contains(char::is_numeric)
+}
+
+/// Returns the texts within a line for which `find` has a result, and the line without those texts and their labels.
+pub(crate) fn take_codes<T>(line: &str, find: impl Fn(&str) -> Option<T>) -> (Vec<T>, String) {
+    let mut words: Vec<Range<usize>> = Vec::new();
+    for (at, sign) in line
+        .char_indices()
+        .filter(|it| !it.1.is_whitespace() && it.1 != ':' && !SEPARATORS.contains(it.1))
+    {
+        match words.last_mut() {
+            Some(word) if word.end == at => word.end += sign.len_utf8(),
+            _ => words.push(at..at + sign.len_utf8()),
+        }
+    }
+    let text = |span: &Range<usize>| &line[words[span.start].start..words[span.end - 1].end];
+    let is_numeric = |at: usize| has_digit(&line[words[at].clone()]);
+    let (mut found, mut rest, mut kept, mut tries, mut at) = (Vec::new(), String::new(), 0, 0, 0);
+    while at < words.len() && tries < MAX_EMBEDDED {
+        // An identifier may be written in groups, and an authorization number is one word with a letter.
+        let run = at..at + (at..words.len()).take_while(|it| is_numeric(*it)).count();
+        let is_code = |span: &Range<usize>| {
+            text(span).chars().filter(char::is_ascii_digit).count() >= MIN_EMBEDDED_DIGITS
+                || (span.len() == 1
+                    && text(span).len() > 2
+                    && text(span).contains(char::is_alphabetic))
+        };
+        let spans = [run.clone(), at..at + 1].into_iter().take(run.len().min(2)).filter(is_code);
+        let hit = spans.inspect(|_| tries += 1).find_map(|span| Some((find(text(&span))?, span)));
+        at = match hit {
+            None => at + 1,
+            Some((result, span)) => {
+                let labels = words[..at]
+                    .iter()
+                    .rev()
+                    .take_while(|it| it.start >= kept && is_label(&line[(*it).clone()]));
+                rest += &line[kept..labels.last().unwrap_or(&words[at]).start];
+                kept = words[span.end - 1].end;
+                found.push(result);
+                span.end
+            }
+        };
+    }
+    (found, rest + &line[kept..])
+}
+
+/// Divides a line at its last separator, after which a country may stand.
+pub(crate) fn split_last(line: &str) -> Option<(&str, &str)> {
+    let line = line.trim_end_matches(|it: char| !it.is_alphanumeric());
+    let (rest, last) =
+        line.rsplit_once(|it| SEPARATORS.contains(it)).or_else(|| line.rsplit_once(" - "))?;
+    Some((rest, last.trim()))
+}

@@ -1,0 +1,70 @@
+//! Names that share their leading words with a text that has more, fewer or other words: an address, a remark, a
+//! translated or misspelt word.
+
+use super::spelling::{Spelling, written_out};
+
+/// Words at the start of a text that are compared. An address follows the name.
+pub(super) const MAX_WORDS: usize = 16;
+
+/// Letters from which a word may have a typing error.
+const MIN_MISSPELT: usize = 5;
+
+/// Letters from which a word may be the start of another.
+const MIN_ABBREVIATED: usize = 3;
+
+/// Words that connect the others, and that a text may lack.
+const CONNECTORS: [&str; 13] =
+    ["and", "co", "da", "de", "del", "do", "e", "et", "la", "of", "the", "ve", "y"];
+
+fn is_misspelt(typed: &str, word: &str) -> bool {
+    typed == word
+        || (typed.len().min(word.len()) >= MIN_MISSPELT
+            && typed.len().abs_diff(word.len()) <= 1
+            && strsim::osa_distance(typed, word) <= 1)
+}
+
+/// Returns how many typed words and how many words of a name, from the start of each, are one word. A space may be
+/// missing on either side.
+fn first_word(typed: &[&str], name: &[&str]) -> Option<(usize, usize)> {
+    let is_joined = |whole: &str, parts: &[&str]| {
+        let rest =
+            |count| parts.get(..count)?.iter().try_fold(whole, |rest, it| rest.strip_prefix(*it));
+        (2..=3).find(|count| rest(*count) == Some(""))
+    };
+    let (one, other) = (typed.first()?, name.first()?);
+    let joined = is_joined(one, name)
+        .map(|it| (1, it))
+        .or_else(|| is_joined(other, typed).map(|it| (it, 1)));
+    joined.or_else(|| is_misspelt(written_out(one), written_out(other)).then_some((1, 1)))
+}
+
+/// Returns a measure of the words that a text shares with a name, if the name may be meant. Higher is better.
+///
+/// The text must begin with the name's first word, and have its second and about half of its further words: the first
+/// word alone may be a city. Or else the text has all of two or more words of the name, after other words such as `to the order of`.
+pub(super) fn overlap(typed: &Spelling, name: &Spelling) -> Option<usize> {
+    let typed: Vec<&str> = typed.core.split(' ').take(MAX_WORDS).collect();
+    let name: Vec<&str> = name.core.split(' ').take(MAX_WORDS).collect();
+    (0..typed.len()).find_map(|start| {
+        let (used, matched) = first_word(&typed[start..], &name)?;
+        let (rest, words) = (&typed[start + used..], &name[matched..]);
+        let is_cut =
+            |short: &str, long: &str| short.len() >= MIN_ABBREVIATED && long.starts_with(short);
+        let is_typed = |at: usize| {
+            (0..rest.len()).any(|from| first_word(&rest[from..], &words[at..]).is_some())
+                || rest.iter().any(|it| {
+                    is_cut(it, words[at])
+                        || is_cut(words[at], it)
+                        || (at > 0 && it.ends_with(words[at]))
+                })
+        };
+        let counted = (0..words.len()).filter(|at| !CONNECTORS.contains(&words[*at]));
+        let counted: Vec<bool> = counted.map(is_typed).collect();
+        let (all, shared) = (counted.len(), counted.iter().filter(|it| **it).count());
+        let fits = match start {
+            0 => counted.first() != Some(&false) && (shared * 2 >= all || shared >= 2),
+            _ => shared == all && matched + all >= 2,
+        };
+        fits.then(|| 2 * (matched + shared) + usize::from(shared == all))
+    })
+}

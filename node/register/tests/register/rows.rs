@@ -1,0 +1,113 @@
+//! Entries with several parts, in cells or in one line, and the branches of a company.
+
+use precinto_protocol::aeo::{
+    AeoStatus,
+    Scheme::{BrCnpj, Duns, UyRut},
+    verdict::Inquiry,
+};
+use precinto_register::{Entry, Part};
+
+use crate::{
+    checks::{brief, expect},
+    world::*,
+};
+
+fn world() -> World {
+    let mut world = World::new();
+    world.grant(UY, "M-1", (UyRut, "217610870014"), "Química Albatros S.A.");
+    world.grant(UY, "M-2", (UyRut, "217586480010"), "Frigorífico Tres Ombúes S.A.");
+    world.grant(UY, "M-3", (UyRut, "214063110019"), "Maderera Cerro Pelado S.R.L.");
+    world.grant(UY, "M-4", (Duns, "150000014"), "");
+    world.grant(UY, "M-5", (Duns, "150000015"), "Cueros S.A.");
+    world.grant(CL, "M-5", (Duns, "150000016"), "Cueros S.A.");
+    world
+}
+
+#[test]
+fn every_cell_of_a_row_must_fit_the_operator() {
+    let world = world();
+    for (cells, expected) in [
+        ("||Química Albatros S.A.|UY", "name due M-1 [name, country]"),
+        ("||Química Albatros S.A.|", "name due M-1 [name]"),
+        ("||Química Albatros S.A.|CL", "similar country-differs - M-1 []"),
+        ("||Química Albatros S.A.|Atlantis", "similar country-differs - M-1 []"),
+        ("217610870014|||CL", "similar country-differs - M-1 []"),
+        ("217586480010||Fachada Trading Ltd|", "similar name-differs - M-2 []"),
+        ("217586480010||Química Albatros S.A.|", "similar name-differs - M-2,M-1 []"),
+        ("217586480010||Frigorifico Tres Ombues Ltda|", "similar name-differs - M-2 []"),
+        (
+            "217586480010|M-2|Frigorifico Tres Ombus|UY",
+            "identifier due M-2 [identifier, number, name, country]",
+        ),
+        ("217586480010|M-1||", "similar number-differs - M-2,M-1 []"),
+        ("217586480010|M-9||", "similar number-differs - M-2 []"),
+        ("211000010012||Química Albatros S.A.|", "similar identifier-differs - M-1 []"),
+        ("211000010012||Otra S.A.|", "none not-found - []"),
+        ("N/A||Maderera Cerro Pelado S.R.L.|", "name due M-3 [name]"),
+        ("150000014||A name that the node lacks|", "identifier due M-4 [identifier]"),
+        ("150000014||Química Albatros S.A.|", "similar name-differs - M-4,M-1 []"),
+        ("||Cueros S.A.|UY", "name due M-5 [name, country]"),
+        ("|M-5||CL", "number no-arrangement M-5 [number, country]"),
+        ("|||UY", "invalid empty - []"),
+    ] {
+        let [identifier, number, name, country] = cells.split('|').collect::<Vec<_>>()[..] else {
+            unreachable!()
+        };
+        let inquiry = Inquiry::new(BR.into(), world.now());
+        let checked = world.check_row(Entry { identifier, number, name, country }, None, &inquiry);
+        let evidence: Vec<_> = checked.evidence.iter().map(|it| it.name()).collect();
+        assert_eq!(format!("{} [{}]", brief(&checked), evidence.join(", ")), expected, "{cells}");
+    }
+}
+
+#[test]
+fn a_line_is_read_in_its_parts() {
+    expect(
+        &world(),
+        &[
+            ("FRIGORÍFICO TRES OMBÚES S.A. RUT 217586480010", "identifier due M-2"),
+            ("R.U.T. Nº 21 758648 0010: Frigorífico Tres Ombúes SA", "identifier due M-2"),
+            (
+                "Frigorífico Tres Ombúes S.A., Ruta 8 km 17, RUT 217586480010, tel 29001234",
+                "identifier due M-2",
+            ),
+            ("Frigorífico Tres Ombúes S.A. (AEO M-2)", "number due M-2"),
+            ("Frigorífico Tres Ombúes S.A., RUT 217586480010, CL", "similar country-differs - M-2"),
+            ("Frigorífico Tres Ombúes S.A., RUT 211000010012", "similar similar - M-2"),
+            ("Química Albatros S.A., UY", "name due M-1"),
+            ("Química Albatros S.A. (CL)", "similar country-differs - M-1"),
+            ("A name that the node lacks, DUNS 150000014", "similar similar - M-4"),
+            ("FRIGORÍFICO TRES OMBÚES S.A., RUTA 8 KM 17, MONTEVIDEO", "similar similar - M-2"),
+            ("MADERERA CERRO PELADO S.R.L. EN CONCURSO", "similar similar - M-3"),
+            ("To the order of Quimica Albatross SA, Montevideo", "similar similar - M-1"),
+            ("Química Austral S.A., Montevideo", "none not-found -"),
+            // Each of these characters stands for 18.
+            (&"\u{fdfa}".repeat(600), "invalid too-long -"),
+        ],
+    );
+}
+
+#[test]
+fn a_branch_leads_to_its_head_office_unless_it_has_its_own_authorization() {
+    let (head, branch) = ("47318265000104", "47318265000287");
+    let mut world = World::new();
+    let subjects = world.check("47.318.265/0002-87").subjects.into_iter().map(|it| it.0);
+    assert_eq!(Vec::from_iter(subjects), [tag(BrCnpj, branch), tag(BrCnpj, head)]);
+
+    world.grant(UY, "B-1", (BrCnpj, head), "");
+    expect(
+        &world,
+        &[
+            ("47.318.265/0002-87", "identifier due B-1"),
+            ("BR47318265000287", "identifier due B-1"),
+            ("47.318.265", "similar similar - B-1"),
+            ("CNPJ 47.318.265/0002", "similar similar - B-1"),
+        ],
+    );
+    assert_eq!(world.check(branch).evidence, [Part::Branch]);
+    world.grant(UY, "B-2", (BrCnpj, branch), "");
+    world.set(UY, "B-2", AeoStatus::Suspended, None);
+    expect(&world, &[(branch, "identifier suspended B-2"), (head, "identifier due B-1")]);
+    world.set(UY, "B-2", AeoStatus::Withdrawn, None);
+    expect(&world, &[(branch, "identifier due B-1")]);
+}
