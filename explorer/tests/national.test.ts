@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
-import { cli, inspect, login, press, see, story, unique } from "./browser";
+import { alter, cli, inspect, login, press, see, story, unique } from "./browser";
 import { LOCALES } from "./locales";
 
 const id = unique().toUpperCase();
@@ -101,7 +101,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await inspect(page, "import-statuses-result");
     assert.equal(requests, 2);
     const standings = await Promise.all([0, 1, 2, 3, 4].map(standing));
-    assert.deepEqual(standings, ["suspended", "valid", "valid", "suspended", undefined]);
+    assert.deepEqual(standings, ["suspended", "valid", "suspended", "suspended", undefined]);
     // Other stories expect no pending proposal.
     const { pending } = await (await page.request.get("/v1/aeo/pending")).json();
     const { proposal } = pending.find((it: { number: string }) => it.number === number(2));
@@ -118,6 +118,43 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(spanish, /: [^→]+ → 30 jun\.? 2040/);
     await see(spanish, ": Sí → No");
     await see(spanish.getByRole("row", { name: number(1) }), "El primer día de vigencia difiere del registrado");
+  });
+
+  await step("a list names what it lacks, and suspends that only after a confirmation", async () => {
+    await page.goto("/operators/import");
+    await choose(page, "list.csv", list(["suspended"], "2026-03-04"));
+    await page.getByLabel("Suspend the authorizations that this list lacks").check();
+    await page.getByLabel("Reason for these suspensions").selectOption("criteria");
+    await press(page, "Show the preview");
+    await see(page, "The file may be truncated");
+    await inspect(page, "import-missing");
+    // Other stories need the member's other authorizations.
+    await alter(page, "**/v1/aeo/authorizations/missing", (it) => ({
+      ...it,
+      authorizations: (it.authorizations as { number: string }[]).filter((it) => it.number === number(1)),
+    }));
+    await press(page, /^The list is complete/);
+    await press(page, "Suspend 1 missing authorization");
+    await see(page, "Suspended: 1. Reinstated: 0.");
+    assert.equal(await standing(1), "suspended");
+  });
+
+  await step("the issuer corrects the first day, and begins a new period", async () => {
+    await pe(`aeo amend ${number(3)} --until 2026-03-31`);
+    await page.goto(`/operators/pe-sunat/${number(3)}`);
+    const dialog = page.getByRole("dialog");
+    await press(page, "Correct the first day");
+    await dialog.getByLabel("Valid from").fill("2026-02-03");
+    await press(dialog, "Correct the first day");
+    await see(page, /Valid from \(UTC\): .* → .*Feb/);
+    await press(page, "Renew");
+    await press(dialog, "Begin a new period");
+    await dialog.getByLabel("Valid from").fill("2026-05-01");
+    await press(dialog, "Begin a new period");
+    await see(page, "Suspended by Peru");
+    await see(page, /Expired from .*Apr/);
+    await page.getByText("Verifying…").waitFor({ state: "detached" });
+    await inspect(page, "operator-periods");
   });
 
   await step("the ledger names the operator", async () => {

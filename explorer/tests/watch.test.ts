@@ -80,8 +80,17 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
   });
 
   await step("a chosen candidate is checked, and Back returns to the results", async () => {
-    await press(row("Lanaz"), /^Choose/);
+    const sent: string[] = [];
+    brazil.on("request", (it) => it.url().includes("/aeo/check") && sent.push(it.postData() ?? ""));
+    await press(results, "Review 1 unconfirmed row");
+    await inspect(brazil, "list-queue");
+    await brazil.keyboard.press("x");
+    await press(results, "61 Not found");
+    await press(row("The officer rejected the candidates."), "Undo");
+    await results.getByRole("region", { name: "Unconfirmed rows" }).waitFor();
+    await brazil.keyboard.press("1");
     await see(results, "3 of 64 entries.");
+    assert(sent.length === 2 && !sent.join().includes("XX-"), "a decision checks only its row");
     await press(results, "3 Eligible");
     await row("Lanaz").getByRole("link").click();
     await see(brazil.getByRole("region", { name: "Company" }), "Rambla 199, Montevideo, Uruguay");
@@ -103,12 +112,27 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     await see(results, "This list may be out of date.");
     const lines = readFileSync(await saved(brazil, "Export the results (CSV)"), "utf8").split("\r\n");
     assert.equal(lines.length, 66);
-    assert.match(lines[1] ?? "", /^1,"Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z"$/);
-    assert(lines[2]?.startsWith(`2,"'=${word}`), lines[2]);
+    assert.match(lines[1] ?? "", /^1,"box 0","Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z"$/);
+    assert(lines[2]?.startsWith(`2,"box 1","'=${word}`), lines[2]);
     const [proven] = (await cli("verify", await saved(brazil, "Download the proof"))).proves;
     assert.deepEqual([proven.rows.length, proven.rows[0].eligible], [64, true]);
     await press(results, "Refresh");
     await see(results, "2 of 64 entries.");
+  });
+
+  await step("a manifest's row is compared as a whole, and the answer leads the page", async () => {
+    await press(results, "Change the list or the question");
+    const manifest = ["B/L\tShipper\tDUNS\tCountry", `ZZ1\t${names[0]}\t\tChile`, `ZZ2\tFachada Ltd\t${dunsOf(1)}\tUY`];
+    await press(brazil, "Clear the list");
+    await brazil.getByLabel("Paste the list").fill([...manifest, `ZZ3\t${names[0]}\t\t`].join("\n"));
+    await press(brazil, "Check");
+    await see(row("ZZ1"), "The row’s country is not this operator’s.");
+    await see(row("ZZ2"), "The row’s name is not this operator’s.");
+    await see(row("ZZ3"), "Name only");
+    await see(results, "Identifier: DUNS, Name: Shipper, Country: Country");
+    const top = await row("ZZ1").evaluate((it) => it.getBoundingClientRect().top + scrollY);
+    assert(top < 560, `the first row is ${top} pixels down`);
+    await inspect(brazil, "list-manifest");
   });
 
   await step("the header counts a watched operator's change, and Today names it until it is dismissed", async () => {

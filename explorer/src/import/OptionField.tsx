@@ -15,6 +15,7 @@ const CHOICES: Partial<Record<string, string>> = {
   hidden_rows: "decision",
   struck_rows: "decision",
   equal_rows: "decision",
+  first_day: "firstDay",
 };
 const LISTS = ["empty", "ignore", "harmless"];
 const SWITCHES = ["restore", "accept_irregular_rfc"];

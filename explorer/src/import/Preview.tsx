@@ -12,6 +12,7 @@ import { Actions, Facts } from "../ui/layout";
 import { Day, Status, type Tone, Verdict } from "../ui/marks";
 import { errorsOf } from "./causes";
 import css from "./import.module.css";
+import { Missing } from "./Missing";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
 import { type Answers, Questions, questionsOf, stopOf } from "./Questions";
 import { countRows, isBad, type Reading, type ReadRow, type RowKind } from "./reading";
@@ -92,10 +93,13 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   const [t, format] = [useText("import"), useFormat()];
   const [skip, setSkip] = useState(false);
   const [restore, setRestore] = useState(false);
+  const [isOwn, setOwn] = useState(false);
+  const repeated = rows.filter((it) => it.partner);
   const [harmless, setHarmless] = useState<Record<number, boolean>>({});
   const asked = rows.some((it) => it.verdict === "new") ? unknown : [];
-  const tasks = useMemo(() => plan(rows, restore), [rows, restore]);
+  const tasks = useMemo(() => plan(reading, restore), [reading, restore]);
   const writes = countRows(tasks.filter(isOpen));
+  const absent = tasks.length - rows.length;
   const omitted = countRows(tasks.filter((it) => it.omitted && !isOpen(it)));
   const earlier = countRows(rows.filter((it) => isEarlier(it) && !isBad(it)));
   const warnings = new Set(rows.flatMap((row) => row.comparison?.warnings?.map((it) => it.hint) ?? []));
@@ -119,6 +123,7 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
       </Verdict>
       {left.length > 0 && <p>{t("summarySkipped", { list: list(left) })}</p>}
       {statuses && <StatusPreview rows={rows} reason={statuses} />}
+      {reading.absence && <Missing of={reading.absence} onConfirm={(count) => onSettle({ expect_missing: count })} />}
       {hasExample && <Note tone="suspended">{t("hasExample", { example: EXAMPLE })}</Note>}
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
@@ -137,7 +142,7 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
       )}
       {writes > 0 ? (
         <Form
-          submit={t("import", { count: writes })}
+          submit={writes > absent ? t("import", { count: writes - absent }) : t("suspendMissing", { count: absent })}
           onSubmit={async () => onImport(restore)}
           cancel={t("back")}
           onCancel={onBack}
@@ -151,6 +156,14 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
               onChange={(it) => setHarmless({ ...harmless, [at]: it })}
             />
           ))}
+          {repeated.length > 0 && (
+            <Check
+              required
+              label={t("partnerRows", { count: repeated.length, number: repeated[0]?.understood?.number ?? "" })}
+              checked={isOwn}
+              onChange={setOwn}
+            />
+          )}
           {bad.length > 0 && (
             <Check required label={t("skipBad", { count: total - good })} checked={skip} onChange={setSkip} />
           )}
@@ -225,7 +238,7 @@ function useAuthorizationColumns(): Understood[] {
   const [t, c, o, format] = [useText("import"), useText("common"), useText("operators"), useFormat()];
   /** Returns the value of a field, as a list writes it, in the page's language. */
   function shown(field: string, value: string): string {
-    if (field === "valid_until") return value ? format.day(value) : c("noEnd");
+    if (field === "valid_from" || field === "valid_until") return value ? format.day(value) : c("noEnd");
     if (field === "consent" || field === "publish") return c(value === "yes" ? "yes" : "no");
     if (field !== "roles") return value;
     return value
@@ -247,6 +260,7 @@ function useAuthorizationColumns(): Understood[] {
         <>
           {text(row, "name")}
           <code>{text(row, "identifier")}</code>
+          {row.amendment && <small>{t.code("amendment", row.amendment)}</small>}
           {row.differences?.map(({ field, from, to }) => (
             <small key={field}>
               {t("difference", { field: t.code("field", field), from: shown(field, from), to: shown(field, to) })}

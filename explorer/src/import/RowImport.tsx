@@ -6,7 +6,7 @@ import { useHome } from "../shared/operators";
 import { useFormat, useText } from "../text";
 import { announce, ErrorNote, Loading, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
-import { Actions, Page, Stack } from "../ui/layout";
+import { Actions, Page, Section, Stack } from "../ui/layout";
 import { useDraft } from "../ui/state";
 import { errorsOf } from "./causes";
 import { Columns } from "./Columns";
@@ -19,7 +19,7 @@ import { FileField, HowRead, Problem, type Step, Steps } from "./parts";
 import { Preview } from "./Preview";
 import { confirmed, withProposals } from "./proposals";
 import { type Answers, isAsked, Questions, questionsOf } from "./Questions";
-import { read, type Reading, type RowKind, type Upload } from "./reading";
+import { preview as read, type Reading, type RowKind, type Upload } from "./reading";
 import { Run } from "./Run";
 import { SavedMappings, Template } from "./Saved";
 import { StatusOption } from "./Statuses";
@@ -28,6 +28,10 @@ import { StatusOption } from "./Statuses";
 interface Switches {
   accept_irregular_rfc?: boolean;
   restore?: boolean;
+  first_day?: string;
+  /** The reason with which the authorizations that the list lacks are suspended. */
+  suspend_missing?: string;
+  expect_missing?: number;
 }
 
 interface Settings extends Switches {
@@ -43,12 +47,13 @@ interface Read extends Settings {
 }
 
 const SWITCHES = ["accept_irregular_rfc", "restore"] as const;
+const OF_REQUEST: string[] = [...SWITCHES, "first_day", "suspend_missing", "expect_missing"];
 const INITIAL = { mapping: {} as Mapping };
 
 /** Divides answers into those of the request and those of the mapping. */
 function divide(answers: Answers): { switches: Switches; options: Mapping } {
   const part = (isSwitch: boolean): object =>
-    Object.fromEntries(Object.entries(answers).filter(([key]) => SWITCHES.some((it) => it === key) === isSwitch));
+    Object.fromEntries(Object.entries(answers).filter(([key]) => OF_REQUEST.includes(key) === isSwitch));
   return { switches: part(true), options: part(false) };
 }
 
@@ -67,7 +72,7 @@ function ColumnProblem({ kind, reading }: { kind: RowKind; reading: Reading }): 
 }
 
 export default function RowImport({ kind, list }: { kind: RowKind; list: string }): ReactElement {
-  const t = useText("import", "common");
+  const [t, s] = [useText("import", "common"), useText("importStatuses")];
   const home = useHome();
   const stored = useDraft(`import:${kind}`, INITIAL);
   const { mapping } = stored.value;
@@ -126,8 +131,9 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     reader.mutate(request, { onSuccess, onError: () => setStep("columns") });
   }
   function submit(): void {
-    setLacksReason(statuses === "");
-    if (!file || reader.isPending || statuses === "") return;
+    const lacks = statuses === "" || switches.suspend_missing === "";
+    setLacksReason(lacks);
+    if (!file || reader.isPending || lacks) return;
     preview({ file, ...switches, statuses, mapping: confirmed(shown) });
   }
   /** Repeats a preview with further answers. A draft that has arrived since adds nothing unconfirmed. */
@@ -213,7 +219,15 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
                   </Columns>
                 )}
                 {kind === "authorizations" && (
-                  <StatusOption value={statuses} onChange={setStatuses} isRefused={lacksReason} />
+                  <Section title={s("title")}>
+                    <StatusOption kind="apply" value={statuses} onChange={setStatuses} isRefused={lacksReason} />
+                    <StatusOption
+                      kind="suspend"
+                      value={switches.suspend_missing}
+                      onChange={(it) => answer({ suspend_missing: it, expect_missing: undefined })}
+                      isRefused={lacksReason}
+                    />
+                  </Section>
                 )}
                 <details open={(Boolean(error) && questions.length === 0) || undefined}>
                   <summary>{t("options")}</summary>
@@ -245,7 +259,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
             <Preview
               kind={kind}
               reading={previewed.reading}
-              statuses={previewed.statuses}
+              statuses={previewed.statuses ?? previewed.suspend_missing}
               answers={{ ...previewed.mapping, ...switches }}
               onSettle={(answers) => settle(previewed, answers)}
               onBack={() => setStep("columns")}

@@ -38,7 +38,7 @@ const isUnconfirmed = (error: Error): boolean =>
 export function Run({ kind, reading, restore, readAgain, list, onRestart }: Props): ReactElement {
   const t = useText("import", "common");
   const [[tasks, total]] = useState(() => {
-    const tasks = plan(reading.rows, restore);
+    const tasks = plan(reading, restore);
     return [tasks, countRows(tasks.filter(isOpen))] as const;
   });
   const [{ open, running, error }, setState] = useState<State>({ open: total, running: true });
@@ -92,7 +92,9 @@ export function Run({ kind, reading, restore, readAgain, list, onRestart }: Prop
       </>
     );
   }
-  const count = (outcome: Task["outcome"]): number => countRows(tasks.filter((it) => it.outcome === outcome));
+  // The suspension of a missing authorization is no imported row.
+  const count = (outcome: Task["outcome"]): number =>
+    countRows(tasks.filter((it) => it.outcome === outcome && (it.lines[0] !== 0 || outcome === "refused")));
   const nameless = tasks.filter((it) => it.outcome === "imported" && it.errors.length > 0).length;
   const others = (["unchanged", "proposed", "refused", "skipped"] as const).filter((it) => count(it) > 0);
   return (

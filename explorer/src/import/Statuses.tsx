@@ -22,6 +22,8 @@ export const CHANGE_CODES = Object.keys(CHANGES);
 export const statusTone = (code: string): Tone => CHANGES[code] ?? "neutral";
 
 interface OptionProps {
+  /** Whether the option applies the statuses of the rows, or suspends what the list lacks. */
+  kind: "apply" | "suspend";
   /** The class of the reason; empty until the user chooses one, and undefined if the option is off. */
   value: string | undefined;
   onChange: (value: string | undefined) => void;
@@ -29,16 +31,16 @@ interface OptionProps {
   isRefused: boolean;
 }
 
-export function StatusOption({ value, onChange, isRefused }: OptionProps): ReactElement {
+export function StatusOption({ kind, value, onChange, isRefused }: OptionProps): ReactElement {
   const [t, o] = [useText("importStatuses"), useText("operators")];
   return (
-    <Section title={t("title")}>
-      <Check label={t("apply")} checked={value !== undefined} onChange={(it) => onChange(it ? "" : undefined)} />
-      <small>{t("applyHint")}</small>
+    <>
+      <Check label={t(kind)} checked={value !== undefined} onChange={(it) => onChange(it ? "" : undefined)} />
+      <small>{t(`${kind}Hint`)}</small>
       {value !== undefined && (
         <Row>
           <Select
-            label={t("reason")}
+            label={t(kind === "apply" ? "reason" : "missingReason")}
             hint={t("reasonHint")}
             error={isRefused && !value ? t("needsReason") : undefined}
             options={o.options("class")}
@@ -48,7 +50,7 @@ export function StatusOption({ value, onChange, isRefused }: OptionProps): React
           />
         </Row>
       )}
-    </Section>
+    </>
   );
 }
 
@@ -72,6 +74,7 @@ export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: strin
           { title: c("change"), cell: ({ code }) => <Status tone={statusTone(code)}>{i.code("row", code)}</Status> },
           { title: c("operator"), text: (it) => it.understood?.name || it.understood?.identifier },
           { title: i("field.number"), cell: (it) => <code>{it.understood?.number}</code> },
+          { title: o("effective"), text: (it) => (it.effective_ms ? format.day(it.effective_ms) : t("now")) },
           changes.some((it) => it.undoes) && {
             title: t("check"),
             cell: ({ code, undoes }) =>

@@ -2,7 +2,9 @@
 import { api, ApiError, ok, type Schemas } from "../api/client";
 import type { Mapping } from "./mapping";
 
-export type Reading = Schemas["ImportPreviewAnswer"];
+export type Absence = Schemas["MissingAnswer"];
+/** The preview of a list of authorizations also has those that the list lacks. */
+export type Reading = Schemas["ImportPreviewAnswer"] & { absence?: Absence };
 export type ReadRow = Schemas["ImportRowAnswer"];
 export type RowError = Schemas["ImportErrorAnswer"];
 export type Remedy = Schemas["RemedyAnswer"];
@@ -44,6 +46,21 @@ export async function read(kind: MappedKind | "table" | "entries", file: Upload,
         : error;
     },
   );
+}
+
+/** Reads a file for its preview. */
+export async function preview(
+  kind: RowKind,
+  file: Upload,
+  all: Settings & { expect_missing?: number },
+): Promise<Reading> {
+  const { expect_missing, ...settings } = all;
+  const reading = await read(kind, file, settings);
+  if (kind !== "authorizations" || reading.problem) return reading;
+  const numbers = reading.rows.flatMap((it) => it.understood?.number ?? []);
+  const list = { numbers, unread_rows: reading.rows.length - numbers.length, partial: reading.partial };
+  const body = { ...list, suspend_missing: settings.suspend_missing, expect_missing };
+  return { ...reading, absence: await ok(api.POST("/v1/aeo/authorizations/missing", { body })) };
 }
 
 export const isBad = (row: ReadRow): boolean => row.errors.length > 0;

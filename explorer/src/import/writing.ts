@@ -12,6 +12,8 @@ interface StatusChange extends Pick<Schemas["ImportStatusAnswer"], "code" | "req
   isMade?: boolean;
   /** Whether the row's own request was committed before the row was refused. */
   isGranted?: boolean;
+  /** The cause of the conflict that keeps the row's terms out, but not its suspension. */
+  conflict?: string | null;
 }
 
 /** One authorization or record. Its `request` and its `document` are removed when their outcome is known. */
@@ -41,10 +43,21 @@ export const isOpen = (task: Task): boolean => Boolean(task.request ?? task.stat
 export const isEarlier = (row: ReadRow): boolean => row.comparison?.verdict === "earlier";
 
 /** `restore` is the user's consent to rows that repeat an earlier version. */
-export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
+export const plan = ({ rows, absence }: Reading, restore: boolean): Task[] => [
+  ...planRows(rows, restore),
+  ...(absence?.authorizations ?? []).flatMap(({ number, request }): Task[] =>
+    // A line makes the task count like a row.
+    request ? [{ lines: [0], errors: [], outcome: "unchanged", status: { code: "suspend", request, number } }] : [],
+  ),
+];
+
+const planRows = (rows: ReadRow[], restore: boolean): Task[] =>
   rows.map((row) => {
     const { lines, position, errors, request, comparison, status_change: change } = row;
-    if (isBad(row)) return { lines, position, errors, outcome: "skipped" };
+    const status = change?.request
+      ? { code: change.code, request: change.request, number: row.understood?.number ?? "", conflict: errors[0]?.cause }
+      : undefined;
+    if (isBad(row)) return { lines, position, errors, status, outcome: "skipped" };
     if (change?.code === "not-granted") return { lines, position, errors, outcome: "skipped", omitted: "not-granted" };
     const verdict = comparison?.verdict;
     const omitted = verdict === "withdrawn" || (verdict === "earlier" && !restore) ? verdict : undefined;
@@ -57,21 +70,25 @@ export const plan = (rows: ReadRow[], restore: boolean): Task[] =>
       document,
       follows: comparison?.newest,
       omitted,
-      status: change?.request
-        ? { code: change.code, request: change.request, number: row.understood?.number ?? "" }
-        : undefined,
+      status,
       outcome: omitted ? "skipped" : change?.code === "proposal-pending" ? "proposed" : "unchanged",
     };
   });
 
 /** Closes the open requests that a new comparison finds on the ledger. The others still follow the previewed version. */
-export function compare(tasks: Task[], { rows, problem }: Reading): void {
+export function compare(tasks: Task[], { rows, problem, absence }: Reading): void {
   if (problem) throw new ApiError(problem.code, problem.detail, problem.hint);
   for (const [at, task] of tasks.entries()) {
     // The same file gives the same rows in the same order. Lines do not identify rows: JSON may be one line.
     const row = rows[at];
-    if (!(task.request ?? task.status?.request) || !row) continue;
-    if (isBad(row)) {
+    if (!(task.request ?? task.status?.request)) continue;
+    if (!row) {
+      const missing = absence?.authorizations.find((it) => it.number === task.status?.number);
+      if (missing?.standing === "suspended") confirmStatus(task);
+      task.doubtful = false;
+      continue;
+    }
+    if (isBad(row) && !(task.status?.conflict && task.status.conflict === row.errors[0]?.cause)) {
       // The grant that precedes a suspension may be on the ledger.
       if (task.status && task.request && task.doubtful) task.outcome = "imported";
       refuse(task, row.errors);
@@ -89,7 +106,8 @@ export function compare(tasks: Task[], { rows, problem }: Reading): void {
 
 function confirmStatus(task: Task): void {
   Object.assign(task.status ?? {}, { request: undefined, isMade: true });
-  task.outcome = task.status?.code === "revoke" ? "proposed" : "imported";
+  // A row in conflict stays skipped.
+  if (task.errors.length === 0) task.outcome = task.status?.code === "revoke" ? "proposed" : "imported";
 }
 
 /** If only the name of an imported authorization is refused, the row stays imported and has an error. */
@@ -111,7 +129,7 @@ const errorAt = (task: Task, code: string, field: string, reason: string, hint =
 });
 
 const refuseWith = (task: Task, { code, detail, hint }: Schemas["Problem"]): void =>
-  refuse(task, [errorAt(task, code, "", `${detail} [${code}]`, hint)]);
+  refuse(task, [errorAt(task, code, task.lines[0] ? "" : (task.status?.number ?? ""), `${detail} [${code}]`, hint)]);
 
 async function sendBatch(
   tasks: Task[],

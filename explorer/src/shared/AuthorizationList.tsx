@@ -59,7 +59,9 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
             title: t("status"),
             sort: "standing",
             text: (it) => [t.code("standing", it.standing), members.left(it.member)].filter(Boolean).join(". "),
-            cell: (it) => <Standing standing={it.standing} />,
+            cell: (it) => (
+              <Standing standing={it.standing} isRefused={!it.eligible && it.reason !== "own-authorization"} />
+            ),
           },
           {
             title: t("since"),

@@ -28,8 +28,13 @@ export function toneOf(standing: string): Tone {
   return standing === "not-yet-valid" ? "neutral" : "ended";
 }
 
-export function Standing({ standing }: { standing: string }): ReactElement {
-  return <Status tone={toneOf(standing)}>{useText("operators").code("standing", standing)}</Status>;
+/** With `isRefused`, the operator gets no benefits, and a valid authorization does not look like a green light. */
+export function Standing({ standing, isRefused }: { standing: string; isRefused?: boolean }): ReactElement {
+  return (
+    <Status tone={isRefused && standing === "valid" ? "neutral" : toneOf(standing)}>
+      {useText("operators").code("standing", standing)}
+    </Status>
+  );
 }
 
 /** Whether this node's member owes MRA benefits for an authorization. The question does not arise for its own. */

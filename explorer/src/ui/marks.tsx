@@ -7,13 +7,14 @@ import { useFormat, useText } from "../text";
 import { announce } from "./feedback";
 import css from "./ui.module.css";
 
-export type Tone = "valid" | "suspended" | "ended" | "neutral";
+export type Tone = "valid" | "suspended" | "ended" | "neutral" | "open";
 
 /** A status has a shape as well as a colour. */
 const SHAPES: Record<Tone, string> = {
   valid: "M1 6.5l3.5 3.5L11 2",
   suspended: "M3.5 1v10M8.5 1v10",
   ended: "M1.5 1.5l9 9m0-9l-9 9",
+  open: "M3 4a3 3 0 116 0c0 2-3 2-3 4m0 1.5V12",
   neutral: "M6 1.5a4.5 4.5 0 100 9 4.5 4.5 0 000-9z",
 };
 

@@ -106,7 +106,7 @@ function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; pla
     later.effectiveMs === earlier.effectiveMs &&
     gives(earlier, later.action === "amend") &&
     (later.action === "amend"
-      ? JSON.stringify(later.terms) === JSON.stringify(earlier.terms)
+      ? JSON.stringify([later.validFrom, later.terms]) === JSON.stringify([earlier.validFrom, earlier.terms])
       : later.status === earlier.status);
   function change(entry: Entry): string {
     const [at, action] = [of.history.indexOf(entry), o.code("action", entry.action)];
@@ -127,7 +127,7 @@ function Granted({ of, timeMs, plain }: { of: Authorization; timeMs: bigint; pla
           [o("types"), types.map((it) => o.code("type", it)).join(", ")],
           [o("roles"), roles.map((it) => o.code("role", it)).join(", ")],
           [o("consent"), c(consent ? "yes" : "no")],
-          [o("validFrom"), <Day at={of.validFrom * DAY_MS} />],
+          [o("validFrom"), <Day at={present.validFrom * DAY_MS} />],
           [o("validUntil"), validUntil === null ? c("noEnd") : <Day at={validUntil * DAY_MS} />],
         ]}
       />

@@ -12,25 +12,29 @@ type Period = { from: number; standing: string };
 
 /** Returns the times at which the status changes, in order. */
 function periods(history: Schemas["HistoryEntry"][]): Period[] {
-  const latest = history.at(-1)?.authorization;
-  if (!latest) return [];
-  const start = Date.parse(latest.valid_from);
-  if (latest.status === "annulled") return [{ from: start, standing: "annulled" }];
-  const changes = history
-    .filter((it) => it.action !== "amend")
-    .map((it) => ({ from: Math.max(start, it.effective_ms), standing: it.authorization.status }));
-  // A change replaces those that were recorded earlier but take effect later.
-  const counting = changes
-    .filter((it, at) => changes.slice(at + 1).every((later) => later.from > it.from))
-    .filter((it, at, all) => it.standing !== all[at - 1]?.standing);
-  const expiry = latest.valid_until ? Date.parse(latest.valid_until) + DAY_MS : Infinity;
-  const ended = counting.find((it) => toneOf(it.standing) === "ended");
-  if (expiry === Infinity || (ended && ended.from <= expiry)) return counting;
-  return [
-    ...counting.filter((it) => it.from < expiry),
-    { from: expiry, standing: "expired" },
-    ...(ended ? [ended] : []),
-  ];
+  const [grant] = history;
+  if (!grant) return [];
+  const endOf = ({ valid_until }: typeof grant.authorization): number =>
+    valid_until ? Date.parse(valid_until) + DAY_MS : Infinity;
+  const standingAt = (time: number): string => {
+    // A change replaces those that were recorded earlier but take effect later.
+    const last = (amends: boolean) =>
+      (history.findLast((it) => (it.action === "amend") === amends && it.effective_ms <= time) ?? grant).authorization;
+    const [{ status }, terms] = [last(false), last(true)];
+    if (toneOf(status) === "ended") return status;
+    if (time >= endOf(terms)) return "expired";
+    return status === "valid" && time < Date.parse(terms.valid_from) ? "not-yet-valid" : status;
+  };
+  const times = history.flatMap((it) => [
+    it.effective_ms,
+    Date.parse(it.authorization.valid_from),
+    endOf(it.authorization),
+  ]);
+  return times
+    .filter(Number.isFinite)
+    .sort((one, other) => one - other)
+    .map((from) => ({ from, standing: standingAt(from) }))
+    .filter((it, at, all) => it.standing !== all[at - 1]?.standing && it.standing !== "not-yet-valid");
 }
 
 /** Applies the issuer's removal, after which only the statuses of an ended authorization remain. */

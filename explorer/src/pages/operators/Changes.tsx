@@ -10,6 +10,7 @@ import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import type { DetailsRecord, Other } from "./Company";
 import { Correct } from "./Correct";
+import { Period, type PeriodChange } from "./Period";
 import { Renew } from "./Renew";
 import { Schedule, scheduledOf, useChangeDraft, type Version } from "./Schedule";
 import { Amend } from "./TermsForms";
@@ -40,10 +41,11 @@ export function Changes({
 }): ReactElement | null {
   const [t, { can }] = [useText("operators"), useSession()];
   const [open, setOpen] = useState<Change | "amend">();
-  const [company, [form, setForm]] = [useText("company"), useState<"renew" | "correct">()];
+  const [company, [form, setForm]] = [useText("company"), useState<"renew" | "correct" | PeriodChange>()];
   const close = (): void => setOpen(undefined);
   if (!can("officer")) return null;
   const isOpen = OFFERED[authorization.standing]?.includes("amend");
+  const isRenewable = isOpen || authorization.standing === "expired";
   function renew(): void {
     // The new record is a copy, and must have a correction that was made since the page was opened.
     void refresh("details-record");
@@ -72,11 +74,25 @@ export function Changes({
           {company("correct")}
         </Button>
       )}
+      {isRenewable && (
+        <Button kind="link" onClick={() => setForm("firstDay")}>
+          {company("change.firstDay")}
+        </Button>
+      )}
+      {!isOpen && authorization.consent && (
+        <Button kind="link" onClick={() => setForm("consent")}>
+          {company("change.consent")}
+        </Button>
+      )}
+      {form && form !== "renew" && form !== "correct" && (
+        <Period change={form} {...{ authorization, versions, name }} onClose={() => setForm(undefined)} />
+      )}
       {form === "renew" && (
         <Renew
           {...{ authorization, name, others }}
           details={details?.document}
-          onExtend={isOpen ? extend : undefined}
+          onExtend={isRenewable ? extend : undefined}
+          onPeriod={() => setForm("period")}
           onClose={() => setForm(undefined)}
         />
       )}

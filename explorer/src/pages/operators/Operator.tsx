@@ -160,6 +160,8 @@ function Answer({ state: { authorization, arrangements }, others }: { state: Sta
     day: format.day(standing === "not-yet-valid" ? valid_from : since_ms),
   };
   const isEligible = arrangements.some((it) => it.due);
+  // A valid authorization without benefits must not look like a green light.
+  const isRefused = standing === "valid" && authorization.member !== member && !isEligible;
   const benefits = (
     <>
       {authorization.member !== member && t(isEligible ? "eligibleVerdict" : "notEligibleVerdict")}
@@ -169,7 +171,7 @@ function Answer({ state: { authorization, arrangements }, others }: { state: Sta
   return (
     <>
       {" "}
-      <Verdict tone={toneOf(standing)} then={benefits}>
+      <Verdict tone={isRefused ? "neutral" : toneOf(standing)} then={benefits}>
         {t(`verdict.${standing}` as "verdict.valid", values)}
       </Verdict>
       {issuer_left_ms && standing !== "issuer-left" && (
@@ -261,7 +263,7 @@ function supports({ claims }: Proven, { authorization: shown, asOf, history }: S
   const { types, roles, validUntil, identifier } = proven.terms;
   const day = (days: number | null): string | undefined => (days === null ? undefined : isoDay(days * DAY_MS));
   const inProof = [
-    [proven.standing, Number(proven.sinceMs), day(found.validFrom), day(validUntil), types, roles, identifier?.[1]],
+    [proven.standing, Number(proven.sinceMs), day(proven.validFrom), day(validUntil), types, roles, identifier?.[1]],
     found.history.map((it) => [it.transaction, it.action, Number(it.effectiveMs), it.reason, it.reference]),
   ];
   const onPage = [

@@ -1,4 +1,4 @@
-/** The renewal of an authorization: a later end date, or a new authorization of the same operator. */
+/** The renewal of an authorization: a later end date, a new period, or a new authorization of the same operator. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
@@ -27,6 +27,8 @@ export function Renew(props: {
   others: Other[];
   /** Opens the amendment; absent if the authorization has ended. */
   onExtend?: () => void;
+  /** Opens the form of a new period under the same number. */
+  onPeriod: () => void;
   onClose: () => void;
 }): ReactElement {
   const { authorization: old, details, onExtend, onClose } = props;
@@ -42,7 +44,8 @@ export function Renew(props: {
   });
   const title = `${t("renewal")}: ${props.name}`;
   if (isNew && query.data !== undefined) {
-    const next = onExtend && old.valid_until ? Date.parse(old.valid_until) + DAY_MS : Date.now();
+    const next =
+      old.standing !== "expired" && onExtend && old.valid_until ? Date.parse(old.valid_until) + DAY_MS : Date.now();
     const values = {
       ...{ name: details?.names?.[0]?.name ?? "", valid_from: isoDay(next) },
       ...{ street: details?.addresses?.[0]?.street ?? "", city: details?.addresses?.[0]?.city ?? "" },
@@ -58,6 +61,7 @@ export function Renew(props: {
       {isNew && <Loaded query={query}>{() => null}</Loaded>}
       <Actions>
         {onExtend && <Button onClick={onExtend}>{t("extend")}</Button>}
+        {onExtend && <Button onClick={props.onPeriod}>{t("change.period")}</Button>}
         <Button onClick={() => setNew(true)}>{t("newAuthorization")}</Button>
         <Button onClick={onClose}>{t("cancel")}</Button>
       </Actions>

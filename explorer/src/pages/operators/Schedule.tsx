@@ -25,6 +25,7 @@ export function useChangeText(): (changes: Version["changes"]) => string {
   const terms: Record<string, [string, (value: string) => string]> = {
     types: [t("types"), list("type")],
     roles: [t("roles"), list("role")],
+    valid_from: [t("validFrom"), (value) => format.day(value)],
     valid_until: [t("validUntil"), (value) => (value ? format.day(value) : c("noEnd"))],
     consent: [t("consent"), flag],
     publish: [t("published"), flag],

@@ -182,7 +182,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
 
 /** Returns the terms at the effective time of an amendment: now, or the start of a day. */
 function termsOn(day: string, versions: Version[], present: Version["terms"]): Version["terms"] {
-  const time = Math.max(day ? Date.parse(day) : 0, versions[0]?.effective_ms ?? 0);
+  const time = Math.max(day ? Date.parse(day) : 0, Math.min(...versions.map((it) => it.effective_ms)));
   if (!day && time <= Date.now()) return present;
   const decides = (it: Version): boolean => ["certify", "amend"].includes(it.action) && it.effective_ms <= time;
   return versions.findLast(decides)?.terms ?? present;

@@ -12,7 +12,7 @@ import { Form } from "../../../ui/forms";
 import { Row } from "../../../ui/layout";
 import { useDraft, useFilters } from "../../../ui/state";
 import css from "./check.module.css";
-import { CHECKED, kept, MAX_ENTRIES } from "./checking";
+import { CHECKED, kept, MAX_ENTRIES, PARTS } from "./checking";
 import { Results } from "./Results";
 
 /** Longer text would fill the tab's storage, so it is treated as a file. */
@@ -23,8 +23,14 @@ const OPTIONS = { sheet: "", encoding: "", separator: "" };
 const withoutBlanks = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).filter(([, it]) => it));
 
-/** The notice about unread sheets appears with the results, because they lack the operators on those sheets. */
-const isOfSheets = ({ code }: { code: string }): boolean => code === "other-sheets";
+/** The notices about unread sheets and columns appear with the results, which lack what those say. */
+const isOfSheets = ({ code }: { code: string }): boolean => code === "other-sheets" || code === "unclear-columns";
+
+/** Returns the column of each part that the node read. */
+const partsOf = (reading?: Reading): [string, string][] =>
+  reading?.fields.flatMap(({ name, column }): [string, string][] =>
+    name !== "entry" && column ? [[name, column]] : [],
+  ) ?? [];
 
 export function CheckList(): ReactElement {
   const [t, i] = [useText("listCheck", "operators", "common"), useText("import", "common")];
@@ -32,7 +38,8 @@ export function CheckList(): ReactElement {
   const { text, sheet, encoding, separator, ...question } = draft.value;
   const view = useFilters("outcome", "page");
   const [, render] = useReducer((count: number) => count + 1, 0);
-  const { file, reading, column, request, problem } = kept;
+  const { file, reading, column, parts, request, problem } = kept;
+  const [isEditing, setEditing] = useState(false);
   const [asked, setAsked] = useState<Question[]>([]);
   const otherSheets = reading?.notices?.filter(isOfSheets) ?? [];
   // A slow reading of an earlier input is dropped.
@@ -46,7 +53,7 @@ export function CheckList(): ReactElement {
     render();
   }
   function choose(chosen: Upload | undefined, problem?: typeof kept.problem): void {
-    keep({ file: chosen, problem, reading: undefined, column: undefined });
+    keep({ file: chosen, problem, reading: undefined, column: undefined, parts: undefined });
     draft.set({ text: "", ...OPTIONS });
     setAsked([]);
   }
@@ -70,83 +77,102 @@ export function CheckList(): ReactElement {
     if (!file && !text.trim()) throw new Error(t("noEntries"));
     const [input, edit] = [file ?? pasted(text), ++edits.current];
     const mapping = withoutBlanks({ sheet, encoding, separator });
-    const readColumn = (column?: string): Promise<Reading> =>
-      read("entries", input, { column, mapping }).catch((error: unknown) => {
+    const readColumn = (choices: Pick<typeof kept, "column" | "parts">): Promise<Reading> =>
+      read("entries", input, { ...choices, mapping }).catch((error: unknown) => {
         if (edit === edits.current) setAsked(questionsOf([error as Error]));
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
       });
-    const first = await readColumn(column);
-    // The column may have been chosen for another text.
-    const chosen = first.problem ? undefined : column;
-    const { rows, ...how } = chosen === column ? first : await readColumn();
+    const first = await readColumn({ column, parts });
+    // The columns may have been chosen for another text.
+    const isFitting = !first.problem || !(column ?? parts);
+    const { rows, ...how } = isFitting ? first : await readColumn({});
     if (edit !== edits.current) return;
-    const entries = rows.map((it) => ({ line: it.lines[0] ?? 0, text: it.entry ?? "" }));
+    const entries = rows.map((it) => ({ line: it.lines[0] ?? 0, parts: it.understood ?? {}, cells: it.cells ?? [] }));
     view.set({ outcome: "", page: "" });
+    setEditing(false);
     keep({
       reading: { ...how, rows: [] },
-      column: chosen,
+      ...(!isFitting && { column: undefined, parts: undefined }),
       request: how.problem ? undefined : { entries, question: withoutBlanks(question) },
     });
   }
 
+  const columns = (reading?.columns.length ?? 0) > 1 ? partsOf(reading) : [];
+  const columnsRead = columns
+    .map(([part, heading]) => `${columns.length > 1 ? t.code("part", part) : t("entry")}: ${heading}`)
+    .join(", ");
+  if (request && !isEditing) {
+    return (
+      <Results key={edits.current} columnsRead={columnsRead} onEdit={() => setEditing(true)}>
+        <Notices notices={otherSheets} />
+      </Results>
+    );
+  }
   return (
-    <>
-      <Form submit={t("check")} onSubmit={submit}>
-        <p>{t("lead", LIMITS)}</p>
-        <div className={css.sources}>
-          {!file && <TextArea label={t("paste")} hint={t("pasteHint")} rows={5} spellCheck={false} {...bind("text")} />}
-          <Field
-            label={t("file")}
-            hint={t("fileHint", LIMITS)}
-            error={problem && (problem === "tooLarge" ? t(problem, LIMITS) : i(problem))}
-          >
-            {(control) => (
-              <FileDrop {...control} onFile={take}>
-                <p role="status">{file && <strong>{file.name}</strong>}</p>
-                <span>{t("drop")}</span>
-              </FileDrop>
-            )}
-          </Field>
+    <Form cancel={t("back")} onCancel={request && (() => setEditing(false))} submit={t("check")} onSubmit={submit}>
+      <p>{t("lead", LIMITS)}</p>
+      <div className={css.sources}>
+        {!file && <TextArea label={t("paste")} hint={t("pasteHint")} rows={5} spellCheck={false} {...bind("text")} />}
+        <Field
+          label={t("file")}
+          hint={t("fileHint", LIMITS)}
+          error={problem && (problem === "tooLarge" ? t(problem, LIMITS) : i(problem))}
+        >
+          {(control) => (
+            <FileDrop {...control} onFile={take}>
+              <p role="status">{file && <strong>{file.name}</strong>}</p>
+              <span>{t("drop")}</span>
+            </FileDrop>
+          )}
+        </Field>
+      </div>
+      {(file ?? text) && (
+        <div>
+          <Button kind="link" onClick={() => choose(undefined)}>
+            {t("clear")}
+          </Button>
         </div>
-        {(file ?? text) && (
-          <div>
-            <Button kind="link" onClick={() => choose(undefined)}>
-              {t("clear")}
-            </Button>
-          </div>
-        )}
-        {reading && <Column reading={reading} value={column} onChange={(column) => keep({ column })} />}
-        {asked.length > 0 && (
-          <Questions
-            questions={asked}
-            answers={withoutBlanks({ sheet, encoding, separator })}
-            onChange={(changes) => {
-              keep({});
-              draft.set(asTexts(changes));
-            }}
-          />
-        )}
-        <Row>
-          <Input type="date" label={t("asOf")} optional min="1970-01-01" max="9999-12-31" {...bind("date")} />
-          <Select label={t("role")} blank={t("any")} options={t.options("role")} {...bind("role")} />
-          <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
-          <Select label={t("scheme")} blank={i("automatic")} options={SCHEME_OPTIONS} {...bind("scheme")} />
-        </Row>
-        <details open={otherSheets.length > 0 || undefined}>
-          <summary>{i("options")}</summary>
-          <Row>
-            {(file ? (["sheet", "encoding", "separator"] as const) : (["separator"] as const)).map((name) => (
-              <Input key={name} label={i(`option.${name}`)} placeholder={i("automatic")} {...bind(name)} />
-            ))}
-          </Row>
-        </details>
-      </Form>
-      {request && (
-        <Results key={edits.current}>
-          <Notices notices={otherSheets} />
-        </Results>
       )}
-    </>
+      {reading && <Column reading={reading} value={column} onChange={(column) => keep({ column, parts: undefined })} />}
+      {reading && !reading.problem && reading.columns.length > 1 && (
+        <Row>
+          {PARTS.map((part) => (
+            <Select
+              key={part}
+              label={t(`part.${part}`)}
+              blank={t("notRead")}
+              options={reading.columns.map(({ heading }) => [heading, heading])}
+              value={parts?.[part] ?? (columns.length > 1 ? (Object.fromEntries(columns)[part] ?? "") : "")}
+              onChange={(it) => keep({ parts: { ...parts, [part]: it } })}
+            />
+          ))}
+        </Row>
+      )}
+      {asked.length > 0 && (
+        <Questions
+          questions={asked}
+          answers={withoutBlanks({ sheet, encoding, separator })}
+          onChange={(changes) => {
+            keep({});
+            draft.set(asTexts(changes));
+          }}
+        />
+      )}
+      <Row>
+        <Input type="date" label={t("asOf")} optional min="1970-01-01" max="9999-12-31" {...bind("date")} />
+        <Select label={t("role")} blank={t("any")} options={t.options("role")} {...bind("role")} />
+        <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
+        <Select label={t("scheme")} blank={i("automatic")} options={SCHEME_OPTIONS} {...bind("scheme")} />
+      </Row>
+      <details open={otherSheets.length > 0 || undefined}>
+        <summary>{i("options")}</summary>
+        <Row>
+          {(file ? (["sheet", "encoding", "separator"] as const) : (["separator"] as const)).map((name) => (
+            <Input key={name} label={i(`option.${name}`)} placeholder={i("automatic")} {...bind(name)} />
+          ))}
+        </Row>
+      </details>
+    </Form>
   );
 }
 

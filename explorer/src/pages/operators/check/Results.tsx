@@ -1,83 +1,96 @@
-/** The results of a checked list: totals, rows, and their export and proof. */
+/** The results of a checked list: the answer and the rows first, then their export and proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { type ReactElement, type ReactNode, useEffect, useMemo, useRef } from "react";
-import { queries } from "../../../api/client";
-import { type Authorization, identifierText, OperatorLink, Standing, useFlawText } from "../../../shared/operators";
+import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { type Authorization, identifierText, OperatorLink, Standing } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
 import { Export } from "../../../ui/Export";
 import { announce, ErrorNote, Loaded, Note } from "../../../ui/feedback";
 import { Button } from "../../../ui/fields";
 import { type Cell, download } from "../../../ui/files";
-import { Actions, Section, Stack } from "../../../ui/layout";
-import { Issuer, Member, Status, type Tone, Verdict } from "../../../ui/marks";
+import { Actions } from "../../../ui/layout";
+import { Issuer, Status, type Tone, Verdict } from "../../../ui/marks";
 import { Outdated } from "../../../ui/Outdated";
 import { useFilters } from "../../../ui/state";
 import { Table } from "../../../ui/tables";
 import css from "./check.module.css";
-import { CHECKED, type Checked, entryFor, kept, type Outcome, OUTCOMES, proofOf, type Row } from "./checking";
+import { CHECKED, type Checked, decide, kept, type Outcome, OUTCOMES, proofOf, type Row } from "./checking";
+import { Company, shortened, useEvidence, useReason, Values, valuesOf } from "./parts";
+import { Queue } from "./Queue";
 
 const PAGE_ROWS = 50;
-/** A cell of a file can have megabytes. The node checks no entry of this length. */
-const MAX_SHOWN_LENGTH = 601;
 
 const TONES: Record<Outcome, Tone> = {
   eligible: "valid",
   "not-eligible": "ended",
-  undecided: "suspended",
+  undecided: "open",
   unknown: "neutral",
   invalid: "neutral",
 };
 
-const shortened = (text: string): string =>
-  text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
+interface Props {
+  /** Says which columns were read; empty for a list with one column. */
+  columnsRead: string;
+  /** Shows the form again. */
+  onEdit: () => void;
+  /** The warnings that must be in view with the results. */
+  children: ReactNode;
+}
 
-/** `children` are the warnings that must be in view with the results. */
-export function Results({ children }: { children: ReactNode }): ReactElement {
-  const [t, query, top] = [useText("listCheck"), useQuery(CHECKED), useRef<HTMLDivElement>(null)];
+export function Results({ columnsRead, onEdit, children }: Props): ReactElement {
+  const [t, format] = [useText("listCheck", "operators", "common"), useFormat()];
+  const [query, top] = [useQuery(CHECKED), useRef<HTMLElement>(null)];
   const wasLoaded = useRef(query.isSuccess);
   useEffect(() => {
     // New results come into view. After Back, the page keeps its position.
     if (wasLoaded.current || !query.isSuccess) return;
     wasLoaded.current = true;
     top.current?.focus({ preventScroll: true });
-    top.current?.scrollIntoView();
+    top.current?.firstElementChild?.scrollIntoView({ block: "center" });
   }, [query.isSuccess, top]);
+  function answer({ rows, eligible, question, effective_ms, known_ms }: Checked): ReactElement {
+    const asked = t("asked", { day: format.day(effective_ms), time: format.time(known_ms) });
+    const facts = [asked, t.code("role", question.role ?? ""), t.code("type", question.type ?? ""), columnsRead];
+    return (
+      <div>
+        <Verdict tone={eligible === rows.length ? "valid" : "neutral"}>
+          {t("verdict", { eligible, count: rows.length })}
+        </Verdict>
+        <small>{facts.filter(Boolean).join(" · ")}</small>
+      </div>
+    );
+  }
   return (
-    <div ref={top} className={css.results} tabIndex={-1}>
-      <Section title={t("results")}>
-        <Outdated list={CHECKED.queryKey} />
-        {children}
-        <Loaded query={query}>
-          {(checked) => (
-            <Stack>
-              <Summary checked={checked} />
-              <Rows checked={checked} />
-            </Stack>
-          )}
-        </Loaded>
-      </Section>
-    </div>
+    <section ref={top} className={css.results} tabIndex={-1} aria-label={t("results")}>
+      <div className={css.answer}>
+        {query.data && answer(query.data)}
+        <Button onClick={onEdit}>{t("edit")}</Button>
+      </div>
+      <Outdated list={CHECKED.queryKey} />
+      {children}
+      <Loaded query={query}>
+        {(checked) => (
+          <>
+            <Rows checked={checked} />
+            <Files checked={checked} columnsRead={columnsRead} />
+          </>
+        )}
+      </Loaded>
+    </section>
   );
 }
 
-/** Returns a function that says why a row is eligible or not. */
-function useReason({ names, unnamed }: Checked): (row: Row) => string {
-  const [t, flawText] = [useText("listCheck", "operators"), useFlawText()];
-  return ({ reason, flaw, arrangements, read_as }) => {
-    if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
-    if (reason !== "not-found") return flaw ? flawText(flaw) : t.code("reason", reason);
-    const mayBeUnnamed = !read_as && !flaw && (!names || unnamed > 0);
-    return [t(mayBeUnnamed ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");
-  };
+/** Returns the headings of the list, if it has several columns. */
+function ownHeadings(): string[] {
+  const headings = kept.reading?.columns.map((it) => it.heading) ?? [];
+  return headings.length > 1 ? headings : [];
 }
 
-function Summary({ checked }: { checked: Checked }): ReactElement {
-  const [t, format, reasonOf] = [useText("listCheck", "operators", "common"), useFormat(), useReason(checked)];
-  const { rows, eligible, question, effective_ms, known_ms, names, unnamed } = checked;
+function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string }): ReactElement {
+  const [t, reasonOf, evidenceOf] = [useText("listCheck", "operators", "common"), useReason(checked), useEvidence()];
+  const { rows, question, effective_ms, known_ms, names, unnamed } = checked;
   const operators = useMemo(() => [...new Set(rows.flatMap((it) => it.authorization?.operator ?? []))], [rows]);
   const name = `list-check-${isoDay(effective_ms)}`;
-  const [role, type] = [t.code("role", question.role ?? ""), t.code("type", question.type ?? "")];
   const proof = useMutation({
     async mutationFn() {
       const file = await proofOf(checked);
@@ -93,41 +106,34 @@ function Summary({ checked }: { checked: Checked }): ReactElement {
     const [day, time] = [isoDay(effective_ms), new Date(known_ms).toISOString()];
     const named = (it: Authorization): string =>
       [it.name, it.member, it.number, t.code("standing", it.standing)].filter(Boolean).join(", ");
-    const columns: [title: string, text: (row: Row) => Cell][] = [
+    type Column = [title: string, text: (row: Row) => Cell];
+    const own = ownHeadings().map((title, at): Column => [title, (it) => it.cells[at]]);
+    const columns: Column[] = [
       [t("line"), (it) => it.line],
-      [t("entry"), (it) => shortened(it.text)],
+      ...(own.length > 0 ? own : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
       [t("eligible"), (it) => t(it.eligible ? "yes" : "no")],
       [t("result"), (it) => t(`outcome.${it.outcome}`)],
       [t("reason"), reasonOf],
-      [t("match"), (it) => t.code("match", it.match)],
-      [t("picked"), (it) => it.picked],
+      [t("match"), evidenceOf],
+      [t("picked"), (it) => it.picked && valuesOf(it.picked).join(" ")],
       [t("operator"), (it) => it.authorization?.name],
       [t("identifier"), ({ authorization: it }) => it?.identifier && identifierText(it.identifier)],
       [t("issuer"), (it) => it.authorization?.member],
       [t("number"), (it) => it.authorization?.number],
       [t("status"), ({ authorization: it }) => it && t.code("standing", it.standing)],
       [t("others"), (it) => it.others.map(named).join("; ")],
-      [t("role"), () => role],
-      [t("types"), () => type],
+      [t("columnsRead"), () => columnsRead],
+      [t("role"), () => t.code("role", question.role ?? "")],
+      [t("types"), () => t.code("type", question.type ?? "")],
       [t("asOf"), () => day],
       [t("checkedAt"), () => time],
     ];
     return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, text]) => text(row)))];
   }
   const isUnnamed = (it: Row): boolean => !it.authorization && !it.read_as && it.outcome !== "invalid";
-  const asked = t("asked", { day: format.day(effective_ms), time: format.time(known_ms) });
   const error = proof.error ?? watch.error;
   return (
     <>
-      <div>
-        <Verdict tone={eligible === rows.length ? "valid" : "neutral"}>
-          {t("verdict", { eligible, count: rows.length })}
-        </Verdict>
-        <p>{[asked, role, type].filter(Boolean).join(" · ")}</p>
-      </div>
-      {(!names || unnamed > 0) && rows.some(isUnnamed) && (
-        <Note tone="suspended">{names ? t("unnamed", { count: unnamed }) : t("noNames")}</Note>
-      )}
       <Actions>
         {operators.length > 0 && (
           <Button aria-disabled={watch.isPending} onClick={() => watch.isPending || watch.mutate()}>
@@ -139,57 +145,40 @@ function Summary({ checked }: { checked: Checked }): ReactElement {
           {t(proof.isPending ? "working" : "downloadProof")}
         </Button>
       </Actions>
+      {error && <ErrorNote error={error} />}
+      {(!names || unnamed > 0) && rows.some(isUnnamed) && (
+        <Note tone="suspended">{names ? t("unnamed", { count: unnamed }) : t("noNames")}</Note>
+      )}
       <small>
         {t("filesHint")} {t("proofOfUnknown")}
       </small>
-      {error && <ErrorNote error={error} />}
     </>
   );
 }
 
 function Rows({ checked }: { checked: Checked }): ReactElement {
   const [t, i, format] = [useText("listCheck", "operators", "common"), useText("import"), useFormat()];
-  const [view, reasonOf, top] = [useFilters("outcome", "page"), useReason(checked), useRef<HTMLDivElement>(null)];
+  const [view, reasonOf, evidenceOf] = [useFilters("outcome", "page"), useReason(checked), useEvidence()];
+  const top = useRef<HTMLDivElement>(null);
   const having = (outcome?: string): Row[] => checked.rows.filter((it) => !outcome || it.outcome === outcome);
-  const rows = having(view.value.outcome);
+  const [rows, open] = [having(view.value.outcome), having("undecided")];
   const pages = Math.ceil(rows.length / PAGE_ROWS);
   const within = (page: number): number => Math.max(1, Math.min(page, pages));
   const page = within(Math.trunc(Number(view.value.page)) || 1);
 
-  /** Replaces a row's entry by a candidate's identifier or number, or without a candidate restores the entry. */
-  const pick = useMutation({
-    async mutationFn({ row, candidate }: { row: Row; candidate?: Authorization }) {
-      const { request } = kept;
-      const picked = candidate && (await entryFor(candidate, checked.question));
-      if (candidate && !picked) throw new Error(t("notPickable"));
-      if (!request || request !== kept.request) return;
-      request.entries = request.entries.map((it, at) => (at === row.position ? { ...it, picked } : it));
-      await queries.refetchQueries({ queryKey: CHECKED.queryKey }, { throwOnError: true });
-      announce(t("checkedAgain", { line: row.line }));
-      // The pressed button is gone.
-      top.current?.focus({ preventScroll: true });
-    },
+  // After a decision, the queue shows the next unconfirmed row.
+  const [from, setFrom] = useState<number>();
+  const queued = from === undefined ? undefined : (open.find((it) => it.position >= from) ?? open[0]);
+  const [isQueued, wasQueued] = [Boolean(queued), useRef(false)];
+  useEffect(() => {
+    if (wasQueued.current && !isQueued) top.current?.focus({ preventScroll: true });
+    wasQueued.current = isQueued;
+  }, [isQueued, wasQueued]);
+  const undo = useMutation({
+    mutationFn: (row: Row) => decide(checked, row, "undo"),
+    onSuccess: (_, row) => setFrom(row.position),
   });
-  const choices = (row: Row, candidates: Authorization[]): ReactElement => (
-    <ul className={css.candidates}>
-      {candidates.map((it) => (
-        <li key={`${it.member}/${it.number}`}>
-          <div>
-            <Company of={it} />
-            {it.identifier && <code className={css.number}>{identifierText(it.identifier)}</code>}
-            <Member id={it.member} /> · <Standing standing={it.standing} />
-          </div>
-          <Button
-            aria-label={`${t("pick")}: ${it.name ?? ""} ${it.number}`}
-            aria-disabled={pick.isPending}
-            onClick={() => pick.isPending || pick.mutate({ row, candidate: it })}
-          >
-            {t("pick")}
-          </Button>
-        </li>
-      ))}
-    </ul>
-  );
+
   function go(name: "first" | "previous" | "next" | "last", to: number): ReactElement {
     function turn(): void {
       if (within(to) === page) return;
@@ -202,8 +191,18 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
       </Button>
     );
   }
+  const candidates = (row: Row): ReactElement => (
+    <div className={css.offered}>
+      <span>{row.others.map((it) => it.name ?? it.number).join(" · ")}</span>
+      <Button aria-label={`${t("review")}: ${t("line")} ${row.line}`} onClick={() => setFrom(row.position)}>
+        {t("review")}
+      </Button>
+    </div>
+  );
   const validOther = (row: Row): Authorization | undefined =>
     row.outcome === "not-eligible" ? row.others.find((it) => it.standing === "valid") : undefined;
+  // The first column that was not read is usually the reference of the consignment.
+  const reference = ownHeadings().findIndex((it) => kept.reading?.unread.includes(it));
   return (
     <div ref={top} className={css.rows} tabIndex={-1}>
       <div className={css.totals} role="group" aria-label={t("totals")}>
@@ -219,23 +218,36 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
           </button>
         ))}
       </div>
+      {queued && <Queue checked={checked} open={open} row={queued} onMove={setFrom} />}
+      {!queued && open.length > 0 && (
+        <Actions>
+          <Button kind="primary" onClick={() => setFrom(0)}>
+            {t("reviewAll", { count: open.length })}
+          </Button>
+        </Actions>
+      )}
+      {undo.error && <ErrorNote error={undo.error} />}
       <Table<Row>
         label={t("entries")}
         rows={rows.slice((page - 1) * PAGE_ROWS, page * PAGE_ROWS)}
         rowKey={(it) => String(it.position)}
         empty={t("noRows")}
-        span={{ from: 4, cell: (it) => !it.authorization && it.others.length > 0 && choices(it, it.others) }}
+        span={{ from: reference < 0 ? 3 : 4, cell: (it) => it.outcome === "undecided" && candidates(it) }}
         columns={[
           { title: t("line"), text: (it) => it.line },
+          reference >= 0 && {
+            title: ownHeadings()[reference] ?? "",
+            cell: (it) => <bdi className={css.reference}>{shortened(it.cells[reference] ?? "")}</bdi>,
+          },
           {
             title: t("entry"),
             cell: (row) => (
               <div className={css.entry}>
-                <bdi>{shortened(row.text)}</bdi>
-                {row.picked && (
+                <Values of={row} />
+                {(row.picked ?? row.isRejected) && (
                   <small>
-                    {t("checkedAs", { entry: row.picked })}{" "}
-                    <Button kind="link" onClick={() => pick.isPending || pick.mutate({ row })}>
+                    {row.picked && t("checkedAs", { entry: valuesOf(row.picked).join(" ") })}{" "}
+                    <Button kind="link" onClick={() => undo.isPending || undo.mutate(row)}>
                       {t("undo")}
                     </Button>
                   </small>
@@ -256,15 +268,17 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
                       {t("validOther")} <OperatorLink of={other} />
                     </small>
                   )}
-                  {pick.error && pick.variables.row.position === row.position && <ErrorNote error={pick.error} />}
                 </div>
               );
             },
           },
-          { title: t("match"), text: (it) => t.code("match", it.match) },
+          { title: t("match"), cell: (it) => it.authorization && evidenceOf(it) },
           { title: t("operator"), cell: ({ authorization: it }) => it && <Company of={it} /> },
           { title: t("issuer"), cell: ({ authorization: it }) => it && <Issuer id={it.member} /> },
-          { title: t("status"), cell: ({ authorization: it }) => it && <Standing standing={it.standing} /> },
+          {
+            title: t("status"),
+            cell: ({ authorization: it, eligible }) => it && <Standing standing={it.standing} isRefused={!eligible} />,
+          },
         ]}
       />
       {pages > 1 && (
@@ -277,14 +291,5 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
         </Actions>
       )}
     </div>
-  );
-}
-
-function Company({ of }: { of: Authorization }): ReactElement {
-  return (
-    <>
-      <OperatorLink of={of} name={of.name} />
-      {of.name && <code className={css.number}>{of.number}</code>}
-    </>
   );
 }

@@ -1,15 +1,23 @@
 /** The check of a list. Its entries stay in the page's memory and in request bodies, and never go into an address. */
-import { api, ok, type Schemas } from "../../../api/client";
+import { api, ok, queries, type Schemas } from "../../../api/client";
 import type { Upload } from "../../../import/reading";
 import type { Authorization } from "../../../shared/operators";
 
 export const MAX_ENTRIES = 10_000;
 
+export const PARTS = ["identifier", "number", "name", "country"] as const;
+type Parts = Schemas["EntryForm"];
+
 export interface Entry {
   line: number;
-  text: string;
-  /** The identifier or number of the candidate that the user chose for this entry. */
-  picked?: string;
+  /** The values that are checked. */
+  parts: Parts;
+  /** All values of the row. */
+  cells: string[];
+  /** What names the candidate that the user accepted for this entry. */
+  picked?: Parts;
+  /** Whether the user has rejected all candidates. */
+  isRejected?: boolean;
 }
 
 export type Question = Pick<Schemas["CheckForm"], "date" | "role" | "type" | "scheme">;
@@ -27,6 +35,8 @@ export const kept: {
   /** How the node read the input, without the rows. */
   reading?: Schemas["ImportPreviewAnswer"];
   column?: string;
+  /** The columns that the user chose for the parts; an empty text reads none. */
+  parts?: Record<string, string>;
   request?: Request;
 } = {};
 
@@ -39,28 +49,29 @@ export type Checked = Omit<Schemas["CheckAnswer"], "rows"> & {
   changes_ms?: number | null;
 };
 
-function outcomeOf({ authorization, eligible, match }: Schemas["CheckRow"]): Outcome {
-  if (authorization) return eligible ? "eligible" : "not-eligible";
-  return match === "invalid" ? "invalid" : match === "none" ? "unknown" : "undecided";
+function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number): Row {
+  const { authorization, eligible, match } = result;
+  const open = match === "invalid" ? "invalid" : match === "none" || entry.isRejected ? "unknown" : "undecided";
+  return { ...result, ...entry, position, outcome: authorization ? (eligible ? "eligible" : "not-eligible") : open };
 }
 
-const send = (question: Question & { known?: string }, entries: string[]): Promise<Schemas["CheckAnswer"]> =>
-  ok(api.POST("/v1/aeo/check", { body: { ...question, entries } }));
+const send = (question: Question & { known?: string }, rows: Parts[]): Promise<Schemas["CheckAnswer"]> =>
+  ok(api.POST("/v1/aeo/check", { body: { ...question, rows } }));
+
+const sent = (entry: Entry): Parts => entry.picked ?? entry.parts;
+
+/** Returns the question with the times of its results. */
+const repeated = ({ question, effective_ms, known_ms }: Checked) => ({
+  ...question,
+  date: String(effective_ms),
+  known: String(known_ms),
+});
 
 async function check({ entries, question }: Request): Promise<Checked> {
   // The next scheduled change of any authorization makes the results outdated.
   const { changes_ms } = await ok(api.GET("/v1/aeo/changes", { params: { query: { limit: 0 } } }));
-  const answer = await send(
-    question,
-    entries.map((it) => it.picked ?? it.text),
-  );
-  const rows = answer.rows.map((row, at) => ({
-    ...row,
-    ...(entries[at] as Entry),
-    position: at,
-    outcome: outcomeOf(row),
-  }));
-  return { ...answer, rows, question, changes_ms };
+  const answer = await send(question, entries.map(sent));
+  return { ...answer, rows: answer.rows.map((it, at) => rowOf(it, entries[at] as Entry, at)), question, changes_ms };
 }
 
 /** The results of `kept.request`. Each check reports reads of names, so only the user repeats it. */
@@ -73,29 +84,49 @@ export const CHECKED = {
   meta: { list: true },
 };
 
-/** Returns the candidate's identifier or else its number, if the node resolves that text to the candidate's operator. */
-export async function entryFor(candidate: Authorization, question: Question): Promise<string | undefined> {
-  const { identifier, number, operator } = candidate;
-  const texts = identifier ? [`${identifier.scheme} ${identifier.value}`, number] : [number];
-  const { rows } = await send(question, texts);
-  return rows.find((it) => it.authorization && [it.authorization, ...it.others].some((of) => of.operator === operator))
-    ?.entry;
+/** The user's decision about an unconfirmed row. A candidate comes with its issuer's country. */
+export type Decision = { candidate: Authorization; country?: string } | "reject" | "undo";
+
+/** Applies a decision to one row, and checks only that row again. Returns `false` if no entry names only the candidate. */
+export async function decide(checked: Checked, row: Row, decision: Decision): Promise<boolean> {
+  const { request } = kept;
+  const entry: Entry = { line: row.line, parts: row.parts, cells: row.cells, isRejected: decision === "reject" };
+  let result: Schemas["CheckRow"] | undefined = row;
+  if (decision === "undo") [result] = (await send(repeated(checked), [entry.parts])).rows;
+  else if (decision !== "reject") {
+    const { identifier, number, operator } = decision.candidate;
+    const byIdentifier = identifier ? [{ identifier: `${identifier.scheme} ${identifier.value}` }] : [];
+    const tried = [...byIdentifier, { number }, { number, country: decision.country }];
+    const { rows } = await send(repeated(checked), tried);
+    const at = rows.findIndex(
+      (it) => it.authorization && [it.authorization, ...it.others].some((of) => of.operator === operator),
+    );
+    [result, entry.picked] = [rows[at], tried[at]];
+  }
+  if (!result) return false;
+  if (!request || request !== kept.request) return true;
+  const decided = rowOf(result, entry, row.position);
+  request.entries = request.entries.with(row.position, entry);
+  queries.setQueryData<Checked>(CHECKED.queryKey, (all) => {
+    const rows = all?.rows.with(row.position, decided);
+    return all && rows && { ...all, rows, eligible: rows.filter((it) => it.eligible).length };
+  });
+  return true;
 }
 
 /** Returns the proof of the results at their own times; undefined if the node no longer gives these results. */
-export async function proofOf({ rows, question, effective_ms, known_ms }: Checked): Promise<ArrayBuffer | undefined> {
-  const then = { ...question, date: String(effective_ms), known: String(known_ms) };
-  const body = { ...then, entries: rows.map((it) => it.entry) };
+export async function proofOf(checked: Checked): Promise<ArrayBuffer | undefined> {
+  const [{ rows }, then] = [checked, repeated(checked)];
+  const body = { ...then, rows: rows.map(sent) };
   const proof = await ok(
     api.POST("/v1/aeo/check", { params: { query: { proof: "bundle" } }, body, parseAs: "arrayBuffer" }),
   );
   // The times fix the ledger, but a private record can arrive or go in the meantime.
-  const unfixed = rows.filter((it) => it.match !== "identifier" && it.match !== "number");
-  if (unfixed.length === 0) return proof;
-  const again = await send(
-    then,
-    unfixed.map((it) => it.entry),
+  const unfixed = rows.filter(
+    (it) => (it.match !== "identifier" && it.match !== "number") || sent(it).name || it.evidence?.includes("name"),
   );
+  if (unfixed.length === 0) return proof;
+  const again = await send(then, unfixed.map(sent));
   const essence = (all: Schemas["CheckRow"][]): string =>
     JSON.stringify(all.map((it) => [it.match, it.authorization?.member, it.authorization?.number]));
   return essence(again.rows) === essence(unfixed) ? proof : undefined;

@@ -1,0 +1,49 @@
+/** The authorizations that a list lacks, and their suspension. */
+import type { ReactElement } from "react";
+import { OperatorLink, Standing } from "../shared/operators";
+import { useText } from "../text";
+import { Note } from "../ui/feedback";
+import { Button } from "../ui/fields";
+import { Section } from "../ui/layout";
+import { Status } from "../ui/marks";
+import { Table } from "../ui/tables";
+import type { Absence } from "./reading";
+
+const MAX_SHOWN = 200;
+
+/** `onConfirm` states that the list is complete although it lacks so many authorizations. */
+export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: number) => void }): ReactElement | false {
+  const [t, c, i] = [useText("importStatuses"), useText("common"), useText("import")];
+  const rows = of.authorizations.filter((it) => it.standing !== "suspended");
+  const counts = { count: rows.length, all: of.in_force };
+  return (
+    rows.length > 0 && (
+      <Section title={t("missing")}>
+        <Note tone="suspended">
+          <p>
+            {t("lacks", counts)}{" "}
+            {of.problem ? t.code("problem", of.problem.code) : t(rows[0]?.request ? "willSuspend" : "stay")}
+          </p>
+          {of.problem?.code === "truncated-list" && (
+            <Button onClick={() => onConfirm(rows.length)}>{t("isComplete", counts)}</Button>
+          )}
+        </Note>
+        <Table
+          label={t("missing")}
+          rows={rows.slice(0, MAX_SHOWN)}
+          empty=""
+          columns={[
+            {
+              title: c("status"),
+              cell: (it) =>
+                it.request ? <Status tone="suspended">{i("row.suspend")}</Status> : <Standing standing={it.standing} />,
+            },
+            { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+            { title: i("field.number"), cell: (it) => <code>{it.number}</code> },
+          ]}
+        />
+        {rows.length > MAX_SHOWN && <small>{t("andMore", { count: rows.length - MAX_SHOWN })}</small>}
+      </Section>
+    )
+  );
+}

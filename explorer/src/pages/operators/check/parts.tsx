@@ -1,0 +1,59 @@
+/** The pieces of a checked row that the table, the queue and the export share. */
+import type { ReactElement } from "react";
+import { type Authorization, OperatorLink, useFlawText } from "../../../shared/operators";
+import { useText } from "../../../text";
+import css from "./check.module.css";
+import { type Checked, PARTS, type Row } from "./checking";
+
+/** A cell of a file can have megabytes. The node checks no entry of this length. */
+const MAX_SHOWN_LENGTH = 601;
+
+export const shortened = (text: string): string =>
+  text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}…` : text;
+
+/** Returns the checked values of a row, the name first. */
+export const valuesOf = (parts: Row["parts"]): string[] =>
+  [...new Set(["name", ...PARTS] as const)].flatMap((it) => shortened(parts[it] ?? "") || []);
+
+export function Values({ of }: { of: Row }): ReactElement {
+  const [first, ...others] = valuesOf(of.parts);
+  return (
+    <>
+      <bdi>{first}</bdi>
+      {others.length > 0 && <small>{others.join(" · ")}</small>}
+    </>
+  );
+}
+
+export function Company({ of }: { of: Authorization }): ReactElement {
+  return (
+    <>
+      <OperatorLink of={of} name={of.name} />
+      {of.name && <code className={css.number}>{of.number}</code>}
+    </>
+  );
+}
+
+/** Returns a function that says why a row is eligible or not. */
+export function useReason({ names, unnamed }: Checked): (row: Row) => string {
+  const [t, flawText] = [useText("listCheck", "operators"), useFlawText()];
+  return ({ reason, flaw, arrangements, read_as, isRejected, authorization }) => {
+    if (isRejected && !authorization) return t("rejected");
+    if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
+    if (reason !== "not-found") return flaw ? flawText(flaw) : t.code("reason", reason);
+    const mayBeUnnamed = !read_as && !flaw && (!names || unnamed > 0);
+    return [t(mayBeUnnamed ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");
+  };
+}
+
+/** Returns a function that says on what a row's result rests. */
+export function useEvidence(): (row: Row) => string {
+  const t = useText("listCheck");
+  return ({ evidence = [], match, parts, picked }) => {
+    if (picked) return t("byOfficer");
+    if (evidence.length === 0) return t.code("match", match);
+    if (evidence.join() === "name") return t("nameOnly");
+    const skipped = Object.keys(parts).length > 1 && parts.name && !evidence.includes("name") ? [t("nameSkipped")] : [];
+    return [...evidence.map((it) => t.code("part", it)), ...skipped].join(" · ");
+  };
+}
