@@ -45,8 +45,12 @@ pub(crate) fn followed_by_status(
     let moments = record::moments(host, present)?;
     let named = guard.follows.and_then(|it| moments.get((it as usize).checked_sub(1)?..));
     let is_one_amendment = |rest: &[Moment]| {
-        !rest.is_empty()
-            && rest.iter().all(|it| it.status.is_none() && it.recorded_ms == rest[0].recorded_ms)
+        // The only status that an amendment records is the reinstatement after a gap.
+        rest.first().is_some_and(|it| it.status.is_none())
+            && rest.iter().all(|it| {
+                it.status.is_none_or(|it| it == AeoStatus::Valid)
+                    && it.recorded_ms == rest[0].recorded_ms
+            })
     };
     if named.is_some_and(is_one_amendment) { Ok(moments) } else { followed(host, present, guard) }
 }

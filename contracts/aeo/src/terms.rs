@@ -7,7 +7,7 @@ use alloc::{format, string::String, vec, vec::Vec};
 
 use precinto_contract::{Host, Rejection, Result, bad_argument, encode_result};
 use precinto_protocol::aeo::{
-    Action, Amend, Authorization, Date, Moment, ReasonClass, Terms,
+    Action, AeoStatus, Amend, Authorization, Date, Moment, ReasonClass, Terms,
     schedule::{Guard, Term, amendments_after, deciding_at, first_day},
 };
 
@@ -55,19 +55,28 @@ pub(crate) fn amend(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     if !matches!(&versions[..], [only] if withdraws(&present.terms, &only.terms)) {
         record::check_room(moments.len() + versions.len() - 1)?;
     }
+    let resumed_ms = old.resumption(&versions)?;
+    if resumed_ms.is_some() {
+        record::check_room(moments.len() + versions.len())?;
+    }
     for Version { effective_ms, valid_from, terms } in versions {
-        let change = Change {
-            action: Action::Amend,
+        let change = unreferenced(
+            Action::Amend,
             effective_ms,
-            class: guard.corrected_from.map(|_| ReasonClass::Correction),
-            reference: String::new(),
-            proposed_by: None,
-            by: None,
-        };
+            guard.corrected_from.map(|_| ReasonClass::Correction),
+        );
         let changed = Authorization { valid_from, terms, ..present.clone() };
         present = record::change(host, &present, change, changed)?;
     }
+    if let Some(effective_ms) = resumed_ms {
+        let change = unreferenced(Action::Reinstate, effective_ms, Some(ReasonClass::Criteria));
+        record::change(host, &present, change, present.clone())?;
+    }
     encode_result(&())
+}
+
+fn unreferenced(action: Action, effective_ms: u64, class: Option<ReasonClass>) -> Change {
+    Change { action, effective_ms, class, reference: String::new(), proposed_by: None, by: None }
 }
 
 /// Whether `terms` differ from `old` only by a withdrawn consent.
@@ -118,6 +127,21 @@ impl Amending<'_> {
         Ok(versions)
     }
 
+    /// Returns the end of the gap that a late extension leaves within a period. A reinstatement marks that time, so that
+    /// the authorization is valid "since" then, and not since its first day.
+    fn resumption(&self, versions: &[Version]) -> Result<Option<u64>> {
+        let Some(Version { effective_ms: from_ms, valid_from, terms }) = versions.first() else {
+            return Ok(None);
+        };
+        let before = self.at(*from_ms)?;
+        let has_gap = before.valid_from == *valid_from
+            && end_ms(&before.terms) < *from_ms
+            && *from_ms < end_ms(terms);
+        let is_undisturbed =
+            self.present.status == AeoStatus::Valid && self.present.effective_ms < *from_ms;
+        Ok(Some(*from_ms).filter(|it| has_gap && is_undisturbed && *it <= self.now_ms))
+    }
+
     /// Refuses a new first day if the authorization has ended or an amendment is scheduled.
     fn check_first_day(&self, day: Date, terms: &Terms) -> Result<()> {
         record::check_open(self.present, self.now_ms)?;
@@ -142,6 +166,15 @@ impl Amending<'_> {
         let mut versions = self.restated(day.start_ms(), &self.present.terms, terms)?;
         for version in &mut versions {
             (version.valid_from, version.terms.valid_until) = (day, terms.valid_until);
+        }
+        // A withdrawn consent does not wait for the new period.
+        let now_ms = self.now_ms.max(first_day(self.moments).start_ms());
+        let old = self.at(now_ms)?.terms;
+        if old.consent && !terms.consent {
+            let meanwhile =
+                self.restated(now_ms, &old, &Terms { consent: false, ..old.clone() })?;
+            versions
+                .splice(..0, meanwhile.into_iter().filter(|it| it.effective_ms < day.start_ms()));
         }
         Ok(versions)
     }

@@ -127,9 +127,16 @@ export class Authorization {
     const { terms, effectiveMs: termsMs, validFrom = this.validFrom } = period;
     const start = BigInt(validFrom) * DAY_MS;
     const end = terms.validUntil === null ? null : BigInt(terms.validUntil + 1) * DAY_MS;
-    const stood = (standing: Standing["standing"], sinceMs: bigint) => ({ standing, sinceMs, terms, termsMs, validFrom });
+    const stood = (standing: Standing["standing"], sinceMs: bigint) => ({
+      standing,
+      sinceMs,
+      terms,
+      termsMs,
+      validFrom,
+    });
 
-    if (given.status !== "valid" && given.status !== "suspended") return stood(given.status, given.effectiveMs);
+    if (given.status !== "valid" && given.status !== "suspended")
+      return stood(given.status, given.effectiveMs);
     if (end !== null && effectiveMs >= end) return stood("expired", end);
     if (given.status === "suspended") return stood("suspended", given.effectiveMs);
     if (effectiveMs < start) return stood("not-yet-valid", (counting[0] ?? grant).recordedMs);

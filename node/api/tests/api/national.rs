@@ -172,3 +172,35 @@ async fn an_outdated_contract_names_its_upgrade() {
         api.post(&format!("{PATH}/amend"), form).await.problem(409, "contract-outdated");
     }
 }
+
+#[tokio::test]
+async fn a_withdrawn_consent_does_not_wait_for_a_renewal() {
+    let (api, _) = granted(2, "2026-09-30").await;
+    let mut renewed = [0, 1].map(|it| row(it, (day("2026-10-01"), day("2029-09-30")), "valid"));
+    for operator in [0, 1] {
+        renewed[operator]["consent"] = false.into();
+        import(&api, &renewed, json!({})).await;
+        for on in ["2026-07-01", "2026-10-01"] {
+            assert_eq!(reason(&api, operator, day(on)).await, "no-consent", "{operator} {on}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_extension_after_a_gap_is_valid_since_the_end_of_the_gap() {
+    let (api, _) = granted(1, "2026-03-31").await;
+    let rows = [row(0, (day("2023-04-01"), day("2029-03-31")), "valid 2026-05-10")];
+    assert_eq!(import(&api, &rows, json!({})).await[0]["differences"][1]["to"], "2026-05-10");
+    let shown = api.get("/v1/aeo/numbers/uy-dna/N-0").await.json();
+    assert_eq!(shown["authorization"]["since_ms"], day("2026-05-10").start_ms(), "{shown}");
+    assert_eq!(reason(&api, 0, day("2026-05-09")).await, "expired");
+}
+
+#[tokio::test]
+async fn a_correction_may_move_both_days_but_undoes_no_renewal() {
+    let (api, _) = granted(2, "2027-03-31").await;
+    let rows = [(0, "2023-05-01"), (1, "2027-03-01")]
+        .map(|it| row(it.0, (day(it.1), day("2029-04-30")), "valid"));
+    let plans = import(&api, &rows, json!({ "first_day": "correct" })).await;
+    assert_eq!([&plans[0]["amendment"], &plans[1]["amendment"]], ["correction", "renewal"]);
+}

@@ -221,6 +221,11 @@ impl Verdict {
                 ),
             });
         }
+        // A withdrawn consent must not wait for a period that has not begun. The next import brings other changes.
+        if let Some(withdrawal) = withdrawal().filter(|_| recorded.last().0 != recorded.valid_from)
+        {
+            return withdrawal;
+        }
         let (last, is_open) = (recorded.last(), recorded.standing != Standing::Expired);
         let (changes, ends) =
             (differences(last), |it: &ListedTerms| it.valid_until.unwrap_or(Date::LAST));
@@ -257,6 +262,12 @@ impl Verdict {
             _ if row.valid_from == recorded.valid_from => return later_amendment(),
             // An old file, which the check of earlier terms refuses below.
             _ if undone.iter().any(|it| it.field == "valid_from") => Amendment::Correction,
+            // A mistyped first day may have shifted the last day too. No renewal begins in the first half of a period.
+            (Ordering::Greater, Some(FirstDay::Correct))
+                if row.valid_from.0 - last.0.0 < (ends(last.1).0 - last.0.0) / 2 =>
+            {
+                Amendment::Correction
+            }
             // A period that has not begun cannot be renewed.
             (Ordering::Greater, _)
                 if is_extended

@@ -222,7 +222,7 @@ impl Plan {
         let conflict = |cause, reason, hint| {
             Refusal::conflict(row, cause, reason, hint).with_suspension(row, facts, options)
         };
-        let (verdict, changes) = match verdict {
+        let (verdict, mut changes) = match verdict {
             Verdict::Conflict { cause, reason, hint } => return Err(conflict(cause, reason, hint)),
             Verdict::Amend(..) if !renews && amends.is_some_and(|it| it.name().is_some()) => {
                 let reason = "this channel's aeo contract cannot renew an authorization, correct a first day, or amend after the end";
@@ -240,17 +240,24 @@ impl Plan {
             Some(((recorded, _), amendment)) => Some(row.request(Some((recorded, amendment)))),
             None => (verdict == "new" && !is_skipped).then(|| row.request(None)),
         };
-        // The days after the old last day stay a gap until the day from which the list says that it is valid.
+        // The days after the old last day stay a gap until the day from which the list says that it is valid, and
+        // as far as the ledger cannot date them.
         let old_end = known
             .and_then(|it| it.0.terms.valid_until)
             .filter(|_| amends == Some(Amendment::Extension));
         let is_valid = row.status.as_ref().is_some_and(|it| it.listed == Listed::Valid);
-        if let (Some(request), Some(rules), Some(last), Some((since_ms, _))) =
-            (&mut request, rules, old_end, row.since.span_ms())
-            && is_valid
-            && since_ms > last.end_ms()
+        let since_ms =
+            row.since.span_ms().filter(|_| is_valid && rules.is_some()).map_or(0, |it| it.0);
+        let resumed_ms = since_ms.max(super::transition::earliest_ms(today));
+        if let Some(request) =
+            request.as_mut().filter(|_| old_end.is_some_and(|it| it.end_ms() < resumed_ms))
         {
-            request["effective"] = since_ms.max(rules.earliest_ms()).into();
+            request["effective"] = resumed_ms.into();
+            changes.push(Change {
+                field: "status_since",
+                from: String::new(),
+                to: Date::of_ms(resumed_ms).to_string(),
+            });
         }
         let valid_from =
             known.filter(|_| amends.is_none()).map_or(row.valid_from, |it| it.0.last().0);

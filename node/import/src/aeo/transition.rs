@@ -103,6 +103,11 @@ impl StatusChange {
     }
 }
 
+/// Returns the earliest effective time that the contract accepts during all of today and tomorrow.
+pub(super) fn earliest_ms(today: Date) -> u64 {
+    (today.end_ms() + DAY_MS).saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)
+}
+
 impl Statuses {
     /// Decides on the status of a row. `known` is absent for a new authorization, and `amends` says whether the import gives
     /// a known one the row's terms. Returns `None` if the row's status agrees with the ledger.
@@ -143,7 +148,7 @@ impl Statuses {
         let began_in_time = |last: Date| {
             row.since
                 .span_ms()
-                .is_some_and(|it| self.renews && it.0.max(self.earliest_ms()) < last.end_ms())
+                .is_some_and(|it| self.renews && it.0.max(earliest_ms(self.today)) < last.end_ms())
         };
         let change = match known {
             None if listed == Listed::Ended => {
@@ -290,11 +295,6 @@ impl Statuses {
         }
     }
 
-    /// Returns the earliest effective time that the contract accepts during all of today and tomorrow.
-    pub(super) fn earliest_ms(self) -> u64 {
-        (self.today.end_ms() + DAY_MS).saturating_sub(MAX_EFFECTIVE_DISTANCE_MS)
-    }
-
     /// Returns the time from which the row's status counts, but not before `floor_ms` or the contract's limit.
     fn effective_ms(self, row: &Row, floor_ms: u64) -> Result<Option<u64>, RowError> {
         if row.since == Since::Unreadable {
@@ -311,7 +311,7 @@ impl Statuses {
                 "correct the date, which is more than a year ahead",
             ));
         }
-        Ok(Some(since_ms.max(floor_ms).max(self.earliest_ms())))
+        Ok(Some(since_ms.max(floor_ms).max(earliest_ms(self.today))))
     }
 
     /// Adds the request to a change.

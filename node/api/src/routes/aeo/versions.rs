@@ -147,8 +147,11 @@ fn version(history: &History, index: usize, phase: Phase) -> AuthorizationVersio
     let (before, after) = (history.terms(earlier), history.terms(index));
     let [from, to] =
         [earlier, index].map(|at| history.all[at].transition.authorization.valid_from.to_string());
-    let moved =
-        (from != to).then(|| ChangedTerm { term: "valid_from".into(), from, to: to.clone() });
+    let moved = (from != to && transition.action == Action::Amend).then(|| ChangedTerm {
+        term: "valid_from".into(),
+        from,
+        to: to.clone(),
+    });
     let changed = Term::ALL
         .iter()
         .filter(|it| transition.action == Action::Amend && it.differs(before, after));

@@ -147,6 +147,17 @@ impl Model {
             }
             again.extend(end);
         }
+        // An extension that leaves a gap marks its end, unless a change of status says otherwise.
+        let ends_ms = |it: &Terms| it.valid_until.map_or(u64::MAX, |last| last.end_ms());
+        let status = history.iter().rev().find(|it| it.action != Action::Amend)?;
+        if step.action == Action::Amend
+            && ends_ms(&course(history, true, effective_ms)[0].terms) < effective_ms
+            && effective_ms < ends_ms(&new.terms).min(now_ms + 1)
+            && matches!(status.action, Action::Certify | Action::Reinstate)
+            && status.effective_ms < effective_ms
+        {
+            again.push(Accepted { action: Action::Reinstate, ..new.clone() });
+        }
         history.push(new);
         history.extend(again.into_iter().map(|it| Accepted { recorded_ms: now_ms, ..it }));
         None

@@ -164,10 +164,10 @@ impl Absence {
 
     /// Fails if a suspension that the user asked for is not on the ledger.
     pub(super) fn conclude(&self) -> anyhow::Result<()> {
-        if let Some(PlannedRefusal { code, detail, hint, remedy, .. }) = &self.found.problem {
+        if let Some(PlannedRefusal { detail, hint, remedy, .. }) = &self.found.problem {
             let remedy =
                 remedy.clone().map(|it| Remedy { option: it.option.into(), values: it.values });
-            let message = format!("no missing authorization was suspended: {detail} [{code}]");
+            let message = format!("no missing authorization was suspended: {detail}");
             return Err(Failure::failed(
                 "missing-not-suspended",
                 message,

@@ -279,10 +279,12 @@ impl Report {
             shown(&self.new, new, output::line);
         }
         let amendment = |it: &Amendment| {
-            let changes = it
-                .changes
-                .iter()
-                .map(|change| format!("{} {:?} -> {:?}", change.field, change.from, change.to));
+            let changes = it.changes.iter().map(|change| match &*change.field {
+                "status_since" => {
+                    format!("valid again from {} (earlier days stay a gap)", change.to)
+                }
+                field => format!("{field} {:?} -> {:?}", change.from, change.to),
+            });
             let changes = changes.collect::<Vec<_>>().join(", ");
             let row = it.row.row();
             let result =
