@@ -85,7 +85,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await see(rowOf(officer, 56), name(52));
     await inspect(officer, "import-preview");
     await officer.getByLabel("Show only rows with errors").check();
-    assert.equal(await officer.locator("tbody tr").count(), 1);
+    assert.equal(await officer.getByRole("group", { name: "Preview" }).locator("tbody tr").count(), 1);
     assert.match(await saved(officer, "Download the errors (CSV)"), /\r\n5,"Válido desde","31\/02\/2026",/);
   });
 

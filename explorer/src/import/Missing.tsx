@@ -10,6 +10,8 @@ import { Table } from "../ui/tables";
 import type { Absence } from "./reading";
 
 const MAX_SHOWN = 200;
+/** A longer list is folded unless the import acts on it, because it would hide the preview. */
+const FEW = 10;
 
 /** `onConfirm` states that the list is complete although it lacks so many authorizations. */
 export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: number) => void }): ReactElement | false {
@@ -28,21 +30,28 @@ export function Missing({ of, onConfirm }: { of: Absence; onConfirm: (count: num
             <Button onClick={() => onConfirm(rows.length)}>{t("isComplete", counts)}</Button>
           )}
         </Note>
-        <Table
-          label={t("missing")}
-          rows={rows.slice(0, MAX_SHOWN)}
-          empty=""
-          columns={[
-            {
-              title: c("status"),
-              cell: (it) =>
-                it.request ? <Status tone="suspended">{i("row.suspend")}</Status> : <Standing standing={it.standing} />,
-            },
-            { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
-            { title: i("field.number"), cell: (it) => <code>{it.number}</code> },
-          ]}
-        />
-        {rows.length > MAX_SHOWN && <small>{t("andMore", { count: rows.length - MAX_SHOWN })}</small>}
+        <details open={rows.length <= FEW || Boolean(rows[0]?.request)}>
+          <summary>{t("showMissing")}</summary>
+          <Table
+            label={t("missing")}
+            rows={rows.slice(0, MAX_SHOWN)}
+            empty=""
+            columns={[
+              {
+                title: c("status"),
+                cell: (it) =>
+                  it.request ? (
+                    <Status tone="suspended">{i("row.suspend")}</Status>
+                  ) : (
+                    <Standing standing={it.standing} />
+                  ),
+              },
+              { title: c("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
+              { title: i("field.number"), cell: (it) => <code>{it.number}</code> },
+            ]}
+          />
+          {rows.length > MAX_SHOWN && <small>{t("andMore", { count: rows.length - MAX_SHOWN })}</small>}
+        </details>
       </Section>
     )
   );

@@ -60,9 +60,11 @@ const EXAMPLE = "EXAMPLE-1";
 const TONES: Record<string, Tone> = { unchanged: "neutral", earlier: "suspended", withdrawn: "suspended" };
 
 /** The options that may settle the errors of rows. */
-function Remedies({ reading, answers, onSettle }: Pick<Props, "reading" | "answers" | "onSettle">): ReactElement {
+function Remedies(
+  props: Pick<Props, "reading" | "answers" | "onSettle"> & { changes?: Answers; setChanges: (it: Answers) => void },
+): ReactElement {
+  const { reading, answers, onSettle, changes, setChanges } = props;
   const t = useText("import");
-  const [changes, setChanges] = useState<Answers>();
   const questions = useMemo(
     () =>
       questionsOf(
@@ -92,6 +94,8 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   const { rows, unread, unknown = [], notices = [] } = reading;
   const [t, format] = [useText("import"), useFormat()];
   const [skip, setSkip] = useState(false);
+  // An option counts only in a new preview, so the import waits for that.
+  const [changes, setChanges] = useState<Answers>();
   const [restore, setRestore] = useState(false);
   const [isOwn, setOwn] = useState(false);
   const repeated = rows.filter((it) => it.partner);
@@ -128,7 +132,13 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
       <Notices notices={notices} />
-      <Remedies {...{ reading, answers, onSettle }} />
+      <Remedies
+        {...{ reading, answers, changes, setChanges }}
+        onSettle={(it) => {
+          setChanges(undefined);
+          onSettle(it);
+        }}
+      />
       {[...warnings].map((it) => (
         <Note key={it} tone="suspended">
           {t("warning")} <span lang="en">{it}</span>
@@ -140,7 +150,7 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
           <Check label={t("restore")} checked={restore} onChange={setRestore} />
         </Note>
       )}
-      {writes > 0 ? (
+      {writes > 0 && !changes ? (
         <Form
           submit={writes > absent ? t("import", { count: writes - absent }) : t("suspendMissing", { count: absent })}
           onSubmit={async () => onImport(restore)}
@@ -171,7 +181,7 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
       ) : (
         <Actions>
           <Button onClick={onBack}>{t("back")}</Button>
-          {good > 0 && omitted === 0 && t("nothingToImport")}
+          {good > 0 && omitted === 0 && !changes && t("nothingToImport")}
         </Actions>
       )}
       <ReadRows rows={rows} bad={bad} columns={columns} />
@@ -239,6 +249,7 @@ function useAuthorizationColumns(): Understood[] {
   /** Returns the value of a field, as a list writes it, in the page's language. */
   function shown(field: string, value: string): string {
     if (field === "valid_from" || field === "valid_until") return value ? format.day(value) : c("noEnd");
+    if (field === "status_since") return value && format.day(value);
     if (field === "consent" || field === "publish") return c(value === "yes" ? "yes" : "no");
     if (field !== "roles") return value;
     return value

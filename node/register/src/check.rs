@@ -262,7 +262,11 @@ impl Checker<'_> {
             root.flat_map(|it| self.register.reach(it, &inquiry.party, inquiry.as_of)).collect();
         // A single word with a digit is a number, and a scan of all names for it would be wasted.
         let is_code = has_digit(text) && !text.trim().contains(char::is_whitespace);
-        if parts.unknown_part.is_some() || !(is_code || readings.likely.is_some()) {
+        // Initials such as `N/A` begin words of too many names.
+        let is_initials = text.split(|it: char| !it.is_alphanumeric()).all(|it| it.len() < 2)
+            && text.len() < 5
+            && !text.is_empty();
+        if parts.unknown_part.is_some() || !(is_code || is_initials || readings.likely.is_some()) {
             let similar = self
                 .names
                 .zip(parts.name.as_ref())

@@ -332,18 +332,25 @@ impl Sheet {
         }
         let known: Vec<usize> = (0..headings.len()).filter(|at| part_of(*at).is_some()).collect();
         let parties: BTreeSet<&str> = known.iter().filter_map(|at| party(&headings[*at])).collect();
-        let own =
-            party(&headings[column]).or(parties.first().copied().filter(|_| parties.len() == 1));
+        // Columns without a party that stand between two parties' columns describe the party before them.
+        let named_by = |at: usize| party(&headings[at]).filter(|_| known.contains(&at));
+        let before = |at: usize| (0..at).rev().find_map(named_by);
+        let is_between = |at: &usize| {
+            named_by(*at).is_none()
+                && before(*at)
+                    .zip((*at..headings.len()).find_map(named_by))
+                    .is_some_and(|it| it.0 != it.1)
+        };
+        let is_grouped = known.iter().any(is_between);
+        let party_at =
+            |at: usize| party(&headings[at]).or_else(|| before(at).filter(|_| is_grouped));
+        let own = party_at(column).or(parties.first().copied().filter(|_| parties.len() == 1));
         for part in PARTS.into_iter().filter(|it| !named.contains_key(*it)) {
             let is_free =
                 |at: &usize| part_of(*at) == Some(part) && !columns.values().any(|it| it == at);
             let of = |whose| {
                 Vec::from_iter(
-                    known
-                        .iter()
-                        .copied()
-                        .filter(is_free)
-                        .filter(|at| party(&headings[*at]) == whose),
+                    known.iter().copied().filter(is_free).filter(|at| party_at(*at) == whose),
                 )
             };
             let (mut found, is_clear) = (of(own), own.is_some() || parties.is_empty());

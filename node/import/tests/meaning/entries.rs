@@ -101,6 +101,8 @@ fn the_columns_about_one_party_are_read_together() {
         ),
         ("Shipper,Consignee,Consignee RUT", None, "identifier=Consignee RUT name=Consignee"),
         ("Shipper,Consignee,Consignee RUT", Some("Shipper"), "identifier=Shipper"),
+        ("Shipper,RUT,Consignee", None, "identifier=RUT name=Shipper"),
+        ("Exportador,País,Consignatario", Some("Exportador"), "name=Exportador country=País"),
         ("Shipper,Consignee,RUT", None, "identifier=RUT unclear-columns"),
         ("Shipper,Consignee,Country", Some("Shipper"), "identifier=Shipper unclear-columns"),
     ] {

@@ -134,13 +134,14 @@ export function CheckList(): ReactElement {
         </div>
       )}
       {reading && <Column reading={reading} value={column} onChange={(column) => keep({ column, parts: undefined })} />}
+      {reading && !reading.problem && reading.columns.length > 1 && <b>{i("option.parts")}</b>}
       {reading && !reading.problem && reading.columns.length > 1 && (
         <Row>
           {PARTS.map((part) => (
             <Select
               key={part}
               label={t(`part.${part}`)}
-              blank={t("notRead")}
+              blank={columns.length > 1 || part === "country" ? t("notRead") : i("automatic")}
               options={reading.columns.map(({ heading }) => [heading, heading])}
               value={parts?.[part] ?? (columns.length > 1 ? (Object.fromEntries(columns)[part] ?? "") : "")}
               onChange={(it) => keep({ parts: { ...parts, [part]: it } })}

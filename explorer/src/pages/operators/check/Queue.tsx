@@ -71,7 +71,7 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
         {row.others.map((it, index) => (
           <li key={`${it.member}/${it.number}`}>
             <Button
-              aria-label={`${t("pick")}: ${it.name ?? ""} ${it.number}`}
+              aria-label={`${KEYS[index] ?? ""} ${t("pick")}: ${it.name ?? ""} ${it.number}`}
               aria-keyshortcuts={KEYS[index]}
               aria-disabled={decision.isPending}
               onClick={() => accept(index)}

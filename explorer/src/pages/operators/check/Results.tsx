@@ -123,8 +123,8 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
       [t("status"), ({ authorization: it }) => it && t.code("standing", it.standing)],
       [t("others"), (it) => it.others.map(named).join("; ")],
       [t("columnsRead"), () => columnsRead],
-      [t("role"), () => t.code("role", question.role ?? "")],
-      [t("types"), () => t.code("type", question.type ?? "")],
+      [t("role"), () => (question.role ? t.code("role", question.role) : t("any"))],
+      [t("types"), () => (question.type ? t.code("type", question.type) : t("any"))],
       [t("asOf"), () => day],
       [t("checkedAt"), () => time],
     ];

@@ -346,7 +346,13 @@ impl Verify {
             .context("cannot read the channel's lookup key; specify its file with --lookup-key")?;
         let unconfirmed_key = Some(file).filter(|file| Some(file) != own.as_ref());
         let tag = aeo::lookup_tag(&key, scheme, &identifier).to_hex();
-        Ok(Some(Subject::Operator { tag, name: format!("{scheme} {identifier}"), unconfirmed_key }))
+        let head_office = aeo::establishment::head_office(scheme, &identifier);
+        Ok(Some(Subject::Operator {
+            tag,
+            name: format!("{scheme} {identifier}"),
+            unconfirmed_key,
+            head_office,
+        }))
     }
 
     /// Finds the lookup key of `channel` beside the genesis, or in the network directory.

@@ -18,6 +18,8 @@ pub(super) enum Subject {
         name: String,
         /// The file of the lookup key, if the key is not known to belong to the proof's channel.
         unconfirmed_key: Option<PathBuf>,
+        /// The identifier of its head office, if it is a branch.
+        head_office: Option<String>,
     },
     /// A document.
     Document {
@@ -74,6 +76,11 @@ impl Subject {
                     key.display()
                 ),
                 "specify the lookup key of the proof's channel with --lookup-key, or request a proof about this operator",
+            ),
+            Subject::Operator { name, head_office: Some(head), .. } => (
+                "another-operator",
+                format!("{name}, which is a branch of {head}"),
+                "a branch shares the authorization of its head office: specify that identifier",
             ),
             Subject::Operator { name, .. } => (
                 "another-operator",
