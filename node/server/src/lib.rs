@@ -17,6 +17,7 @@ pub mod fields;
 pub mod files;
 pub mod genesis;
 pub mod keyfile;
+pub mod last_backup;
 pub mod logging;
 pub mod manifest;
 pub mod network_config;

@@ -117,6 +117,14 @@ impl VaultKey {
         })
     }
 
+    /// Returns the key, if a variable or a program supplies it.
+    ///
+    /// # Errors
+    /// If that source supplies none.
+    pub fn external(&self) -> anyhow::Result<Option<Zeroizing<[u8; 32]>>> {
+        (self.source != KeySource::File).then(|| self.read(&self.source, FILE)).transpose()
+    }
+
     /// Returns the key file that opens the vault in `directory`, which nothing may be writing. Returns `None` if the key
     /// does not come from a file, or if there is neither a key nor a vault yet.
     ///

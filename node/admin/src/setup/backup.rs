@@ -7,6 +7,7 @@ mod archive;
 pub(crate) mod contents;
 mod first;
 mod ledger;
+mod routine;
 #[cfg(test)]
 mod tests;
 pub(crate) mod vaults;
@@ -34,6 +35,7 @@ use self::contents::Contents;
 pub use self::{
     archive::{Recipient, recipients},
     ledger::{SavedLedger, extract_archive},
+    routine::{Routine, Target},
     vaults::{VaultCheck, VaultKeys, check},
 };
 use super::directory::now_ms;

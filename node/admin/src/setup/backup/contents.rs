@@ -33,7 +33,8 @@ use crate::setup::successor::REQUEST_FILE;
 pub(in crate::setup) const TOKENS: &str = "tokens";
 
 /// Entries of a node's directory that are added separately, or that belong to the old node alone.
-const RESERVED: [&str; 16] = [
+const RESERVED: [&str; 17] = [
+    "audit.head",
     "code",
     "data",
     "keys",

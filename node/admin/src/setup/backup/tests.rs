@@ -272,3 +272,50 @@ fn an_archive_has_no_secrets_and_no_node_gets_the_copied_storage() {
     assert_eq!(archived, ([0; 16], false));
     assert!(restored.0 != old.0 && restored.1);
 }
+
+#[test]
+#[expect(deprecated, reason = "the age-keygen of Debian 12 creates only X25519 keys")]
+fn only_a_backup_that_reads_back_counts_and_replaces_older_ones() {
+    let scene = Scene::new();
+    let (place, data) = (scene.root.path().join("backups"), scene.old.join("data"));
+    fs::create_dir(&place).unwrap();
+    let old = [
+        "node-1-20200101T000000Z.backup",
+        "node-1-20210101T000000Z.backup",
+        "node-1-mine.backup",
+        "node-11-20200101T000000Z.backup",
+    ];
+    let run = |recipient: Recipient| {
+        old.iter().for_each(|it| fs::write(place.join(it), "").unwrap());
+        let target = Target::Directory(&place, Some(2));
+        let result = Routine {
+            target,
+            recipients: vec![recipient],
+            with_ledger: false,
+            check_in: Some(scene.root.path()),
+        }
+        .run(&scene.old);
+        (result, old.map(|it| place.join(it).exists()))
+    };
+    let (identity, modern) = scene.identity("own");
+    let (result, left) = run(modern);
+    let (file, saved, _) = result.unwrap();
+    assert_eq!(
+        (left, precinto_server::last_backup::read(&data)),
+        ([false, true, true, true], saved.created_ms)
+    );
+    fs::rename(file, &scene.file).unwrap();
+    assert_eq!(scene.check(Some(&identity), &[]).1, [VaultCheck::Readable { documents: 0 }]);
+
+    let image = scene.old.join("vault/files").join(sha256(&[IMAGE]).to_hex());
+    let mut bytes = fs::read(&image).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(image, bytes).unwrap();
+    let (result, left) = run(Box::new(age::x25519::Identity::generate().to_public()));
+    let error = format!("{:#}", result.unwrap_err());
+    assert!(
+        error.contains("node-1-failed.backup") && error.contains("defects in the vault"),
+        "{error}"
+    );
+    assert_eq!((left, precinto_server::last_backup::read(&data)), ([true; 4], saved.created_ms));
+}

@@ -1,10 +1,10 @@
 //! `precinto node backup`, `check-backup`, `archive`, `restore` and `prepare`.
 
-use std::path::PathBuf;
+use std::{num::NonZeroUsize, path::PathBuf};
 
 use clap::Args;
 use precinto_admin::setup::{
-    backup::{self, Description, SavedLedger, VaultCheck},
+    backup::{self, Description, Routine, SavedLedger, Target, VaultCheck},
     successor::{self, NewNode, REQUEST_FILE, Successor},
 };
 use precinto_server::{keyfile, node_config::MAIN_CHANNEL};
@@ -19,8 +19,17 @@ pub struct BackupArgs {
     /// Node directory (contains node.toml); the node may be running
     node_dir: PathBuf,
     /// Backup file to create (mode 0600); an existing file is never overwritten
+    #[arg(long, required_unless_present = "into", conflicts_with = "into")]
+    to: Option<PathBuf>,
+    /// Create the backup in this directory, with the node's number and the time in its name
+    #[arg(long, value_name = "DIR")]
+    into: Option<PathBuf>,
+    /// After a good backup, delete all but this many of the node's backups in --into
+    #[arg(long, value_name = "COUNT", conflicts_with = "to")]
+    keep: Option<NonZeroUsize>,
+    /// Read the backup back and decrypt every record, in temporary space in TMPDIR; needs no secret age key
     #[arg(long)]
-    to: PathBuf,
+    check: bool,
     /// Encrypt the backup to this age public key (age1...); may be repeated
     #[arg(long, value_name = "KEY")]
     recipient: Vec<String>,
@@ -106,22 +115,38 @@ pub struct PrepareArgs {
 /// Creates a backup.
 pub fn backup(args: &BackupArgs, json: bool) -> anyhow::Result<()> {
     let recipients = backup::recipients(&args.recipient, &args.recipients_file)?;
-    let (saved, mut warnings) = backup::create(&args.node_dir, &args.to, &recipients, args.ledger)?;
-    if recipients.is_empty() {
+    let target = match (&args.to, &args.into) {
+        (Some(file), _) => Target::File(file),
+        (None, into) => Target::Directory(
+            into.as_ref().expect("clap requires one of the two"),
+            args.keep.map(usize::from),
+        ),
+    };
+    let (is_encrypted, scratch) = (!recipients.is_empty(), std::env::temp_dir());
+    let routine = Routine {
+        target,
+        recipients,
+        with_ledger: args.ledger,
+        check_in: args.check.then_some(&scratch),
+    };
+    let (file, saved, mut warnings) = routine.run(&args.node_dir)?;
+    if !is_encrypted {
         warnings.push(
             "the backup is not encrypted. With the vault key, which it includes if the key is a file, the backup opens \
              every private record: use --recipient"
                 .into(),
         );
     }
-    let (node, to) = (saved.node, args.to.display().to_string());
+    let (node, to) = (saved.node, file.display().to_string());
+    let checked = if args.check { ", and read every record back" } else { "" };
     let mut fields = fields(&saved, &to);
-    fields["encrypted"] = json!(!recipients.is_empty());
+    fields["encrypted"] = json!(is_encrypted);
+    fields["checked"] = json!(args.check);
     fields["warnings"] = json!(warnings);
     output::result(
         json,
         &fields,
-        format_args!("Backed up node {node} to {to}.\n{}", summary(&saved)),
+        format_args!("Backed up node {node} to {to}{checked}.\n{}", summary(&saved)),
     );
     warn(&warnings, json);
     Ok(())
@@ -255,8 +280,8 @@ pub fn restore(args: &RestoreArgs, json: bool) -> anyhow::Result<()> {
     }
     if made.backup_ms.is_some() {
         made.warnings.push(format!(
-            "own records filed after {time} are lost unless another node of the member has them. The new node then \
-             raises the alarm `vault`, and `precinto fsck` lists them"
+            "own records filed after {time} return from the member's other nodes, and from partners that hold them in full. \
+             `precinto exchange status` lists the others as lost"
         ));
     }
     print(&made, &args.new, json);

@@ -1,0 +1,148 @@
+//! A backup as a timer runs it: named by its time, read back, recorded for the node, and followed by the removal of old ones.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use age::{Encryptor, secrecy::ExposeSecret};
+use anyhow::{Context, bail, ensure};
+use precinto_protocol::aeo::Date;
+use precinto_server::{last_backup, node::ChannelFiles, temporary::Temporary};
+
+use super::{
+    Description, Recipient, VaultCheck, check, contents::list, create, create_private, now_ms,
+};
+
+/// The place of a new backup.
+pub enum Target<'a> {
+    /// This file.
+    File(&'a Path),
+    /// A file in this directory, which then keeps only this many backups of the node.
+    Directory(&'a Path, Option<usize>),
+}
+
+/// The steps of one backup.
+pub struct Routine<'a> {
+    /// The place of the backup.
+    pub target: Target<'a>,
+    /// The keys to encrypt to.
+    pub recipients: Vec<Recipient>,
+    /// Whether the backup has the ledgers.
+    pub with_ledger: bool,
+    /// The temporary space for reading the backup back; `None` omits that check.
+    pub check_in: Option<&'a Path>,
+}
+
+impl Routine<'_> {
+    /// Backs up the node in `dir`. Returns the file, its description and warnings.
+    ///
+    /// # Errors
+    /// If the backup cannot be written, or fails its check. Earlier backups then stay, and the node counts none.
+    pub fn run(mut self, dir: &Path) -> anyhow::Result<(PathBuf, Description, Vec<String>)> {
+        let config = ChannelFiles::read(dir)?.config;
+        let prefix = format!("node-{}-", config.node);
+        let file = match self.target {
+            Target::File(file) => file.to_owned(),
+            Target::Directory(parent, _) => {
+                ensure!(parent.is_dir(), "the directory {} does not exist", parent.display());
+                parent.join(format!("{prefix}{}.backup", stamp(now_ms()?)))
+            }
+        };
+        let scratch = self.check_in.map(|it| {
+            Temporary::directory_in(it)
+                .with_context(|| format!("cannot create a temporary directory in {}", it.display()))
+        });
+        let scratch = scratch.transpose()?;
+        let identity = scratch.as_ref().map(|it| it.path().join("identity"));
+        if let Some(identity) = identity.as_ref().filter(|_| !self.recipients.is_empty()) {
+            add_one_time_key(&mut self.recipients, identity)?;
+        }
+        let (saved, mut warnings) = create(dir, &file, &self.recipients, self.with_ledger)?;
+        if let Some(scratch) = &scratch
+            && let Err(error) = read_back(dir, &file, &saved, identity.as_deref(), scratch.path())
+        {
+            // A backup with one damaged record is still worth having, but a series of them would fill the disk.
+            let kept = match self.target {
+                Target::File(_) => file.clone(),
+                Target::Directory(parent, _) => parent.join(format!("{prefix}failed.backup")),
+            };
+            fs::rename(&file, &kept)?;
+            return Err(error.context(format!("the backup {} failed its check", kept.display())));
+        }
+        if let Err(error) = last_backup::record(&config.data, saved.created_ms.unwrap_or_default())
+        {
+            warnings.push(format!(
+                "the node will not know of this backup: cannot write to {}: {error}",
+                config.data.display()
+            ));
+        }
+        if let Target::Directory(parent, Some(keep)) = self.target {
+            let mut others = list(parent)?;
+            others.retain(|(name, path)| {
+                *path != file && name.strip_prefix(&prefix).is_some_and(is_stamped)
+            });
+            for (_, old) in others.iter().rev().skip(keep.saturating_sub(1)) {
+                fs::remove_file(old)
+                    .with_context(|| format!("cannot remove the old backup {}", old.display()))?;
+            }
+        }
+        Ok((file, saved, warnings))
+    }
+}
+
+fn stamp(time_ms: u64) -> String {
+    let (day, seconds) =
+        (Date::of_ms(time_ms).to_string().replace('-', ""), time_ms / 1000 % 86_400);
+    format!("{day}T{:02}{:02}{:02}Z", seconds / 3600, seconds / 60 % 60, seconds % 60)
+}
+
+fn is_stamped(name: &str) -> bool {
+    name.replace(|it: char| it.is_ascii_digit(), "0") == "00000000T000000Z.backup"
+}
+
+/// Lets the check decrypt the backup, although the recipients' secret keys are on other machines.
+#[expect(deprecated, reason = "age does not mix X25519 keys with post-quantum ones")]
+fn add_one_time_key(recipients: &mut Vec<Recipient>, file: &Path) -> anyhow::Result<()> {
+    let classic = age::x25519::Identity::generate();
+    let public = classic.to_public();
+    let all = recipients
+        .iter()
+        .map(|it| &**it as &dyn age::Recipient)
+        .chain([&public as &dyn age::Recipient]);
+    let (secret, public): (_, Recipient) = if Encryptor::with_recipients(all).is_ok() {
+        (classic.to_string(), Box::new(public))
+    } else {
+        let modern = age::pq::Identity::generate();
+        (modern.to_string(), Box::new(modern.to_public()))
+    };
+    recipients.push(public);
+    create_private(file, secret.expose_secret().as_bytes())
+}
+
+fn read_back(
+    dir: &Path,
+    file: &Path,
+    saved: &Description,
+    identity: Option<&Path>,
+    scratch: &Path,
+) -> anyhow::Result<()> {
+    let config = ChannelFiles::read(dir)?.config;
+    let mut keys = Vec::from_iter(config.vault_key.external()?);
+    for channel in &saved.channels[1..] {
+        keys.extend(
+            ChannelFiles::read(&config.channels.join(&channel.name))?
+                .config
+                .vault_key
+                .external()?,
+        );
+    }
+    let (read, vaults) = check(file, identity, &keys, scratch)?;
+    ensure!(read.created_ms == saved.created_ms, "the file was replaced");
+    for (channel, vault) in read.channels.iter().zip(vaults) {
+        if let VaultCheck::Unreadable { detail } | VaultCheck::NotChecked { detail } = vault {
+            bail!("the private records of channel {} cannot be read: {detail}", channel.name);
+        }
+    }
+    Ok(())
+}
