@@ -103,6 +103,10 @@ pub const OVERLOADED: &str = "overloaded";
 pub const INTERNAL: &str = "internal";
 /// No leader is known.
 pub const NO_LEADER: &str = "no-leader";
+/// The node has been cut off for longer than the request accepts.
+pub const CUT_OFF: &str = "cut-off";
+/// The node's clock differs from those of most voters.
+pub const CLOCK_WRONG: &str = "clock-wrong";
 /// A queue of the node is full.
 pub const QUEUE_FULL: &str = "queue-full";
 /// The member has used up its budget.
@@ -253,6 +257,8 @@ const INTERFACE: &[CodeInfo] = &[
 /// Codes of a node that cannot do what it is asked at the moment.
 #[rustfmt::skip]
 const NODE: &[CodeInfo] = &[
+    info(CLOCK_WRONG, 503, "Clock is wrong", "Fix the time synchronization of this node's machine, or use another node."),
+    info(CUT_OFF, 503, "Node is cut off", "Use another node, wait for the link, or accept older data with --max-age (header Precinto-Max-Age)."),
     info(NO_LEADER, 503, "No leader", "The network is electing a leader or has lost its quorum; try again shortly."),
     info(QUEUE_FULL, 503, "Queue full", "Try again after the time in Retry-After."),
     info(BUDGET_EXCEEDED, 429, "Rate limit exceeded", "Your member exceeded its rate limit. Submit fewer transactions a second."),

@@ -34,6 +34,7 @@ mod http;
 mod json_file;
 mod model;
 mod ports;
+pub mod problems;
 mod routes;
 mod state;
 mod training;
@@ -74,7 +75,7 @@ pub use ports::{
     loading::LoadProgress,
     port::{
         Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency,
-        Cursor, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
+        Cursor, CutOff, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
         OfficerCall, ParseCursorError, PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole,
         TransactionView, Wait,
     },

@@ -16,7 +16,7 @@ use crate::{
     clock::now_ms,
     error::ApiError,
     http::limits::{DEFAULT_WAIT, MAX_WAIT},
-    ports::port::{Consistency, NodePort, QueryAnswer, TransactionView, Wait},
+    ports::port::{Consistency, CutOff, NodePort, TransactionView, Wait},
 };
 
 /// Status and details of a transaction, as known to a node.
@@ -237,23 +237,29 @@ pub(crate) struct AsOf {
     /// Age of that state by this node's clock, in milliseconds. An idle ledger writes a block at least
     /// every minute.
     pub(crate) age_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) cut_off: Option<CutOff>,
 }
 
 impl AsOf {
     /// As of a height and its ledger time.
-    pub(crate) fn new(height: u64, time_ms: u64) -> AsOf {
-        AsOf { height, time_ms, age_ms: now_ms().saturating_sub(time_ms) }
+    pub(crate) fn new(node: &dyn NodePort, height: u64, time_ms: u64) -> AsOf {
+        AsOf { height, time_ms, age_ms: now_ms().saturating_sub(time_ms), cut_off: node.cut_off() }
+    }
+
+    /// Returns the time that a query means by "now": the ledger's, which stands still while the node is cut off.
+    pub(crate) fn now_ms(self) -> u64 {
+        self.cut_off.map_or(self.time_ms, |it| it.now_ms.max(self.time_ms))
+    }
+
+    /// Returns the effective and the recorded time of a query for the present.
+    pub(crate) fn present(self) -> precinto_protocol::aeo::AsOf {
+        precinto_protocol::aeo::AsOf { effective_ms: self.now_ms(), recorded_ms: self.time_ms }
     }
 
     /// As of this node's newest block: what is read afterwards is at least that new.
     pub(crate) async fn newest(node: &dyn NodePort) -> Result<AsOf, ApiError> {
         let status = node.status().await?;
-        Ok(AsOf::new(status.height, status.time_ms))
-    }
-}
-
-impl From<&QueryAnswer> for AsOf {
-    fn from(answer: &QueryAnswer) -> AsOf {
-        AsOf::new(answer.height, answer.time_ms)
+        Ok(AsOf::new(node, status.height, status.time_ms))
     }
 }

@@ -9,6 +9,7 @@
 
 pub mod commands;
 pub mod coverage;
+mod cut_off;
 mod declarations;
 pub mod draft;
 pub mod embedded;
@@ -128,8 +129,12 @@ enum Command {
     /// Inspect blocks
     #[command(subcommand)]
     Block(block::BlockCommand),
-    /// Show the status of all nodes, as seen by the target node
-    Status,
+    /// Show the target node's problems, and the status of all nodes as that node sees them
+    Status {
+        /// Exit with code 5 if the node has a problem
+        #[arg(long)]
+        check: bool,
+    },
     /// Follow the events of committed transactions
     #[command(subcommand)]
     Events(events::EventsCommand),
@@ -161,6 +166,16 @@ impl Cli {
 
     /// Does what was asked.
     pub async fn run(self) -> anyhow::Result<()> {
+        match self.command {
+            // These wait for nodes, or report the outage themselves.
+            Command::Network(network::NetworkCommand::Run(_)) | Command::Status { .. } => {
+                self.dispatch().await
+            }
+            _ => cut_off::watching(self.target.max_age.is_some(), Box::pin(self.dispatch())).await,
+        }
+    }
+
+    async fn dispatch(self) -> anyhow::Result<()> {
         let Cli { target, json, log_format, command } = self;
         // A node starts its log itself, as its configuration says.
         if !matches!(command, Command::Node(node::NodeCommand::Run { .. })) {
@@ -198,7 +213,7 @@ impl Cli {
             Command::Table(command) => table::run(command, &of(&target)?, json).await,
             Command::Tx(command) => tx::run(command, &of(&target)?, json).await,
             Command::Block(command) => block::run(command, &of(&target)?, json).await,
-            Command::Status => network::status(&of(&target)?, json).await,
+            Command::Status { check } => network::status(&of(&target)?, check, json).await,
             Command::Events(command) => events::run(command, &of(&target)?, json).await,
             Command::Webhook(command) => webhook::run(command, &of(&target)?, json).await,
             Command::Completions { shell } => {

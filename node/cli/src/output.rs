@@ -66,7 +66,10 @@ pub fn table(table: &Table) {
 pub fn json<T: serde::Serialize>(value: &T) {
     // Streamed, because the report of an import may list a million rows.
     let mut out = io::BufWriter::new(io::stdout().lock());
-    let written = serde_json::to_writer_pretty(&mut out, value);
+    let written = match crate::cut_off::marked(value) {
+        Some(marked) => serde_json::to_writer_pretty(&mut out, &marked),
+        None => serde_json::to_writer_pretty(&mut out, value),
+    };
     assert!(written.as_ref().err().is_none_or(|it| it.is_io()), "our own types serialize");
     if written.is_err() || writeln!(out).and_then(|()| out.flush()).is_err() {
         std::process::exit(0);
@@ -80,7 +83,9 @@ pub fn result<T: serde::Serialize>(as_json: bool, value: &T, text: fmt::Argument
 
 /// Prints a value as one line of JSON, for streams.
 pub fn json_line<T: serde::Serialize>(value: &T) {
-    line(format_args!("{}", serde_json::to_string(value).expect("our own types serialize")));
+    let text = crate::cut_off::marked(value)
+        .map_or_else(|| serde_json::to_string(value), |it| Ok(it.to_string()));
+    line(format_args!("{}", text.expect("our own types serialize")));
 }
 
 /// Replaces the characters with which another member's text could control the terminal or reorder a line.

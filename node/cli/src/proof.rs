@@ -17,7 +17,7 @@ use precinto_server::node_config::MAIN_CHANNEL;
 use tokio::time::sleep;
 
 use super::{exit::Failure, output};
-use crate::{commands::verify::current, output::qr};
+use crate::{commands::verify::current, cut_off, output::qr};
 
 /// How long members may take to sign what the node has answered.
 const SIGNED_WITHIN: Duration = Duration::from_secs(5);
@@ -64,7 +64,9 @@ impl ProofArgs {
         answered_ms: u64,
         times: [Option<&str>; 2],
     ) -> anyhow::Result<()> {
-        let named = ["effective", "known"].into_iter().zip(times);
+        let present = cut_off::present().filter(|_| times == [None; 2]);
+        let named =
+            ["effective", "known"].into_iter().zip([times[0].or(present.as_deref()), times[1]]);
         let options: String =
             named.filter_map(|(name, time)| Some(format!(" --{name} {}", quoted(time?)))).collect();
         self.write_with(client, of, answered_ms, &options).await
@@ -91,8 +93,9 @@ impl ProofArgs {
             " --check --operator {scheme} {} --mra {mra} --party {party} --issuer {partner} --role {role} --type {aeo_type}",
             quoted(identifier)
         );
+        let present = cut_off::present();
         for (name, value) in [
-            ("effective", date.as_deref().or(known.as_deref())),
+            ("effective", date.as_deref().or(known.as_deref()).or(present.as_deref())),
             // A verifier refuses a recorded time after the proof, such as the end of today.
             (
                 "known",

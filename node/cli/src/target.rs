@@ -1,6 +1,9 @@
 //! Which node a command talks to, and as whom.
 
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use anyhow::{Context, anyhow};
 use precinto_admin::setup::init::{channel_dir, genesis_file, local_nodes, node_dir, token_file};
@@ -42,6 +45,10 @@ pub struct TargetArgs {
     /// PEM file with the CA certificates to trust for the node's TLS certificate; default: the system's
     #[arg(long, global = true, env = CA_FILE_VARIABLE, value_name = "FILE")]
     pub ca_file: Option<PathBuf>,
+    /// Accept the answers of a node that has been cut off for less than this, such as 30m, 12h or 3d, and refuse older ones;
+    /// default: any age, but --check needs the node's configured age
+    #[arg(long, global = true, env = "PRECINTO_MAX_AGE", value_name = "AGE", value_parser = crate::cut_off::age)]
+    pub max_age: Option<Duration>,
 }
 
 const CA_FILE_VARIABLE: &str = "PRECINTO_CA_FILE";
@@ -84,6 +91,7 @@ pub struct Target {
     channel: String,
     token_file: PathBuf,
     ca_file: Option<PathBuf>,
+    max_age: Option<Duration>,
     /// Directory of the network, where the node is on this machine.
     dir: Option<PathBuf>,
 }
@@ -92,7 +100,12 @@ impl Target {
     /// What the options name; the network's first node if they name none.
     pub fn from_args(args: &TargetArgs) -> anyhow::Result<Target> {
         let ca_file = args.ca_file.clone();
-        Ok(Target { ca_file, channel: args.channel.clone(), ..Self::of_main(args)? })
+        Ok(Target {
+            ca_file,
+            max_age: args.max_age,
+            channel: args.channel.clone(),
+            ..Self::of_main(args)?
+        })
     }
 
     fn of_main(args: &TargetArgs) -> anyhow::Result<Target> {
@@ -117,6 +130,7 @@ impl Target {
             channel: MAIN_CHANNEL.into(),
             token_file: args.token_file.clone().map_or_else(|| session_file(url), Ok)?,
             ca_file: args.ca_file.clone(),
+            max_age: args.max_age,
             dir: None,
         })
     }
@@ -141,6 +155,7 @@ impl Target {
             channel: MAIN_CHANNEL.into(),
             token_file: token_file(dir, node, account),
             ca_file: std::env::var_os(CA_FILE_VARIABLE).map(PathBuf::from),
+            max_age: None,
             dir: Some(dir.into()),
         })
     }
@@ -171,11 +186,13 @@ impl Target {
         let token = keyfile::read(&self.token_file)
             .with_context(|| format!("not logged in at {}: run `precinto login`", self.url))?;
         let token = hex::encode(*token);
-        if self.channel == MAIN_CHANNEL {
-            return self.trusting(Client::new(&self.url, &token)?);
-        }
-        let url = format!("{}/channels/{}", self.url.trim_end_matches('/'), self.channel);
-        self.trusting(Client::new(&url, &token)?)
+        let client = match &*self.channel {
+            MAIN_CHANNEL => Client::new(&self.url, &token)?,
+            name => {
+                Client::new(&format!("{}/channels/{name}", self.url.trim_end_matches('/')), &token)?
+            }
+        };
+        self.trusting(self.max_age.into_iter().fold(client, Client::with_max_age))
     }
 
     /// Makes a client trust the certificates of `--ca-file`, if the option is specified.

@@ -54,6 +54,11 @@ impl Timing {
         Ok(Timing { heartbeat: heartbeat_ms / TICK_MS, election: election_timeout_ms / TICK_MS })
     }
 
+    /// Returns the least silence after which a voter starts an election.
+    pub fn election_timeout(self) -> std::time::Duration {
+        std::time::Duration::from_millis(self.election * TICK_MS)
+    }
+
     pub(crate) fn heartbeat_ticks(self) -> usize {
         self.heartbeat as usize
     }

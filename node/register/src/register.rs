@@ -94,6 +94,8 @@ pub struct Register {
     time_ms: u64,
     /// The earliest end of an entry's stable period.
     next_turn_ms: u64,
+    /// The latest start of an entry's stable period.
+    last_turn_ms: u64,
 }
 
 impl Register {
@@ -138,11 +140,24 @@ impl Register {
     /// Notes that the register has everything up to a block, and brings the statuses to that block's time.
     pub fn advance(&mut self, height: u64, time_ms: u64) {
         (self.height, self.time_ms) = (height, time_ms);
-        if time_ms >= self.next_turn_ms {
-            let outdated = self.entries.iter_mut().filter(|it| it.stable_ms.end <= time_ms);
-            outdated.for_each(|it| it.advance(time_ms));
-            self.next_turn_ms =
-                self.entries.iter().map(|it| it.stable_ms.end).min().unwrap_or(u64::MAX);
+        self.turn(time_ms);
+    }
+
+    /// Whether a present status does not hold at a time.
+    pub fn needs_turn(&self, now_ms: u64) -> bool {
+        !(self.last_turn_ms..self.next_turn_ms).contains(&now_ms)
+    }
+
+    /// Brings the statuses to a time. A node that is cut off moves them beyond its newest block, and back when it catches up.
+    pub fn turn(&mut self, now_ms: u64) {
+        if self.needs_turn(now_ms) {
+            self.entries
+                .iter_mut()
+                .filter(|it| !it.stable_ms.contains(&now_ms))
+                .for_each(|it| it.advance(now_ms));
+            let periods = || self.entries.iter().map(|it| &it.stable_ms);
+            self.last_turn_ms = periods().map(|it| it.start).max().unwrap_or(0);
+            self.next_turn_ms = periods().map(|it| it.end).min().unwrap_or(u64::MAX);
         }
     }
 

@@ -127,7 +127,11 @@ pub struct NodeConfig {
     pub log_format: LogFormat,
     /// What is logged.
     pub log_level: LogLevel,
-    /// Room that is kept free on the disk of `data`, in bytes.
+    /// How long after the loss of the quorum an answer is not stale yet.
+    pub cut_off_max_age: Duration,
+    /// The age at which a backup is overdue.
+    pub backup_max_age: Option<Duration>,
+    /// Room that is kept free on each disk, in bytes.
     pub disk_reserve: u64,
     /// Whether `/metrics` answers without a token to clients on this machine.
     pub metrics_open_on_loopback: bool,
@@ -173,6 +177,10 @@ impl NodeConfig {
             outbound_ca: node.outbound_ca.clone(),
             sso: node.sso.clone(),
             timing: node.timing,
+            cut_off_max_age: node.cut_off_max_age,
+            // The node's backup includes its channels.
+            backup_max_age: None,
+            audit: node.audit.clone(),
             code: node.code.clone(),
             trusted_proxy: node.trusted_proxy,
             metrics_open_on_loopback: node.metrics_open_on_loopback,
@@ -212,6 +220,8 @@ impl NodeConfig {
         .map(|name| fields.table(name).unwrap_or_default());
         let [tls, outbound, sso, raft] =
             ["tls", "outbound", "sso", "raft"].map(|name| fields.table(name).unwrap_or_default());
+        let [cut_off, backup] =
+            ["cut_off", "backup"].map(|name| fields.table(name).unwrap_or_default());
         let trusted_proxy = trusted_proxy(&mut fields);
         let public_url = access::public_url(&mut fields);
         fields.finish();
@@ -229,6 +239,12 @@ impl NodeConfig {
         fields.finish();
         let mut fields = Fields::new(disk, "disk", &mut problems);
         let reserve_mib = fields.number("reserve_mib", LEAST_RESERVE_MIB);
+        fields.finish();
+        let mut fields = Fields::new(cut_off, "cut_off", &mut problems);
+        let cut_off_max_age = fields.number("max_age_seconds", 0).map(Duration::from_secs);
+        fields.finish();
+        let mut fields = Fields::new(backup, "backup", &mut problems);
+        let backup_hours = fields.number("max_age_hours", 0);
         fields.finish();
         let mut fields = Fields::new(metrics, "metrics", &mut problems);
         let open_on_loopback = fields.flag("open_on_loopback");
@@ -265,6 +281,9 @@ impl NodeConfig {
                 trusted_proxy: trusted_proxy?,
                 log_format: log_format?,
                 log_level: log_level?,
+                cut_off_max_age: cut_off_max_age?,
+                backup_max_age: Some(Duration::from_secs(backup_hours?.saturating_mul(3600)))
+                    .filter(|it| !it.is_zero()),
                 disk_reserve: reserve_mib?.saturating_mul(MIB),
                 metrics_open_on_loopback: open_on_loopback?,
                 tlog_open: tlog_open?,

@@ -59,6 +59,8 @@ pub struct Client {
     authorization: Option<HeaderValue>,
     /// See [`Client::accepting_irregular_rfc`].
     pub(crate) accept_irregular_rfc: bool,
+    /// See [`Client::with_max_age`].
+    pub(crate) max_age: Option<Duration>,
 }
 
 impl std::fmt::Debug for Client {
@@ -90,7 +92,7 @@ impl Client {
             return Err(ClientError::BaseUrl(base_url.into()));
         }
         let http = http_client(&base, None)?;
-        Ok(Client { http, base, authorization: None, accept_irregular_rfc: false })
+        Ok(Client { http, base, authorization: None, accept_irregular_rfc: false, max_age: None })
     }
 
     /// Returns a client that trusts only the CA certificates in `pem`, instead of the system's.
@@ -345,7 +347,10 @@ impl Client {
             .expect("the constructor refuses URLs that cannot be a base")
             .pop_if_empty()
             .extend(path);
-        let request = self.http.request(method, url);
+        let mut request = self.http.request(method, url);
+        if let Some(age) = self.max_age {
+            request = request.header("precinto-max-age", age.as_secs());
+        }
         match &self.authorization {
             Some(value) => request.header(AUTHORIZATION, value.clone()),
             None => request,
@@ -419,6 +424,10 @@ pub(crate) async fn answer_with_retries<T: DeserializeOwned>(
 /// The response, unless it is a problem.
 pub(crate) async fn accepted(response: Response) -> Result<Response, ClientError> {
     let status = response.status();
+    // That a document is unknown is a result too.
+    if !status.is_server_error() {
+        crate::condition::observe(response.headers());
+    }
     if status.is_success() {
         return Ok(response);
     }

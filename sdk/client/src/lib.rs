@@ -13,6 +13,8 @@
 //!   variants return that error immediately, so that the caller can slow down: see [`ClientError::retry`].
 //! * Answers of newer nodes with fields this client does not know are read all the same;
 //!   [`with_json`] also returns those fields.
+//! * A node that is cut off from its quorum keeps answering. [`on_cut_off`] reports such answers, and
+//!   [`Client::with_max_age`] refuses them.
 //!
 //! # What this crate must never depend on
 //! A crate of a node. It is what others build on.
@@ -23,6 +25,7 @@ mod aeo_versions;
 mod agreements;
 mod analytics;
 mod client;
+mod condition;
 mod copy;
 mod documents;
 mod error;
@@ -49,6 +52,7 @@ mod users;
 mod webhooks;
 
 pub use client::{Client, Consistency};
+pub use condition::{CutOff, NodeProblem, on_cut_off};
 pub use error::{ClientError, Problem, Retry};
 pub use events::{EventFilter, EventStream};
 pub use files::CHUNK_BYTES;

@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use prometheus::{
-    HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, Opts, Registry,
+    HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
+
+use crate::problems::Code;
 
 /// The interface's metrics could not be registered.
 #[derive(Debug, thiserror::Error)]
@@ -19,10 +21,11 @@ pub struct HttpMetrics {
     seconds: HistogramVec,
     streams: IntGauge,
     shed: IntCounter,
+    problems: IntGaugeVec,
 }
 
 impl HttpMetrics {
-    /// Registers the metrics whose names begin with `precinto_http_`.
+    /// Registers the metrics whose names begin with `precinto_http_`, and `precinto_problems`.
     ///
     /// # Errors
     /// If they are registered already.
@@ -44,11 +47,24 @@ impl HttpMetrics {
             "precinto_http_writes_shed_total",
             "Write requests refused by load shedding.",
         )?;
+        let problems = IntGaugeVec::new(
+            Opts::new("precinto_problems", "Present problems by code."),
+            &["code", "severity"],
+        )?;
+        registry.register(Box::new(problems.clone()))?;
         registry.register(Box::new(shed.clone()))?;
         registry.register(Box::new(streams.clone()))?;
         registry.register(Box::new(requests.clone()))?;
         registry.register(Box::new(seconds.clone()))?;
-        Ok(HttpMetrics { requests, seconds, streams, shed })
+        Ok(HttpMetrics { requests, seconds, streams, shed, problems })
+    }
+
+    /// Sets the number of present problems of each kind.
+    pub(crate) fn problems(&self, present: &[Code]) {
+        for code in Code::ALL {
+            let count = present.iter().filter(|it| *it == code).count();
+            self.problems.with_label_values(&[code.kind().name, code.severity()]).set(count as i64);
+        }
     }
 
     /// Counts a write request that load shedding refused.

@@ -25,6 +25,7 @@ use crate::{
     codes,
     error::ApiError,
     http::{
+        cut_off,
         limits::{
             DISCARD_TIMEOUT, MAX_BODY_BYTES, MAX_EXEMPT_BYTES, PREVIEW_TIMEOUT, REQUEST_TIMEOUT,
         },
@@ -50,10 +51,12 @@ pub(crate) async fn observe(
     let id_header = id.header();
     request.extensions_mut().insert(id);
     DefaultBodyLimit::max(MAX_BODY_BYTES).apply(&mut request);
-    let started = Instant::now();
+    let (started, was_cut_off) = (Instant::now(), state.node.cut_off());
     let mut response = next.run(request).instrument(span.clone()).await;
     let headers = response.headers_mut();
     headers.insert(X_REQUEST_ID, id_header);
+    // A request that outlasts the outage may have read its data before the end.
+    cut_off::mark(headers, state.node.cut_off().or(was_cut_off));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     let (status, took) = (response.status(), started.elapsed());
@@ -80,6 +83,7 @@ pub(crate) async fn for_reader(
     next: Next,
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
+    cut_off::check_age(request.headers(), state.node.cut_off())?;
     Ok(bounded(&state, require_reading(request, next)).await)
 }
 

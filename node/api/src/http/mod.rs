@@ -1,6 +1,7 @@
 //! The transport: serving, TLS, middleware, limits and extractors.
 
 pub(crate) mod channels;
+mod cut_off;
 pub(crate) mod extract;
 pub mod limits;
 pub(crate) mod metrics;

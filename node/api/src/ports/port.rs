@@ -1,6 +1,6 @@
 //! The port: what the HTTP interface needs of a node. The server implements it.
 
-use std::{fmt, str::FromStr, time::Duration};
+use std::{collections::BTreeMap, fmt, str::FromStr, time::Duration};
 
 use precinto_protocol::{
     aeo::Scheme,
@@ -137,6 +137,9 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The applied height: changes after the block's events can be read. Closed when the node
     /// stops.
     fn heights(&self) -> watch::Receiver<u64>;
+
+    /// Returns since when the node is cut off. Called for each request, so it must be cheap.
+    fn cut_off(&self) -> Option<CutOff>;
 
     /// Whether the node can serve.
     fn health(&self) -> Health;
@@ -511,6 +514,23 @@ pub struct Health {
     pub disk_full: bool,
     /// Whether its clock is wrong, by the clocks of a majority of the voters.
     pub clock_off: bool,
+    /// The reason why no quorum is in reach.
+    pub obstacle: Option<String>,
+    /// The active nodes whose misconduct is proven.
+    pub misconduct: Vec<NodeId>,
+    /// The problems that the node's parts report, with their details.
+    pub problems: BTreeMap<crate::problems::Code, String>,
+}
+
+/// Present while no quorum confirms the node's copy of the ledger. The response may lack later changes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, serde::Serialize, utoipa::ToSchema)]
+pub struct CutOff {
+    /// Time up to which the node has every change, Unix time in milliseconds.
+    pub since_ms: u64,
+    /// The present by the node's clock, at which expiries and scheduled changes take effect. Unix time in milliseconds.
+    pub now_ms: u64,
+    /// Whether the outage has lasted for the node's setting `cut_off.max_age_seconds`.
+    pub stale: bool,
 }
 
 #[cfg(test)]

@@ -54,6 +54,8 @@ pub(crate) struct AuditAnswer {
     /// Value of `after` for the next page; absent at the end of the audit trail.
     #[serde(skip_serializing_if = "Option::is_none")]
     next: Option<String>,
+    /// Sequence number of the oldest entry that the node still has. Earlier files were moved away, and were not searched.
+    first_seq: u64,
     /// Sequence number of the newest entry; 0 if there is none.
     head_seq: u64,
     /// Hash of the newest entry. Store the hash elsewhere to prove later that no earlier entry was
@@ -151,6 +153,7 @@ async fn search(
     Ok(Json(AuditAnswer {
         entries: found.entries,
         next: found.next.map(|position| position.to_string()),
+        first_seq: state.trail.first_seq(),
         head_seq: head.seq,
         head_hash: head.hash.to_hex(),
     }))

@@ -20,6 +20,9 @@ use crate::{
     state::{AppState, Shared},
 };
 
+/// The code of a channel that cannot be read.
+pub(super) const NOT_COMPARED: &str = "not-compared";
+
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 #[serde(deny_unknown_fields)]
@@ -37,19 +40,19 @@ pub(crate) struct DifferencesAnswer {
 
 /// A change of `main` that an additional channel lacks.
 #[derive(Serialize, ToSchema)]
-struct ChannelDifference {
+pub(super) struct ChannelDifference {
     /// Name of the channel.
-    channel: String,
+    pub(super) channel: String,
     /// `governance-not-enabled`, `root-key`, `root-key-unsealed`, `admin-key`, `ended-key`, or `not-compared` if the channel
     /// cannot be read.
-    code: &'static str,
+    pub(super) code: &'static str,
     /// Id of the key that the channel lacks, or must no longer accept.
     #[schema(required = true)]
     key_id: Option<String>,
     /// The difference and its consequence.
-    message: String,
+    pub(super) message: String,
     /// The commands that resolve the difference. Words in capitals stand for files and directories.
-    commands: Vec<String>,
+    pub(super) commands: Vec<String>,
 }
 
 /// Compares a member's keys in this node's additional channels with those in `main`.
@@ -72,18 +75,23 @@ pub(crate) async fn list(
     {
         return Err(ApiError::parameter("member", "is not a member of the network"));
     }
+    Ok(Json(DifferencesAnswer { differences: of(&app, &main, &member).await }))
+}
+
+/// Returns the changes of a member's keys that the node's additional channels lack.
+pub(super) async fn of(app: &Shared, main: &Shared, member: &str) -> Vec<ChannelDifference> {
     let channels = app.additional_channels();
     let mut differences = Vec::new();
-    let main = if channels.is_empty() { None } else { Keys::read(&main, &member).await.ok() };
+    let main = if channels.is_empty() { None } else { Keys::read(main, member).await.ok() };
     for (name, channel) in channels {
         let keys = match channel {
-            Some(channel) => Keys::read(&channel, &member).await.ok(),
+            Some(channel) => Keys::read(&channel, member).await.ok(),
             None => None,
         };
         match main.as_ref().zip(keys) {
-            Some((main, keys)) => differences.extend(compare(main, &keys, &name, &member)),
+            Some((main, keys)) => differences.extend(compare(main, &keys, &name, member)),
             None => differences.push(ChannelDifference {
-                code: "not-compared",
+                code: NOT_COMPARED,
                 key_id: None,
                 message: "its keys cannot be compared with those of main now".into(),
                 commands: vec![format!("precinto --channel {name} identity list")],
@@ -91,7 +99,7 @@ pub(crate) async fn list(
             }),
         }
     }
-    Ok(Json(DifferencesAnswer { differences }))
+    differences
 }
 
 /// One member's keys in one channel.

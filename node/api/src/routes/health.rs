@@ -1,7 +1,5 @@
 //! For those who run the node: liveness, readiness, metrics.
 
-use std::sync::Arc;
-
 use axum::{
     Json,
     extract::State,
@@ -12,13 +10,8 @@ use prometheus::TextEncoder;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::{
-    codes,
-    error::ApiError,
-    http::limits::MAX_READY_LAG,
-    ports::port::{Health, NodePort},
-    state::AppState,
-};
+use super::problems;
+use crate::{codes, error::ApiError, ports::port::Health, state::AppState};
 
 /// Media type of the Prometheus text format.
 const METRICS_TEXT: &str = "text/plain; version=0.0.4";
@@ -35,9 +28,10 @@ pub(crate) async fn live() -> &'static str {
 /// Readiness of the node to serve requests.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct Readiness {
-    /// Whether the node is ready: `leader_settled` is true, execution keeps up, the node is not
-    /// `halted`, `disputed` or `convicted`, and disk and clock are healthy.
+    /// Whether the node is ready: it has no problem that stops service.
     ready: bool,
+    /// The codes of the problems that stop service. `/v1/problems` has their details.
+    problems: Vec<&'static str>,
     /// Whether a leader is known.
     leader_known: bool,
     /// Whether the leader has committed an entry in its term. Until then, briefly after an election,
@@ -60,8 +54,7 @@ pub(crate) struct Readiness {
 
 /// Checks that the node can serve requests (readiness probe).
 ///
-/// The node is ready if a leader is known and has committed in its term, execution keeps up, and disk
-/// and clock are healthy.
+/// The node is ready unless it has a problem that stops service, such as a lost quorum, a full disk or a wrong clock.
 #[utoipa::path(
     get, path = "/readyz", tag = "operation", security(()),
     responses(
@@ -69,8 +62,7 @@ pub(crate) struct Readiness {
         (status = 503, description = "Not ready", body = Readiness),
     ),
 )]
-pub(crate) async fn ready(State(node): State<Arc<dyn NodePort>>) -> (StatusCode, Json<Readiness>) {
-    let health = node.health();
+pub(crate) async fn ready(State(app): State<AppState>) -> (StatusCode, Json<Readiness>) {
     let Health {
         leader_known,
         leader_settled,
@@ -80,12 +72,18 @@ pub(crate) async fn ready(State(node): State<Arc<dyn NodePort>>) -> (StatusCode,
         convicted,
         disk_full,
         clock_off,
-    } = health;
-    let well = halted.is_none() && !disputed && !convicted && !disk_full && !clock_off;
-    let ready = leader_known && leader_settled && lag <= MAX_READY_LAG && well;
+        ..
+    } = app.node.health();
+    let problems: Vec<_> = problems::at_hand(&app)
+        .into_keys()
+        .filter(|it| it.stops_service())
+        .map(|it| it.kind().name)
+        .collect();
+    let ready = problems.is_empty();
     let status = if ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     let body = Readiness {
         ready,
+        problems,
         leader_known,
         leader_settled,
         lag,
@@ -107,6 +105,7 @@ pub(crate) async fn ready(State(node): State<Arc<dyn NodePort>>) -> (StatusCode,
     responses((status = 200, description = "Metrics", body = String, content_type = "text/plain")),
 )]
 pub(crate) async fn metrics(State(state): State<AppState>) -> Result<Response, ApiError> {
+    state.metrics.problems(&Vec::from_iter(problems::all(&state).await.iter().map(|it| it.kind)));
     let text = TextEncoder::new().encode_to_string(&state.registry.gather()).map_err(|error| {
         ApiError::new(codes::INTERNAL, format!("failed to encode the metrics: {error}"))
     })?;

@@ -63,7 +63,10 @@ pub(crate) async fn query(
         json!({ "contract": call.contract, "method": call.method, "hashes": hashes(&call.args) });
     let answer = node.query(call, form.consistency.into()).await?;
     reading.record(asked, answer.height, None)?;
-    Ok(Json(QueryResult { result: hex::encode(&answer.result), as_of: AsOf::from(&answer) }))
+    Ok(Json(QueryResult {
+        result: hex::encode(&answer.result),
+        as_of: AsOf::new(&*node, answer.height, answer.time_ms),
+    }))
 }
 
 /// Returns the first lookup tags and digests in CBOR arguments, for the audit trail. Other arguments may name a person.

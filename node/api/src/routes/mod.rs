@@ -25,6 +25,7 @@ mod ledger;
 mod library;
 pub(crate) mod mappings;
 mod network;
+mod problems;
 mod receipts;
 mod records;
 mod register;
@@ -249,6 +250,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(network::members))
         .routes(routes!(network::nodes))
         .routes(routes!(network::status))
+        .routes(routes!(problems::list))
         .routes(routes!(governance::overview::show))
         .routes(routes!(governance::overview::configuration))
         .routes(routes!(governance::proposals::list, governance::proposals::propose))

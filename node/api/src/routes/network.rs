@@ -224,6 +224,6 @@ pub(crate) async fn status(State(app): State<AppState>) -> Result<Json<StatusAns
         convicted: status.convicted,
         seal: app.governance.pending_seal(),
         loading: app.search.loading(),
-        as_of: AsOf::new(status.height, status.time_ms),
+        as_of: AsOf::new(&*app.node, status.height, status.time_ms),
     }))
 }

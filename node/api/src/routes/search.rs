@@ -161,7 +161,7 @@ pub(crate) async fn search(
         return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_LIMIT}")));
     }
     let members = filters::members(&*state.node).await?;
-    let read_ms = AsOf::newest(&*state.node).await?.time_ms;
+    let read_ms = AsOf::newest(&*state.node).await?.now_ms();
     let countries: Vec<_> = state.node.members().await?.into_iter().map(|it| it.country).collect();
     let Readings { identifiers, number, flaw, root, .. } = Readings::of(text, &countries);
     let mut search = Search {

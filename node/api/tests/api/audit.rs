@@ -43,6 +43,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/ledger/modules/0808080808080808080808080808080808080808080808080808080808080808",
     "/v1/members",
     "/v1/nodes",
+    "/v1/problems",
     "/v1/proposals",
     "/v1/pseudonyms",
     "/v1/records/control-result/coverage",

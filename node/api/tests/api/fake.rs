@@ -69,6 +69,7 @@ pub(crate) struct FakeNode {
     heights: Mutex<Option<watch::Sender<u64>>>,
     closed: watch::Receiver<u64>,
     pub(crate) health: Mutex<Health>,
+    pub(crate) cut_off: Mutex<Option<precinto_api::CutOff>>,
     /// A permit per status request that may pass.
     pub(crate) gate: Semaphore,
 }
@@ -84,6 +85,7 @@ impl FakeNode {
             }),
             heights: Mutex::new(Some(heights)),
             closed,
+            cut_off: Mutex::default(),
             health: Mutex::new(Health {
                 leader_known: true,
                 leader_settled: true,
@@ -524,6 +526,10 @@ impl NodePort for FakeNode {
 
     fn backlog(&self) -> Backlog {
         self.seen().backlog
+    }
+
+    fn cut_off(&self) -> Option<precinto_api::CutOff> {
+        *self.cut_off.lock().unwrap()
     }
 
     fn health(&self) -> Health {

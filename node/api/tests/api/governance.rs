@@ -34,7 +34,7 @@ use crate::{
 
 const MEMBERS: [&str; 3] = ["uy-dna", "uz-scc", "za-sars"];
 
-pub(crate) struct FakeGovernance(Mutex<ProposalPage>);
+pub(crate) struct FakeGovernance(pub(crate) Mutex<ProposalPage>);
 
 impl FakeGovernance {
     pub(crate) fn new() -> FakeGovernance {

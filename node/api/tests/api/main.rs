@@ -29,6 +29,7 @@ mod mappings;
 mod models;
 mod national;
 mod openapi;
+mod outage;
 mod problems;
 mod proofs;
 mod records;

@@ -104,7 +104,7 @@ pub(crate) fn again_with(api: Api, sso: Option<Sso>) -> Api {
 
 fn start(node: Arc<FakeNode>, directory: TempDir, open: bool, sso: Option<Sso>) -> Api {
     let users = directory.path().join("users.json");
-    let (trail, writer) = Trail::open(&directory.path().join("audit")).unwrap();
+    let (trail, writer) = Trail::open(&directory.path().join("audit"), false).unwrap();
     let registry = Registry::new();
     let channels = watch::Sender::new(FurtherChannels::new());
     let (keeper, webhooks) = (Arc::new(FakeKeeper::new()), directory.path().join("webhooks.json"));

@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, path::PathBuf};
 use clap::{Subcommand, builder::PossibleValuesParser};
 use precinto_admin::setup::{founding::Joining, init, request::Asking};
 use precinto_client::{
-    Client,
+    Client, NodeProblem,
     types::{
         AsOf, ChannelDifference, CheckpointsAnswer, Integrity, NodeStatus, NodesAnswer, PendingSeal,
     },
@@ -19,6 +19,7 @@ use serde_json::json;
 use super::channel::reach;
 use crate::{
     embedded::{self, Sources},
+    exit::{Failure, Negative},
     output::{
         self, Table,
         received::{Receive, Received},
@@ -123,6 +124,7 @@ pub async fn run(command: NetworkCommand, target: &TargetArgs, json: bool) -> an
 pub fn print_as_of(as_of: &AsOf) {
     let (height, time, age) = (as_of.height, output::time(as_of.time_ms), as_of.age_ms as f64);
     output::line(format_args!("As of height {height}, {time} UTC ({:.1} s ago)", age / 1000.0));
+    crate::cut_off::print();
 }
 
 /// Shows the network's members and contracts.
@@ -262,11 +264,47 @@ struct Overview {
     /// The height from which each node holds blocks; 0 means the whole history.
     history_from: BTreeMap<u64, u64>,
     channel_differences: Vec<ChannelDifference>,
+    /// Absent at a node of an earlier release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    problems: Option<Vec<NodeProblem>>,
+}
+
+fn print_problems(problems: &[NodeProblem]) {
+    if problems.is_empty() {
+        output::line(format_args!("No problems"));
+    }
+    for it in problems {
+        let place =
+            it.channel.as_ref().map(|name| format!(" in channel {name}")).unwrap_or_default();
+        let head = format!("{}{place}: {} [{}]", it.severity.to_uppercase(), it.detail, it.code);
+        output::line(format_args!("{}", output::plain(&head)));
+        for line in [&it.action].into_iter().chain(&it.commands) {
+            output::line(format_args!("  {}", output::plain(line)));
+        }
+    }
 }
 
 /// Shows all nodes.
-pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
+pub async fn status(target: &Target, check: bool, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
+    let problems = match client.problems().await {
+        Err(error) if error.code() == Some("unknown-path") && check => {
+            let message = "the node runs an earlier release, which has no list of problems";
+            return Err(Failure::failed(
+                "node-outdated",
+                message,
+                "upgrade the node, or monitor /readyz",
+            )
+            .into());
+        }
+        Err(error) if error.code() == Some("unknown-path") => None,
+        listed => Some(listed?),
+    };
+    let end = if check && problems.iter().flatten().next().is_some() {
+        Err(Negative.into())
+    } else {
+        Ok(())
+    };
     let nodes = client.nodes().received().await?;
     let checkpoints = client.checkpoints().received().await?;
     let state = NodeState::read(&client).await?;
@@ -281,8 +319,9 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
             checkpoints,
             history_from,
             channel_differences,
+            problems,
         });
-        return Ok(());
+        return end;
     }
     let mut table = Table::new([
         "MEMBER",
@@ -322,13 +361,21 @@ pub async fn status(target: &Target, json: bool) -> anyhow::Result<()> {
         "Node {} of {}: {} leaves, log root {}",
         node.node, node.member, node.log_size, node.log_root
     ));
-    state.print_warnings();
     if history_from.values().min().is_some_and(|from| *from > 0) {
         output::line(format_args!(
             "HISTORY INCOMPLETE: no node is known to hold all blocks; start such a node, or supply an archive"
         ));
     }
-    reach::print(&channel_differences);
+    match &problems {
+        Some(problems) => {
+            state.integrity.seal.iter().for_each(print_seal);
+            print_problems(problems);
+        }
+        None => {
+            state.print_warnings();
+            reach::print(&channel_differences);
+        }
+    }
     print_as_of(&node.as_of);
-    Ok(())
+    end
 }

@@ -10,7 +10,7 @@ use anyhow::{Context, ensure};
 use precinto_server::temporary::Temporary;
 use rust_xlsxwriter::{Format, Workbook};
 
-use crate::{exit::Failure, output::csv_writer::CsvWriter};
+use crate::{cut_off, exit::Failure, output::csv_writer::CsvWriter};
 
 /// Rows of a sheet below the headings.
 const MAX_ROWS: u32 = 1_048_575;
@@ -68,7 +68,13 @@ impl Destination {
 }
 
 /// A table that is complete after [`TableWriter::finish`].
-pub(crate) enum TableWriter<W: Write> {
+pub(crate) struct TableWriter<W: Write> {
+    encoder: Encoder<W>,
+    /// The last cell of every row, if the rows come from a node that is cut off.
+    cut_off: Option<String>,
+}
+
+enum Encoder<W: Write> {
     Csv(Box<CsvWriter<W>>),
     Xlsx(Box<Sheet>, W),
 }
@@ -80,35 +86,56 @@ impl<W: Write + Send> TableWriter<W> {
         xlsx: bool,
         columns: impl IntoIterator<Item = (&'a str, bool)>,
     ) -> anyhow::Result<TableWriter<W>> {
-        let columns: Vec<_> = columns.into_iter().map(|(name, it)| (name.to_owned(), it)).collect();
+        let mut columns: Vec<_> =
+            columns.into_iter().map(|(name, it)| (name.to_owned(), it)).collect();
+        let cut_off = cut_off::since();
+        columns.extend(cut_off.as_ref().map(|_| (cut_off::COLUMN.to_owned(), false)));
         if xlsx {
-            return Ok(TableWriter::Xlsx(Box::new(Sheet::new(columns)?), out));
+            return Ok(TableWriter {
+                encoder: Encoder::Xlsx(Box::new(Sheet::new(columns)?), out),
+                cut_off,
+            });
         }
-        let mut table = TableWriter::Csv(Box::new(CsvWriter::new(out)));
-        table.row(columns.iter().map(|it| &it.0))?;
-        Ok(table)
+        let mut encoder = Encoder::Csv(Box::new(CsvWriter::new(out)));
+        encoder.row(columns.iter().map(|it| &it.0))?;
+        Ok(TableWriter { encoder, cut_off })
     }
 
     pub(crate) fn row(
         &mut self,
         cells: impl IntoIterator<Item = impl AsRef<str>>,
     ) -> anyhow::Result<()> {
+        match &self.cut_off {
+            None => self.encoder.row(cells),
+            Some(since) => self
+                .encoder
+                .row(cells.into_iter().map(|it| it.as_ref().to_owned()).chain([since.clone()])),
+        }
+    }
+
+    pub(crate) fn finish(self) -> anyhow::Result<()> {
+        self.encoder.finish()
+    }
+}
+
+impl<W: Write + Send> Encoder<W> {
+    fn row(&mut self, cells: impl IntoIterator<Item = impl AsRef<str>>) -> anyhow::Result<()> {
         match self {
             // The I/O error itself lets the caller recognize a closed pipe.
-            TableWriter::Csv(csv) => csv.write_record(cells).map_err(|it| match it.into_kind() {
+            Encoder::Csv(csv) => csv.write_record(cells).map_err(|it| match it.into_kind() {
                 csv::ErrorKind::Io(error) => {
                     anyhow::Error::new(error).context("cannot write the table")
                 }
                 other => anyhow::anyhow!("cannot write the table: {other:?}"),
             }),
-            TableWriter::Xlsx(sheet, _) => sheet.row(cells),
+            Encoder::Xlsx(sheet, _) => sheet.row(cells),
         }
     }
 
-    pub(crate) fn finish(self) -> anyhow::Result<()> {
+    fn finish(self) -> anyhow::Result<()> {
         let flushed = match self {
-            TableWriter::Csv(mut csv) => csv.flush(),
-            TableWriter::Xlsx(mut sheet, mut out) => {
+            Encoder::Csv(mut csv) => csv.flush(),
+            Encoder::Xlsx(mut sheet, mut out) => {
                 sheet.book.save_to_writer(&mut out).context("cannot write the workbook")?;
                 out.flush()
             }

@@ -47,6 +47,7 @@ use super::{
     },
     owner,
     run::Running,
+    services::exchange::MainChannel,
 };
 use crate::{
     genesis::read_genesis,
@@ -132,6 +133,10 @@ pub(super) struct Host {
     pub(super) channels: watch::Receiver<FurtherChannels>,
     /// The APIs of all channels.
     pub(super) siblings: Siblings,
+    /// The API's certificate. Absent in an additional channel.
+    pub(super) tls: Option<Tls>,
+    /// The channel `main`, in an additional channel.
+    pub(super) main: Option<MainChannel>,
     /// Whether clients are served no more.
     pub(super) stopping: watch::Receiver<bool>,
 }
@@ -170,7 +175,8 @@ impl Host {
         let (tools, fingerprint) =
             boot::tools(precinto_execution::Runtime::new, code, &config.data)?;
         let accounts = Accounts::open(&config.users, config.sessions)?;
-        let (trail, writer) = Trail::open(&config.audit)?;
+        let (trail, writer) =
+            Trail::open(&config.audit, config.data.join(CONFIGURATION_FILE).exists())?;
         owner::spawn("audit", move || writer.run());
         let siblings = Siblings::default();
         Ok(Host {
@@ -182,6 +188,8 @@ impl Host {
             fingerprint,
             channels,
             siblings,
+            tls: None,
+            main: None,
             stopping,
         })
     }
@@ -217,7 +225,8 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     if let Some(tls) = &tls {
         tls.register(&registry)?;
     }
-    let host = Host::open(dir, &node, cancelled.clone(), channels, stopping)?;
+    let host =
+        Host { tls: tls.clone(), ..Host::open(dir, &node, cancelled.clone(), channels, stopping)? };
     let mut signalled = pin!(async {
         tokio::select! {
             _ = interrupt.recv() => {}
@@ -246,6 +255,7 @@ async fn run_node(dir: &Path, log_format: Option<LogFormat>, pages: Pages) -> an
     let clients = served?;
     tracing::info!(api = %node.api, p2p = %node.p2p, tls = node.tls.is_some(), "listening");
     let (end, ended) = oneshot::channel();
+    let host = Host { tls: None, main: Some(main.as_main()), ..host };
     let further = Further { host, node, interfaces, seen: BTreeSet::new(), running: Vec::new() };
     let further = tokio::spawn(further.open_until(ended));
     tokio::select! {

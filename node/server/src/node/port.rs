@@ -6,13 +6,16 @@ mod submissions;
 mod transactions;
 mod writes;
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use futures::{FutureExt, future::ready};
 use precinto_api::{
     Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
-    EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
-    ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait, codes,
+    CutOff, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
+    OfficerCall, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait, codes,
 };
 use precinto_core::{
     EventRecord, LedgerCell, StatePort, Whole, pending::Pending, provable::Provable, whole_blocks,
@@ -40,7 +43,7 @@ use zeroize::Zeroizing;
 
 use self::submissions::Submissions;
 use super::{
-    health::halt::Halt,
+    health::{halt::Halt, link::Link, metrics::Metrics},
     ledger::{
         attest::Signed,
         boot::CodeDirectory,
@@ -100,6 +103,10 @@ pub(super) struct Port {
     pub docket: watch::Receiver<Docket>,
     /// Whether the node halted.
     pub halt: Halt,
+    /// Whether the node reaches a quorum.
+    pub link: Link,
+    /// The channel's problems.
+    pub metrics: Arc<Metrics>,
     /// Who holds which blocks.
     pub history: Arc<History>,
     /// The channel's lookup key.
@@ -170,6 +177,9 @@ impl NodePort for SharedPort {
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
         async move {
+            if let Some(refusal) = self.unwritable() {
+                return vec![Err(refusal); transactions.len()];
+            }
             let _preparing = self.0.submissions.submit(transactions.len());
             self.pace(transactions.len()).await;
             self.take_in(transactions.into_iter().map(Ok).collect()).await
@@ -182,6 +192,9 @@ impl NodePort for SharedPort {
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<Vec<u8>, NodeError>>> {
         async move {
+            if let Some(refusal) = self.unwritable() {
+                return vec![Err(refusal); transactions.len()];
+            }
             let _preparing = self.0.submissions.prepare(transactions.len());
             self.collect(transactions.into_iter().map(Ok).collect()).await
         }
@@ -194,6 +207,9 @@ impl NodePort for SharedPort {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
         async move {
+            if let Some(refusal) = self.unwritable() {
+                return vec![Err(refusal); calls.len()];
+            }
             let _preparing = self.0.submissions.submit(calls.len());
             self.pace(calls.len()).await;
             let signed = self.sign(officer, calls).await;
@@ -233,9 +249,11 @@ impl NodePort for SharedPort {
     ) -> BoxFuture<'_, Result<QueryAnswer, NodeError>> {
         async move {
             if consistency == Consistency::Linearizable
-                && !self.0.raft.read_barrier(READ_WITHIN).await
+                && (self.0.link.lost().is_some() || !self.0.raft.read_barrier(READ_WITHIN).await)
             {
-                let message = "no leader could confirm that this node is up to date";
+                let cause = self.0.link.obstacle().map(|it| format!(": {it}")).unwrap_or_default();
+                let message =
+                    format!("no leader could confirm that this node is up to date{cause}");
                 return Err(NodeError::new(codes::NO_LEADER, message).retryable());
             }
             self.read(move |port, view| Ok(query(port, view, call))).await?
@@ -379,6 +397,10 @@ impl NodePort for SharedPort {
         self.0.submissions.backlog(&self.0.pending)
     }
 
+    fn cut_off(&self) -> Option<CutOff> {
+        self.0.link.cut_off()
+    }
+
     fn health(&self) -> Health {
         let raft = self.0.raft.status();
         Health {
@@ -390,6 +412,9 @@ impl NodePort for SharedPort {
             convicted: self.0.docket.borrow().convicted.contains(&self.0.node.id),
             disk_full: self.0.halt.disk_full(),
             clock_off: self.0.halt.clock_off(),
+            obstacle: self.0.link.obstacle(),
+            misconduct: self.0.docket.borrow().convicted.clone(),
+            problems: self.0.metrics.problems.at(Instant::now()),
         }
     }
 }
@@ -410,10 +435,10 @@ fn not_held(first: u64) -> NodeError {
 
 fn query(port: &Port, view: LedgerView, call: QueryCall) -> Result<QueryAnswer, NodeError> {
     let head = head(&view).map_err(|error| internal(&error))?.block;
-    let at = QueryAt { height: head.height, time_ms: head.time_ms };
+    let at = QueryAt { height: head.height, time_ms: port.link.present_ms(head.time_ms) };
     let query = Query { contract: call.contract, method: call.method, args: call.args };
     match port.queries.query(query, &StatePort(view), at) {
-        Ok(result) => Ok(QueryAnswer { result, height: at.height, time_ms: at.time_ms }),
+        Ok(result) => Ok(QueryAnswer { result, height: at.height, time_ms: head.time_ms }),
         Err(QueryError::Rejected { code, message } | QueryError::Failed { code, message }) => {
             Err(NodeError::new(code, message))
         }

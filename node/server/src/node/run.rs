@@ -2,6 +2,7 @@
 
 mod clients;
 mod exchange;
+mod health;
 
 use std::{
     collections::BTreeMap,
@@ -9,7 +10,6 @@ use std::{
     time::Duration,
 };
 
-use anyhow::Context;
 use precinto_api::Router;
 use precinto_consensus::{Input, Replica};
 use precinto_core::{
@@ -25,7 +25,7 @@ use precinto_storage::{ChannelDirectory, RaftLog};
 use tokio::{sync::watch, time::timeout};
 
 use super::{
-    health::{clock::Clocks, disk::Disk, halt::Halt, housekeeping::House, metrics::Metrics},
+    health::{disk::Disk, halt::Halt, link::Link, metrics::Metrics},
     host::{ChannelFiles, Host},
     ledger::{
         apply::{self, Applier},
@@ -53,7 +53,7 @@ use super::{
     },
     owner,
     requests::answer_requests,
-    services::exchange::Exchange,
+    services::exchange::{Exchange, MainChannel},
     start::{Known, ledger_name, origin, replica_config, start_network, this_node},
 };
 use crate::{
@@ -74,6 +74,7 @@ pub(super) struct Running {
     raft: RaftHandle,
     network: NetworkHandle,
     ledger: LedgerCell,
+    link: Link,
     /// Whether its member has put another node in its place.
     pub(super) retired: watch::Receiver<bool>,
 }
@@ -89,6 +90,7 @@ struct Shared {
     waiters: Arc<Waiters>,
     provable: Provable,
     halt: Halt,
+    link: Link,
     disk: Arc<Disk>,
     metrics: Arc<Metrics>,
     network: NetworkHandle,
@@ -113,10 +115,7 @@ impl Running {
         }
         let halt = Halt::open(&config.data)?;
         let metrics = Metrics::register(&registry)?;
-        let disk =
-            Arc::new(Disk::open(&config.data, config.disk_reserve).with_context(|| {
-                format!("cannot reserve disk space in {}", config.data.display())
-            })?);
+        let disk = health::open_disk(&config)?;
         let opened = {
             let (data, node) = (config.data.clone(), config.node);
             let (genesis, tools) = (genesis.clone(), host.tools.clone());
@@ -162,6 +161,11 @@ impl Running {
             waiters: Arc::default(),
             provable: Provable::default(),
             halt,
+            link: Link::new(
+                head.block.time_ms,
+                config.timing.election_timeout(),
+                config.cut_off_max_age,
+            ),
             disk,
             metrics,
             network,
@@ -171,7 +175,7 @@ impl Running {
         };
         let (roster, heard, retired) = shared.roster(contacts);
 
-        let (house, fetcher) = (shared.house(&raft_log), shared.fetcher(&directory));
+        let (house, fetcher) = (shared.house(&raft_log, &config), shared.fetcher(&directory));
         let snapshots = shared.start_threads(Threads {
             directory,
             raft_log,
@@ -190,15 +194,22 @@ impl Running {
         }
         let interface = served?;
         house.keep();
+        owner::spawn_task("link", shared.link_watch().run());
         fetcher.start();
         let running = Running {
             node: shared.node.id,
             raft: shared.raft,
             network: shared.network,
             ledger: shared.ledger,
+            link: shared.link,
             retired,
         };
         Ok((running, interface))
+    }
+
+    /// Returns what additional channels must know of this one.
+    pub(super) fn as_main(&self) -> MainChannel {
+        MainChannel { ledger: self.ledger.clone(), link: self.link.clone() }
     }
 
     /// Gives up leadership, so that the others go on without a pause.
@@ -500,16 +511,6 @@ impl Shared {
         Ok(signed)
     }
 
-    fn clocks(&self) -> Clocks {
-        Clocks {
-            node: self.node.id,
-            nodes: self.registered.clone(),
-            network: self.network.clone(),
-            halt: self.halt.clone(),
-            metrics: self.metrics.clone(),
-        }
-    }
-
     fn fetcher(&self, directory: &ChannelDirectory) -> Fetcher {
         Fetcher {
             history: self.history.clone(),
@@ -524,20 +525,6 @@ impl Shared {
             disk: self.disk.clone(),
             metrics: self.metrics.clone(),
             runtime: tokio::runtime::Handle::current(),
-        }
-    }
-
-    fn house(&self, raft_log: &RaftLog) -> House {
-        House {
-            member: self.node.member.clone(),
-            ledger: self.ledger.clone(),
-            raft_log: raft_log.clone(),
-            raft: self.raft.clone(),
-            network: self.network.clone(),
-            pending: self.pending.clone(),
-            halt: self.halt.clone(),
-            disk: self.disk.clone(),
-            metrics: self.metrics.clone(),
         }
     }
 }

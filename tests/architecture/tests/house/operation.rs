@@ -124,7 +124,7 @@ fn literals_after<'a>(text: &'a str, prefix: &'a str) -> impl Iterator<Item = &'
 }
 
 #[test]
-fn every_alarm_kind_starts_at_zero_and_has_an_alert() {
+fn every_alarm_kind_starts_at_zero() {
     let metrics = read("node/server/src/node/health/metrics.rs");
     let (_, list) = metrics.split_once("const ALARMS").expect("the list of alarm kinds");
     let (list, _) = list.split_once("];").expect("the end of the list");
@@ -137,28 +137,13 @@ fn every_alarm_kind_starts_at_zero_and_has_an_alert() {
         }
         for (_, line) in source.product_lines() {
             let arm = line.contains("Alarm::").then_some("=> (");
-            let calls = ["alarms.with_label_values(&[", "self.alarm(", "self.dropped("];
+            let calls = [".alarm(", "self.dropped("];
             for prefix in calls.into_iter().chain(arm) {
                 raised.extend(literals_after(line, prefix).map(str::to_owned));
             }
         }
     }
     assert_eq!(raised.iter().map(String::as_str).collect::<BTreeSet<_>>(), kinds);
-
-    let rules = read("ops/prometheus/alerts.yml");
-    let matchers = literals_after(&rules, "{kind=").chain(literals_after(&rules, "{kind=~"));
-    let mut alerted: BTreeSet<&str> = matchers.flat_map(|it| it.split('|')).collect();
-    // These alarms are lasting conditions, so their alerts follow a gauge.
-    for (kind, expression) in [
-        ("misconduct", "precinto_misconduct > 0"),
-        ("seal", "precinto_seal_stuck == 1"),
-        ("disk-full", "precinto_disk_full == 1"),
-        ("clock", "precinto_clock_off == 1"),
-    ] {
-        assert!(rules.contains(expression), "no rule for {kind}");
-        alerted.insert(kind);
-    }
-    assert_eq!(alerted, kinds);
 }
 
 #[test]

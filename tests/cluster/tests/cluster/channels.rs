@@ -239,7 +239,7 @@ async fn key_changes_reach_the_channel(network: &Network) {
     let offline = "--genesis @offline/genesis.cbor --new-key @root.1 --to @2.call";
     expect(true, &format!("root rotate {call} {offline}"), "Keep the old key");
     expect(false, "root submit @2.call", "[channels-unfinished]");
-    expect(true, "status", &format!("CHANNEL {NAME}: br-rfb has another root key"));
+    expect(true, "status", &format!("in channel {NAME}: br-rfb has another root key"));
     for command in &differences().await[0].commands {
         let command = command["precinto ".len()..]
             .replace("NODE_DIR", "~/nodes/2")
@@ -264,6 +264,11 @@ async fn key_changes_reach_the_channel(network: &Network) {
 
     let removal = "proposal new --reason test --remove-member uy-dna";
     expect(true, &format!("{removal} --preview"), "[stops-channel]");
+    expect(
+        true,
+        &format!("{removal} --preview"),
+        &format!("`precinto channel leave {NAME} NODE_DIR` [stays-in-channel]"),
+    );
     expect(true, removal, "[no-fault-tolerance]");
     expect(true, "proposal vote 1 yes", "[no-fault-tolerance]");
 }

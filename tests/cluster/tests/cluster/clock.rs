@@ -36,6 +36,15 @@ async fn a_leader_whose_clock_is_an_hour_off_gives_way_and_the_network_goes_on()
         load.goes_on(10).await;
         assert_sane_time(&network, others[0]).await;
         assert_ne!(network.leader_among(&others).await, wrong);
+        let refused = client.submit_encoded(vec![0], None).await.unwrap_err();
+        assert_eq!(refused.code(), Some("clock-wrong"), "{refused}");
+        let problems = client.problems().await.unwrap();
+        assert!(
+            problems.iter().any(
+                |it| it.code == "clock" && it.detail.contains("the clocks of the other voters")
+            ),
+            "{problems:?}"
+        );
         assert!(network.node(wrong).log().contains("this node's clock is wrong"));
         assert_eq!(network.node(wrong).metrics().await.value("precinto_clock_off"), 1.0);
         // It is there while that node answers.

@@ -163,7 +163,7 @@ impl Court {
         assert_eq!((listed.node, &listed.member), (LEARNER, &event.member));
         assert_eq!(network.client(1).integrity().await.unwrap().convicted, [LEARNER]);
         let status = crate::commands::run(network, &["status"]).stdout;
-        assert!(String::from_utf8_lossy(&status).contains("MISCONDUCT: proven for node 4"));
+        assert!(String::from_utf8_lossy(&status).contains("misconduct is proven for node 4"));
         let served = network.client(1).evidence_file(listed.number).await.unwrap();
         assert_eq!(served, fs::read(&file).unwrap());
 

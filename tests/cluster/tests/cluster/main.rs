@@ -39,6 +39,7 @@ mod networks;
 mod news;
 mod officer;
 mod operation;
+mod outage;
 mod planning;
 mod proofs;
 mod proxy;

@@ -7,6 +7,9 @@
 //! chains them by hashes and appends them as JSON Lines to files in one directory, named after
 //! their first line. Files are synced shortly after; a power failure can lose the last moments, a
 //! crash of the process the last milliseconds. Nothing here ever removes a file: retention is the operator's.
+//!
+//! A file is closed after its day. The end of the chain is also kept beside the directory, so the chain continues after any
+//! of the files were moved away.
 
 mod entry;
 mod search;
@@ -15,7 +18,10 @@ mod writer;
 use std::{
     io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicBool, atomic::Ordering, mpsc},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError, atomic::AtomicBool, atomic::AtomicU64,
+        atomic::Ordering, mpsc,
+    },
 };
 
 use serde_json::Value;
@@ -33,6 +39,9 @@ const MAX_ASKED_CHARS: usize = 256;
 
 /// Lists are clipped to this many bytes of JSON, which hold the ids of a page of 100 records.
 const MAX_LIST_BYTES: usize = 3_500;
+
+/// How long a new chain counts as a problem.
+const RESTART_LASTS_MS: u64 = 86_400_000;
 
 /// The trail cannot take an act: what it tells of must not happen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -52,7 +61,7 @@ pub enum TrailError {
     },
     /// The end of the newest file is not what the node wrote.
     #[error("{}: {reason}; check the file with `precinto audit verify`, then move the file away to \
-         start a new audit trail", .file.display())]
+         continue the audit trail in a new file", .file.display())]
     Broken {
         /// The file.
         file: PathBuf,
@@ -73,22 +82,25 @@ struct Shared {
     head: Mutex<Head>,
     /// The last write failed.
     failing: AtomicBool,
+    /// When a node that had run before began a new chain, Unix time in milliseconds; 0 if never.
+    restarted_ms: AtomicU64,
 }
 
 impl Trail {
     /// Opens the trail in `directory`, which is made if it is not there. The writer must be run on
-    /// a thread of its own; it ends when every clone of the trail is gone.
+    /// a thread of its own; it ends when every clone of the trail is gone. If the node `has_run`, it must have a trail.
     ///
     /// # Errors
     /// See [`TrailError`].
-    pub fn open(directory: &Path) -> Result<(Trail, TrailWriter), TrailError> {
+    pub fn open(directory: &Path, has_run: bool) -> Result<(Trail, TrailWriter), TrailError> {
         let (acts, inbox) = mpsc::sync_channel(QUEUE);
         let shared = Arc::new(Shared {
             directory: directory.into(),
             head: Mutex::new(Head::EMPTY),
             failing: AtomicBool::new(false),
+            restarted_ms: AtomicU64::new(0),
         });
-        let writer = TrailWriter::open(inbox, shared.clone())?;
+        let writer = TrailWriter::open(inbox, shared.clone(), has_run)?;
         Ok((Trail { acts, shared }, writer))
     }
 
@@ -102,6 +114,29 @@ impl Trail {
         }
         let act = Act { asked: clipped(act.asked), ..act };
         self.acts.try_send(act).map_err(|_| Unavailable)
+    }
+
+    /// Whether lines cannot be written.
+    pub(crate) fn is_failing(&self) -> bool {
+        self.shared.failing.load(Ordering::Relaxed)
+    }
+
+    /// Whether the node recently lost its trail, and began a new chain.
+    pub(crate) fn has_restarted(&self) -> bool {
+        crate::clock::now_ms().saturating_sub(self.shared.restarted_ms.load(Ordering::Relaxed))
+            < RESTART_LASTS_MS
+    }
+
+    /// Returns the number of the first line that the directory still has, or else of the next line.
+    pub(crate) fn first_seq(&self) -> u64 {
+        let has_lines = |first: &u64| {
+            self.directory().join(file_name(*first)).metadata().is_ok_and(|it| it.len() > 0)
+        };
+        files(self.directory())
+            .unwrap_or_default()
+            .into_iter()
+            .find(has_lines)
+            .unwrap_or(self.head().seq + 1)
     }
 
     /// The last line that was written.
@@ -149,6 +184,9 @@ fn file_name(seq: u64) -> String {
 /// The trail's files by the number of their first line.
 fn files(directory: &Path) -> io::Result<Vec<u64>> {
     let mut found = Vec::new();
+    if !directory.try_exists()? {
+        return Ok(found);
+    }
     for entry in std::fs::read_dir(directory)? {
         let name = entry?.file_name();
         let number = name.to_str().and_then(|name| {

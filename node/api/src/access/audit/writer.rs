@@ -3,8 +3,8 @@
 use std::{
     fs::{DirBuilder, File, OpenOptions},
     io::{self, Read, Seek, SeekFrom, Write},
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
-    path::Path,
+    os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, OpenOptionsExt},
+    path::{Path, PathBuf},
     sync::{
         Arc,
         atomic::Ordering,
@@ -15,9 +15,15 @@ use std::{
 };
 
 use super::{Act, Head, Shared, TrailError, entry::MAX_LINE_BYTES, file_name, files};
+use crate::clock::now_ms;
 
 /// A file that has grown to this is followed by a new one: small enough to look at and to copy.
 const MAX_FILE_BYTES: u64 = 64 * 1024 * 1024;
+
+/// How often an idle writer checks whether its file is due to be closed, or is gone.
+const LOOK_EVERY: Duration = Duration::from_secs(10);
+
+const DAY_MS: u64 = 86_400_000;
 
 /// Acts written at once.
 const MAX_BATCH: usize = 512;
@@ -38,31 +44,56 @@ pub struct TrailWriter {
     shared: Arc<Shared>,
     head: Head,
     file: File,
+    path: PathBuf,
     bytes: u64,
+    /// The UTC day of the last write, in days since 1970.
+    day: u64,
     /// Since when lines are written and not synced.
     unsynced: Option<Instant>,
 }
 
 impl TrailWriter {
-    pub(super) fn open(inbox: Receiver<Act>, shared: Arc<Shared>) -> Result<Self, TrailError> {
+    pub(super) fn open(
+        inbox: Receiver<Act>,
+        shared: Arc<Shared>,
+        has_run: bool,
+    ) -> Result<Self, TrailError> {
         let directory = shared.directory.clone();
         let unusable = |error| TrailError::Io { directory: directory.clone(), error };
-        DirBuilder::new().recursive(true).mode(0o700).create(&directory).map_err(unusable)?;
-        let newest = files(&directory).map_err(unusable)?.pop().unwrap_or(1);
-        let path = directory.join(file_name(newest));
+        create_directory(&directory).map_err(unusable)?;
+        let (newest, (saved, restarted_ms)) =
+            (files(&directory).map_err(unusable)?.pop(), saved_head(&directory).unzip());
+        shared.restarted_ms.store(restarted_ms.unwrap_or(0), Ordering::Relaxed);
+        if has_run && newest.is_none() && saved.is_none() {
+            tracing::error!("the audit trail is missing; beginning a new chain");
+            shared.restarted_ms.store(now_ms(), Ordering::Relaxed);
+        }
+        let first = newest.unwrap_or(saved.map_or(1, |it| it.seq + 1));
+        let path = directory.join(file_name(first));
         let mut file = open_file(&path).map_err(unusable)?;
+        let day = file.metadata().map_err(unusable)?.mtime() as u64 * 1000 / DAY_MS;
         let (bytes, last) = last_line(&mut file).map_err(unusable)?;
-        let head = match last {
-            Some(line) => {
-                Head::after(&line).map_err(|reason| TrailError::Broken { file: path, reason })?
-            }
-            None if newest == 1 => Head::EMPTY,
+        let found = match (last, saved.filter(|it| it.seq + 1 >= first)) {
+            (Some(line), _) => Some(
+                Head::after(&line)
+                    .map_err(|reason| TrailError::Broken { file: path.clone(), reason })?,
+            ),
+            (None, Some(saved)) => Some(saved).filter(|it| it.seq + 1 == first),
+            (None, None) if first == 1 => Some(Head::EMPTY),
             // Made at a rotation, and nothing written since: the chain goes on from the file before.
-            None => before(&directory, newest)?,
+            (None, None) => Some(before(&directory, first)?),
         };
         file.set_len(bytes).and_then(|()| sync_directory(&directory)).map_err(unusable)?;
+        let head = saved.into_iter().chain(found).max_by_key(|it| it.seq).unwrap_or(Head::EMPTY);
         *shared.head() = head;
-        Ok(TrailWriter { inbox, shared, head, file, bytes, unsynced: None })
+        let mut writer =
+            TrailWriter { inbox, shared, head, file, path, bytes, day, unsynced: None };
+        // The last lines are in a file that was moved away.
+        if found != Some(head) {
+            writer.begin_file().map_err(unusable)?;
+        }
+        writer.sync();
+        Ok(writer)
     }
 
     /// Writes until every [`super::Trail`] is gone.
@@ -70,14 +101,15 @@ impl TrailWriter {
         loop {
             let wait = match self.unsynced {
                 Some(since) => SYNC_EVERY.saturating_sub(since.elapsed()),
-                None => Duration::MAX,
+                None => LOOK_EVERY,
             };
             match self.inbox.recv_timeout(wait) {
                 Ok(act) => {
                     self.write(act);
                     thread::sleep(GATHER);
                 }
-                Err(RecvTimeoutError::Timeout) => {}
+                // The next write repeats a failure, and reports it.
+                Err(RecvTimeoutError::Timeout) => drop(self.close_if_due()),
                 Err(RecvTimeoutError::Disconnected) => break,
             }
             if self.unsynced.is_some_and(|since| since.elapsed() >= SYNC_EVERY) {
@@ -115,15 +147,33 @@ impl TrailWriter {
         self.unsynced.get_or_insert_with(Instant::now);
     }
 
+    /// Begins a new file if the present one is full, is of an earlier day, or was moved or truncated.
+    fn close_if_due(&mut self) -> io::Result<()> {
+        let inode = self.file.metadata()?.ino();
+        let is_intact =
+            self.path.metadata().is_ok_and(|it| (it.ino(), it.len()) == (inode, self.bytes));
+        if !is_intact {
+            tracing::warn!(file = %self.path.display(), "a file of the audit trail was moved or changed; continuing in a new file");
+        }
+        let is_due =
+            self.bytes >= MAX_FILE_BYTES || (self.bytes > 0 && self.day != now_ms() / DAY_MS);
+        if is_due || !is_intact { self.begin_file() } else { Ok(()) }
+    }
+
+    fn begin_file(&mut self) -> io::Result<()> {
+        self.sync();
+        let directory = &self.shared.directory;
+        create_directory(directory)?;
+        self.path = directory.join(file_name(self.head.seq + 1));
+        self.file = open_file(&self.path)?;
+        self.bytes = self.file.metadata()?.len();
+        sync_directory(directory)
+    }
+
     /// All of `lines`, or nothing.
     fn append(&mut self, lines: &[u8]) -> io::Result<()> {
-        if self.bytes >= MAX_FILE_BYTES {
-            self.file.sync_data()?;
-            let path = self.shared.directory.join(file_name(self.head.seq + 1));
-            self.file = open_file(&path)?;
-            sync_directory(&self.shared.directory)?;
-            self.bytes = self.file.metadata()?.len();
-        }
+        self.close_if_due()?;
+        self.day = now_ms() / DAY_MS;
         let written = self.file.write_all(lines);
         if written.is_err() {
             self.file.set_len(self.bytes)?;
@@ -137,7 +187,45 @@ impl TrailWriter {
     fn sync(&mut self) {
         self.file.sync_data().expect("the audit trail can be synced");
         self.unsynced = None;
+        if let Err(error) = save_head(
+            &self.shared.directory,
+            self.head,
+            self.shared.restarted_ms.load(Ordering::Relaxed),
+        ) {
+            tracing::warn!(%error, "failed to store the end of the audit trail");
+        }
     }
+}
+
+/// Returns the file with the end of the chain. It is beside the directory, which may be moved as a whole.
+fn head_file(directory: &Path) -> PathBuf {
+    directory.with_extension("head")
+}
+
+/// Overwrites the file in place with a text of constant length, which also works on a full disk.
+fn save_head(directory: &Path, Head { seq, hash }: Head, restarted_ms: u64) -> io::Result<()> {
+    let file = OpenOptions::new()
+        .write(true)
+        .create(true)
+        .truncate(false)
+        .mode(0o600)
+        .open(head_file(directory))?;
+    file.write_all_at(format!("{seq:020} {} {restarted_ms:020}\n", hash.to_hex()).as_bytes(), 0)
+}
+
+/// Returns the end of the chain, and the time of its last restart.
+fn saved_head(directory: &Path) -> Option<(Head, u64)> {
+    let text = std::fs::read_to_string(head_file(directory)).ok()?;
+    let [seq, hash, restarted_ms] = text.split_whitespace().collect::<Vec<_>>()[..] else {
+        return None;
+    };
+    let head =
+        Head { seq: seq.parse().ok().filter(|it| *it < u64::MAX)?, hash: hash.parse().ok()? };
+    Some((head, restarted_ms.parse().ok()?))
+}
+
+fn create_directory(directory: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(directory)
 }
 
 fn open_file(path: &Path) -> io::Result<File> {
@@ -180,7 +268,7 @@ mod tests {
     use crate::access::audit::{QUEUE, Trail, Unavailable, entry::tests::act, verify};
 
     fn write(directory: &Path, accounts: &[&str]) {
-        let (trail, writer) = Trail::open(directory).unwrap();
+        let (trail, writer) = Trail::open(directory, false).unwrap();
         for account in accounts {
             trail.record(act(account, 1)).unwrap();
         }
@@ -199,8 +287,8 @@ mod tests {
 
     #[test]
     fn the_chain_goes_on_after_a_restart_and_after_a_torn_line() {
-        let directory = tempfile::tempdir().unwrap();
-        let place = directory.path().join("audit");
+        let root = tempfile::tempdir().unwrap();
+        let place = root.path().join("audit");
         write(&place, &["ana", "beto"]);
         let file = place.join(file_name(1));
         let mut torn = OpenOptions::new().append(true).open(&file).unwrap();
@@ -212,50 +300,93 @@ mod tests {
 
     #[test]
     fn a_full_file_is_followed_by_another_and_the_chain_spans_them() {
-        let directory = tempfile::tempdir().unwrap();
-        let (trail, mut writer) = Trail::open(directory.path()).unwrap();
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("audit");
+        let (trail, mut writer) = Trail::open(&directory, false).unwrap();
         writer.write(act("ana", 1));
         writer.bytes = MAX_FILE_BYTES;
         writer.write(act("beto", 2));
-        assert_eq!(files(directory.path()).unwrap(), [1, 2]);
-        assert_eq!(trail.head(), verified(directory.path()));
+        assert_eq!(files(&directory).unwrap(), [1, 2]);
+        assert_eq!(trail.head(), verified(&directory));
         // Stopped right after a rotation: the new file is there and empty.
         writer.bytes = MAX_FILE_BYTES;
         writer.append(b"").unwrap();
         drop((trail, writer));
-        write(directory.path(), &["eva"]);
-        assert_eq!(verified(directory.path()).seq, 3);
+        write(&directory, &["eva"]);
+        assert_eq!(verified(&directory).seq, 3);
+    }
+
+    #[test]
+    fn the_chain_continues_after_its_file_is_moved_truncated_or_a_day_old() {
+        type Change = fn(&mut TrailWriter);
+        let changes: [Change; 4] = [
+            |it| std::fs::remove_file(&it.path).unwrap(),
+            |it| drop(File::create(&it.path).unwrap()),
+            |it| std::fs::remove_dir_all(&it.shared.directory).unwrap(),
+            |it| it.day -= 1,
+        ];
+        for (change, restarts) in changes.into_iter().flat_map(|it| [(it, false), (it, true)]) {
+            let root = tempfile::tempdir().unwrap();
+            let place = root.path().join("audit");
+            let (mut trail, mut writer) = Trail::open(&place, false).unwrap();
+            writer.write(act("ana", 1));
+            writer.sync();
+            let mut lines = std::fs::read(&writer.path).unwrap();
+            change(&mut writer);
+            if restarts && writer.day == now_ms() / DAY_MS {
+                (trail, writer) = Trail::open(&place, true).unwrap();
+            }
+            writer.write(act("beto", 2));
+            lines.extend(std::fs::read(place.join(file_name(2))).unwrap());
+            let mut head = None;
+            verify(&lines[..], &mut head).unwrap();
+            assert_eq!((head.unwrap().seq, trail.has_restarted()), (2, false));
+        }
+    }
+
+    #[test]
+    fn a_new_chain_is_a_problem_at_a_node_that_has_run() {
+        for has_run in [false, true] {
+            let root = tempfile::tempdir().unwrap();
+            for has_run_now in [has_run, true] {
+                let (trail, _) = Trail::open(&root.path().join("audit"), has_run_now).unwrap();
+                assert_eq!((trail.has_restarted(), trail.first_seq()), (has_run, 1));
+            }
+        }
     }
 
     #[test]
     fn a_changed_last_line_stops_the_node_from_going_on() {
-        let directory = tempfile::tempdir().unwrap();
-        write(directory.path(), &["ana", "beto"]);
-        let file = directory.path().join(file_name(1));
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("audit");
+        write(&directory, &["ana", "beto"]);
+        let file = directory.join(file_name(1));
         let text = std::fs::read_to_string(&file).unwrap().replace("beto", "bert");
         std::fs::write(&file, text).unwrap();
-        assert!(matches!(Trail::open(directory.path()), Err(TrailError::Broken { .. })));
+        assert!(matches!(Trail::open(&directory, false), Err(TrailError::Broken { .. })));
     }
 
     #[test]
     fn acts_beyond_the_queue_are_refused() {
-        let directory = tempfile::tempdir().unwrap();
-        let (trail, writer) = Trail::open(directory.path()).unwrap();
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("audit");
+        let (trail, writer) = Trail::open(&directory, false).unwrap();
         for _ in 0..QUEUE {
             trail.record(act("ana", 1)).unwrap();
         }
         assert_eq!(trail.record(act("ana", 1)), Err(Unavailable));
         drop(trail);
         writer.run();
-        assert_eq!(verified(directory.path()).seq, QUEUE as u64, "what was taken is written");
+        assert_eq!(verified(&directory).seq, QUEUE as u64, "what was taken is written");
     }
 
     /// A disk without room: what was promised is kept, everything else is refused until there is.
     #[test]
     fn a_trail_that_cannot_be_written_refuses_and_recovers() {
-        let directory = tempfile::tempdir().unwrap();
-        let (trail, mut writer) = Trail::open(directory.path()).unwrap();
-        let good = std::mem::replace(&mut writer.file, File::open("/dev/null").unwrap());
+        let root = tempfile::tempdir().unwrap();
+        let directory = root.path().join("audit");
+        let (trail, mut writer) = Trail::open(&directory, false).unwrap();
+        let good = std::mem::replace(&mut writer.file, File::open(&writer.path).unwrap());
         let head = writer.head.append(&act("lost", 1));
         assert!(writer.append(&head).is_err(), "a file opened for reading takes no line");
         writer.shared.failing.store(true, Ordering::Relaxed);
@@ -263,6 +394,6 @@ mod tests {
         (writer.file, writer.head) = (good, Head::EMPTY);
         writer.write(act("kept", 1));
         trail.record(act("ana", 1)).unwrap();
-        assert_eq!(verified(directory.path()).seq, 1);
+        assert_eq!(verified(&directory).seq, 1);
     }
 }

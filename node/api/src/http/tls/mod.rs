@@ -39,6 +39,9 @@ use crate::clock::now_ms;
 /// Time between two reads of the certificate and key files.
 const RELOAD_EVERY: Duration = Duration::from_secs(2);
 
+/// Time before its expiry from which a certificate is a problem.
+const WARNING_SECONDS: i64 = 14 * 86_400;
+
 /// Size limit of each file.
 const MAX_FILE_BYTES: u64 = 1 << 20;
 
@@ -120,6 +123,17 @@ impl Tls {
     pub fn register(&self, registry: &Registry) -> prometheus::Result<()> {
         registry.register(Box::new(self.expiry.clone()))?;
         registry.register(Box::new(self.reload_failed.clone()))
+    }
+
+    /// Describes a certificate that expires soon, or files that cannot be reloaded.
+    pub fn problem(&self) -> Option<String> {
+        let (expiry_s, file) = (self.expiry.get(), self.files.certificate.display());
+        if self.reload_failed.get() > 0 {
+            return Some(format!("{file} or its key is unusable; the log has the cause"));
+        }
+        let expiry = jiff::Timestamp::from_second(expiry_s).ok()?;
+        (expiry_s - ((now_ms() / 1000) as i64) < WARNING_SECONDS)
+            .then(|| format!("the validity of {file} ends at {expiry}"))
     }
 
     /// Returns the acceptor for a new connection.

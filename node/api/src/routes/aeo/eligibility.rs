@@ -12,10 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
-use super::{
-    answers::AsKnown,
-    queries::{aeo_now, by_number},
-};
+use super::{answers::AsKnown, queries::by_number};
 use crate::{
     access::reading::Reading,
     codes,
@@ -105,7 +102,7 @@ pub(crate) async fn eligibility(
     let query = NumberQuery { member, number, as_of };
     let (standing, at) = by_number(&*node, query, params.consistency).await?;
     // All further queries use the same two times, whatever the ledger records meanwhile.
-    let as_of = as_of.unwrap_or_else(|| aeo_now(at));
+    let as_of = as_of.unwrap_or_else(|| at.present());
     let as_of = aeo::AsOf { recorded_ms: as_of.recorded_ms.min(at.time_ms), ..as_of };
     let (party, issuer) = (node.member(), &standing.authorization.member);
     let question = Question::new(standing.authorization.operator, as_of);

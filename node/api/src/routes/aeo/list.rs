@@ -26,7 +26,6 @@ use utoipa::{IntoParams, ToSchema};
 use super::{
     answers::{AsKnown, StandingAnswer},
     names::{Names, key},
-    queries::aeo_now,
     versions::History,
 };
 use crate::{
@@ -141,7 +140,7 @@ pub(crate) async fn list(
         let wanted = limit - items.len();
         let page;
         (page, at) = place.ask(&*node, wanted, params.consistency).await?;
-        as_of = AsKnown::new(at, place.as_of.unwrap_or(aeo_now(at)));
+        as_of = AsKnown::new(at, place.as_of.unwrap_or(at.present()));
         removals = filters::removals(&*node).await?;
         items.extend(page.into_iter().filter(|it| place.wants(it, &removals, as_of)));
         calls += 1;
@@ -150,7 +149,8 @@ pub(crate) async fn list(
         }
     }
     check_member(&*node, "member", params.member.as_deref()).await?;
-    let read_ms = place.as_of.map_or(at.time_ms, |it| it.recorded_ms);
+    let read_ms =
+        place.as_of.map(|it| it.recorded_ms).filter(|it| *it < at.time_ms).unwrap_or(at.now_ms());
     let changes_ms =
         if params.changes { next_change(&*node, &items, read_ms).await? } else { None };
     let keys = items.iter().map(|it| key(&it.authorization)).collect();
@@ -239,7 +239,7 @@ impl Place {
             }
             let today = match as_of {
                 Some(as_of) => Date::of_ms(as_of.effective_ms),
-                None => Date::of_ms(AsOf::newest(node).await?.time_ms),
+                None => Date::of_ms(AsOf::newest(node).await?.now_ms()),
             };
             ends_from = Some(today);
             filter.ends_by = Some(Date(today.0.saturating_add(days)));

@@ -148,7 +148,7 @@ pub(crate) async fn list(
     let names = names.reported(&state, &caller).await;
     let pending = page.items.into_iter().map(|it: PendingAction| {
         let details = names.answer(&it.member, &it.number);
-        let mut answer = PendingAnswer::at(it, as_of.time_ms);
+        let mut answer = PendingAnswer::at(it, as_of.now_ms());
         answer.details = details;
         answer
     });

@@ -275,7 +275,7 @@ pub(crate) async fn number(
         let Authorization { operator, member, number, .. } = &authorization.authorization;
         return prove_number(&*node, format, operator, member, number).await;
     }
-    let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| aeo_now(at)));
+    let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| at.present()));
     let authorization = names.standing(authorization, &removals(&*node).await?, as_of);
     Ok(Json(NumberAnswer { authorization, as_of }).into_response())
 }
@@ -290,11 +290,6 @@ async fn prove_number(
 ) -> Result<Response, ApiError> {
     let what = vec![proof::of_authorization(operator, member, number)];
     proof::bundle(node, format, &format!("{member}-{number}"), what).await
-}
-
-/// The present of a state: both times are its ledger time.
-pub(super) fn aeo_now(at: AsOf) -> precinto_protocol::aeo::AsOf {
-    precinto_protocol::aeo::AsOf { effective_ms: at.time_ms, recorded_ms: at.time_ms }
 }
 
 /// The authorization of a number, or the problem that there is none.

@@ -192,8 +192,9 @@ pub(crate) async fn list(
     let found = by_number(&*node, query, params.consistency).await?.0.authorization;
     let history = History::read(&*node, found.operator, &found.member, &found.number).await?;
     let known_ms = as_of.map_or(u64::MAX, |it| it.recorded_ms).min(history.at.time_ms);
+    let now_ms = if known_ms == history.at.time_ms { history.at.now_ms() } else { known_ms };
     let count = history.all.partition_point(|it| it.recorded_ms <= known_ms);
-    let phases = phases(&history.all[..count], known_ms).into_iter().enumerate();
+    let phases = phases(&history.all[..count], now_ms).into_iter().enumerate();
     let versions = phases.map(|(index, phase)| version(&history, index, phase)).collect();
     let asked = json!({ "operator": found.operator.to_hex(), "history": true });
     reading.record(asked, history.at.height, count)?;

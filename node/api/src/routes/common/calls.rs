@@ -42,7 +42,7 @@ where
     let answer = node.query(call, consistency.into()).await?;
     let result = cbor::decode(&answer.result)
         .map_err(|error| ApiError::undecodable(&format!("the result of {method:?}"), error))?;
-    Ok((result, AsOf::from(&answer)))
+    Ok((result, AsOf::new(node, answer.height, answer.time_ms)))
 }
 
 /// Has the node sign and submit a call for the officer. The handlers check the role before the form,

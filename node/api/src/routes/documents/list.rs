@@ -127,8 +127,8 @@ pub(crate) async fn list(
             after.clear();
         }
         let answers = page.into_iter().map(|document| DocumentAnswer {
-            as_of_ms: as_of.time_ms,
-            standing: document.standing(as_of.time_ms),
+            as_of_ms: as_of.now_ms(),
+            standing: document.standing(as_of.now_ms()),
             document,
         });
         let found = answers

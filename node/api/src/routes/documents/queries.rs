@@ -211,7 +211,7 @@ async fn ask(
         documents::standing(&history, aeo::AsOf { effective_ms, recorded_ms })
             .map_err(|error| ApiError::undecodable("the history of a document", error))
     };
-    let view = at(at_ms.unwrap_or(recorded_ms))?.zip(at(recorded_ms)?).map(|(then, now)| {
+    let view = at(at_ms.unwrap_or(as_of.now_ms()))?.zip(at(as_of.now_ms())?).map(|(then, now)| {
         let status = now.document.status;
         let later_status = (status != then.document.status).then(|| status.name());
         DocumentView {

@@ -196,10 +196,15 @@ pub(crate) struct ProposalPreview {
 }
 
 impl ProposalPreview {
-    pub(super) fn new(proposal: &Proposal, state: &GovernanceState, around: &Surroundings) -> Self {
+    pub(super) fn new(
+        proposal: &Proposal,
+        state: &GovernanceState,
+        around: &Surroundings,
+        as_of: AsOf,
+    ) -> Self {
         let ProposalDetail { changes, electorate, needed, required, warnings, cautions, .. } =
             ProposalDetail::new(proposal, state, around);
-        let as_of = AsOf::new(state.height, state.time_ms);
+
         ProposalPreview { changes, electorate, needed, required, warnings, cautions, as_of }
     }
 }

@@ -10,6 +10,7 @@ use crate::{error::ApiError, ports::port::NodeView, state::AppState};
 
 pub(super) const NO_FAULT_TOLERANCE: &str = "no-fault-tolerance";
 const STOPS_CHANNEL: &str = "stops-channel";
+const STAYS_IN_CHANNEL: &str = "stays-in-channel";
 
 /// What this node knows beyond the channel's ledger.
 pub(super) struct Surroundings {
@@ -44,14 +45,32 @@ impl Surroundings {
             code: NO_FAULT_TOLERANCE,
             message: format!("after this change, {it}"),
         });
-        let stopped = self.stopped(before, after, true).map(|name| Objection {
-            code: STOPS_CHANNEL,
-            message: format!(
-                "channel {name} loses its quorum with a node that this change retires, and stops until its members run \
-                 `precinto --channel {name} root recover`"
-            ),
+        let removed =
+            || before.members.iter().map(|it| &it.id).filter(|it| after.member(it).is_none());
+        let stopped = self.stopped(before, after, true).map(|(name, channel)| {
+            let end = match channel.members.len() <= 2
+                && removed().any(|it| channel.member(it).is_some())
+            {
+                true => "cannot continue with one member".to_owned(),
+                false => {
+                    format!("stops until its members run `precinto --channel {name} root recover`")
+                }
+            };
+            let message = format!(
+                "channel {name} loses its quorum with a node that this change retires, and {end}"
+            );
+            Objection { code: STOPS_CHANNEL, message }
         });
-        fragile.into_iter().chain(stopped).collect()
+        let staying = self.channels.iter().flat_map(|(name, channel)| {
+            removed().filter(move |it| channel.member(it).is_some()).map(move |member| Objection {
+                code: STAYS_IN_CHANNEL,
+                message: format!(
+                    "{member} stays a member of channel {name}, but receives no records there. To end that, run `{}`",
+                    removal(name, channel, member).join("`, then `")
+                ),
+            })
+        });
+        fragile.into_iter().chain(stopped).chain(staying).collect()
     }
 
     /// Returns a blocking warning for each additional channel that the change would stop permanently.
@@ -60,7 +79,7 @@ impl Surroundings {
         before: &Configuration,
         after: &Configuration,
     ) -> Vec<Objection> {
-        let warning = |name| Objection {
+        let warning = |(name, _): &(String, Configuration)| Objection {
             code: code::WOULD_LOSE_QUORUM,
             message: format!(
                 "channel {name} would lose its quorum permanently, because it cannot be recovered: first run \
@@ -76,7 +95,7 @@ impl Surroundings {
         before: &Configuration,
         after: &Configuration,
         recoverable: bool,
-    ) -> impl Iterator<Item = &String> {
+    ) -> impl Iterator<Item = &(String, Configuration)> {
         let has_quorum = |channel: &Configuration, main: &Configuration| {
             let voters = &channel.membership.voters;
             let runs = |id: &&u64| main.node(**id).is_none_or(|it| it.is_active());
@@ -86,8 +105,21 @@ impl Surroundings {
             .iter()
             .filter(move |(_, it)| (it.protocol >= GOVERNED_VERSION) == recoverable)
             .filter(move |(_, it)| has_quorum(it, before) && !has_quorum(it, after))
-            .map(|(name, _)| name)
     }
+}
+
+/// Returns the commands that end a member's part in an additional channel.
+pub(in crate::routes) fn removal(name: &str, channel: &Configuration, member: &str) -> Vec<String> {
+    // One member cannot govern a channel, and only all members together can enable its governance.
+    if channel.members.len() <= 2 || channel.protocol < GOVERNED_VERSION {
+        return vec![format!("precinto channel leave {name} NODE_DIR")];
+    }
+    vec![
+        format!(
+            "precinto --channel {name} proposal new --reason 'Removed from main' --remove-member {member}"
+        ),
+        format!("precinto --channel {name} proposal vote NUMBER yes  # every remaining member"),
+    ]
 }
 
 /// Describes the risk of a channel with this many voters, if the loss of one would stop it.

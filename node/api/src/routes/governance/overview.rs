@@ -152,7 +152,7 @@ pub(crate) async fn show(State(app): State<AppState>) -> Result<Json<GovernanceA
         former_members: former.collect(),
         parameters: parameters.collect(),
         root_statements: statements.into_iter().map(RootStatementAnswer::from).collect(),
-        as_of: AsOf::new(state.height, state.time_ms),
+        as_of: AsOf::new(&*app.node, state.height, state.time_ms),
     }))
 }
 
@@ -191,6 +191,6 @@ pub(crate) async fn configuration(
     Ok(Json(ConfigurationAnswer {
         configuration: Base64::encode_string(&cbor::encode(&state.configuration)),
         checkpoint: LogEndAnswer { epoch: end.epoch, size: end.size, root: end.root.to_hex() },
-        as_of: AsOf::new(state.height, state.time_ms),
+        as_of: AsOf::new(&*app.node, state.height, state.time_ms),
     }))
 }

@@ -99,7 +99,7 @@ pub(crate) async fn list(
     let around = Surroundings::read(&app).await?;
     let proposals =
         page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &around)).collect();
-    let as_of = AsOf::new(page.state.height, page.state.time_ms);
+    let as_of = AsOf::new(&*app.node, page.state.height, page.state.time_ms);
     Ok(Json(ProposalsAnswer { proposals, next: page.next, as_of }))
 }
 
@@ -128,7 +128,8 @@ pub(crate) async fn preview(
 ) -> Result<Json<ProposalPreview>, ApiError> {
     let (proposal, state) = draft(&app, form).await?;
     let around = Surroundings::read(&app).await?;
-    Ok(Json(ProposalPreview::new(&proposal, &state, &around)))
+    let as_of = AsOf::new(&*app.node, state.height, state.time_ms);
+    Ok(Json(ProposalPreview::new(&proposal, &state, &around, as_of)))
 }
 
 /// Opens a proposal, and waits for the commit.
@@ -256,6 +257,6 @@ async fn answer(app: &AppState, id: ProposalId) -> Result<Json<ProposalAnswer>, 
     let around = Surroundings::read(app).await?;
     Ok(Json(ProposalAnswer {
         proposal: ProposalDetail::new(&proposal, &state, &around),
-        as_of: AsOf::new(state.height, state.time_ms),
+        as_of: AsOf::new(&*app.node, state.height, state.time_ms),
     }))
 }

@@ -176,7 +176,7 @@ pub(crate) async fn list(
         indexing,
         loading: progress(&state, indexing),
         changes_ms,
-        as_of: AsOf::new(height, time_ms),
+        as_of: AsOf::new(&*state.node, height, time_ms),
     }))
 }
 
@@ -190,18 +190,18 @@ pub(crate) async fn dismiss(
     caller: Caller,
     ApiJson(form): ApiJson<DismissForm>,
 ) -> Result<StatusCode, ApiError> {
-    let now_ms = AsOf::newest(&*state.node).await?.time_ms;
+    let newest = AsOf::newest(&*state.node).await?;
     // A later time would hide changes that nobody has seen.
-    let past = |name, time_ms| match time_ms <= now_ms {
+    let past = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
         true => Ok(time_ms),
         false => Err(ApiError::field(name, format!("is after the ledger's time, {now_ms}"))),
     };
-    let until_ms = form.until_ms.map(|it| past("until_ms", it)).transpose()?;
+    let until_ms = form.until_ms.map(|it| past("until_ms", it, newest.time_ms)).transpose()?;
     state.watching.change(caller.name(), |watch: &mut Watch| {
         for DismissedChange { member, number, changed_ms } in &form.changes {
             let key = key(fields::bounded("member", member)?, fields::bounded("number", number)?);
             let seen_ms = watch.dismissed.entry(key).or_default();
-            *seen_ms = past("changed_ms", *changed_ms)?.max(*seen_ms);
+            *seen_ms = past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
         }
         watch.seen_ms = watch.seen_ms.max(until_ms);
         let seen_ms = watch.seen_ms;

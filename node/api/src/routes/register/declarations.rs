@@ -132,7 +132,11 @@ pub(crate) async fn check(
         }
     };
     let declarations = declared.into_iter().map(answer).collect();
-    Ok(Json(DeclarationsEligibility { declarations, refused, as_of: AsOf::new(height, time_ms) }))
+    Ok(Json(DeclarationsEligibility {
+        declarations,
+        refused,
+        as_of: AsOf::new(&*state.node, height, time_ms),
+    }))
 }
 
 /// Checks the operators of a valid declaration for a party, with everything that was recorded by `recorded_ms`.

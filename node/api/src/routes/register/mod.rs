@@ -8,6 +8,7 @@ pub(super) mod missing;
 pub(super) mod rows;
 pub(super) mod watch;
 
+use std::sync::Arc;
 use std::time::Instant;
 
 use precinto_protocol::{
@@ -31,12 +32,14 @@ use crate::{
     error::ApiError,
     http::limits::{CHECK_SLICE, INDEX_WAIT, NAMES_WAIT},
     model::AsOf,
+    ports::port::NodePort,
     ports::search::Held,
     state::AppState,
 };
 
 /// The register and the names at one state of the ledger. Both wait for this to be dropped before they follow the ledger.
 struct Reader {
+    node: Arc<dyn NodePort>,
     register: Held<Register>,
     /// Absent if the caller may not read names, or the node cannot serve them yet.
     names: Option<Held<NameIndex>>,
@@ -66,7 +69,16 @@ impl Reader {
         let (members, countries) =
             state.node.members().await?.into_iter().map(|it| (it.id, it.country)).unzip();
         let names = match unnamed {
-            Unnamed::Fail if reads_names(caller) => Some(state.search.names(INDEX_WAIT).await?),
+            Unnamed::Fail if reads_names(caller) => match state.search.names(INDEX_WAIT).await {
+                // After a restart without a quorum, identifiers and numbers must still find their operators.
+                Err(error)
+                    if error.code == crate::codes::NOT_CAUGHT_UP
+                        && state.node.cut_off().is_some() =>
+                {
+                    None
+                }
+                names => Some(names?),
+            },
             Unnamed::Continue if may_read(state, caller, RecordType::Aeo).await => {
                 state.search.names(NAMES_WAIT).await.ok()
             }
@@ -74,6 +86,7 @@ impl Reader {
         };
         let register = state.search.register().await?;
         Ok(Reader {
+            node: state.node.clone(),
             register,
             names,
             members,
@@ -85,8 +98,8 @@ impl Reader {
     /// Returns the state with the requested times, by default the present.
     fn as_of(&self, requested: Option<aeo::AsOf>) -> AsKnown {
         let (height, time_ms) = self.register.state();
-        let present = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
-        AsKnown::new(AsOf::new(height, time_ms), requested.unwrap_or(present))
+        let state = AsOf::new(&*self.node, height, time_ms);
+        AsKnown::new(state, requested.unwrap_or(state.present()))
     }
 
     fn name_index(&self) -> Option<&NameIndex> {

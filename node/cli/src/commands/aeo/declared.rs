@@ -103,4 +103,5 @@ fn print(checked: &[CheckedDeclaration]) {
         }
     }
     output::table(&table);
+    crate::cut_off::print();
 }

@@ -24,6 +24,7 @@ use self::{
 };
 use super::list::Pages;
 use crate::{
+    cut_off,
     exit::Failure,
     members::known_member,
     output::{
@@ -114,7 +115,8 @@ impl Export {
             result = self.write_message(source, to, node.as_of.time_ms, &mut out).await?;
             out.flush().context("cannot write the export")?;
         } else if self.format == Some(Format::Jsonl) {
-            self.each(source, |it| Ok(writeln!(out, "{}", object(it))?)).await?;
+            let line = |it: serde_json::Value| cut_off::marked(&it).unwrap_or(it);
+            self.each(source, |it| Ok(writeln!(out, "{}", line(object(it)))?)).await?;
             out.flush().context("cannot write the export")?;
         } else {
             let headings =
@@ -172,6 +174,8 @@ impl Export {
         let from = &own.context("the node's member has left the network")?.country;
         let start =
             wco::Writer::start(from, to, time_ms).map_err(|it| failure("the header", it))?;
+        let start =
+            start + &cut_off::notice().map(|it| format!("<!-- {it} -->\n")).unwrap_or_default();
         out.write_all(start.as_bytes()).context("cannot write the export")?;
         let mut writer = wco::Writer::default();
         let (mut written, mut without_consent, mut without_identifier) = (0_u64, 0_u64, Vec::new());
@@ -224,7 +228,10 @@ impl Export {
     ) -> anyhow::Result<()> {
         let filter = ListFilter {
             member: Some(source.member.to_owned()),
-            asked: Consistency::Linearizable.into(),
+            // A node that is cut off exports what it has, and each row says so.
+            asked: cut_off::since()
+                .map_or(Consistency::Linearizable, |_| Consistency::Local)
+                .into(),
             ..ListFilter::default()
         };
         let mut pages = Pages::new(source.client, filter);

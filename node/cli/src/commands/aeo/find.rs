@@ -15,7 +15,7 @@ use super::{
     show::print_as_known,
 };
 use crate::{
-    exit::{Failure, Negative},
+    exit::Failure,
     members::{known_member, print_former},
     output::{
         self, Table,
@@ -73,6 +73,7 @@ impl Find {
                 "The node is still indexing names: matches may be missing"
             ));
         }
+        crate::cut_off::print();
         Ok(())
     }
 }
@@ -80,7 +81,11 @@ impl Find {
 /// Returns the error of a search that cannot say that a name is unknown.
 fn still_indexing() -> anyhow::Error {
     let hint = "try again, or specify the authorization number; a node needs a leader for its names (`precinto status`)";
-    Failure::retry("indexing", "the node is still indexing names", hint).into()
+    let message = match crate::cut_off::notice() {
+        Some(notice) => format!("{notice}, and shows no names until it has caught up"),
+        None => "the node is still indexing names".into(),
+    };
+    Failure::retry("indexing", message, hint).into()
 }
 
 fn print_matches(text: &str, matches: &[OperatorHit]) {
@@ -189,7 +194,7 @@ impl Eligibility {
             print_matches(&text, &[]);
             print_suggestions(&search);
         }
-        if self.check && !due { Err(Negative.into()) } else { Ok(()) }
+        crate::cut_off::verdict(self.check, due)
     }
 }
 

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     commands::network::print_as_of,
-    exit::{Failure, Negative},
+    exit::Failure,
     members::{all_members, known_member, print_former},
     named::Named,
     output::{
@@ -67,7 +67,7 @@ impl Show {
             }
             _ => return Err(wrong_arguments("SCHEME IDENTIFIER, or NUMBER").into()),
         };
-        if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
+        crate::cut_off::verdict(self.check, in_force)
     }
 }
 
@@ -464,6 +464,6 @@ impl Benefit {
             question.identifier = head_office.into();
         }
         self.proof.write_benefit(client, channel, question, &answer).await?;
-        if self.check && !answer.due { Err(Negative.into()) } else { Ok(()) }
+        crate::cut_off::verdict(self.check, answer.due)
     }
 }

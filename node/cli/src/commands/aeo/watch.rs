@@ -39,7 +39,13 @@ impl Changes {
         }
         if self.dismiss {
             match open.changes.len() == open.total {
-                true => client.aeo_dismiss(&[], Some(open.as_of.time_ms)).await?,
+                true => {
+                    // At a node that is cut off, changes take effect after its newest block.
+                    let later = open.changes.iter().filter(|it| it.changed_ms > open.as_of.time_ms);
+                    client
+                        .aeo_dismiss(&Vec::from_iter(later.cloned()), Some(open.as_of.time_ms))
+                        .await?;
+                }
                 false => client.aeo_dismiss(&open.changes, None).await?,
             }
             output::notice(format_args!("Dismissed {} changes", open.changes.len()));

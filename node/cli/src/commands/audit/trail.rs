@@ -60,6 +60,13 @@ pub async fn run(command: TrailCommand, target: &Target, json: bool) -> anyhow::
     let mut entries = Received::list();
     let head = loop {
         let page = client.audit(kind, &filter).received().await?;
+        if let Some(first) =
+            page.json["first_seq"].as_u64().filter(|it| *it > 1 && filter.after.is_none())
+        {
+            output::notice(format_args!(
+                "note: the lines before {first} were moved away from the node, and are not listed"
+            ));
+        }
         let page = entries.gather(page, "entries", |it| &mut it.entries);
         match page.next {
             Some(next) => filter.after = Some(next),

@@ -10,7 +10,6 @@ use precinto_protocol::{documents::DocumentStanding, hash::Hash};
 use super::{file::FileArg, goods::describe};
 use crate::{
     commands::{aeo::args::consistency, network::print_as_of},
-    exit::Negative,
     members,
     output::{self, received::Receive},
     proof::ProofArgs,
@@ -55,7 +54,7 @@ impl Verify {
         self.proof.write_at(client, ProofOf::Document(digest), answered_ms, [at, None]).await?;
         let in_force =
             found.is_some_and(|it| it.document.standing == DocumentStanding::Valid.name());
-        if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
+        crate::cut_off::verdict(self.check, in_force)
     }
 }
 
@@ -63,6 +62,7 @@ fn print_unknown(digest: Hash) {
     output::line(format_args!("existence  NOT ON RECORD: no member has issued this file"));
     output::line(format_args!("integrity  unknown: the file may have been changed or saved again"));
     output::line(format_args!("           SHA-256 {digest}"));
+    crate::cut_off::print();
     output::notice(format_args!(
         "This command checks trade documents. For a control result or another record, use `precinto verify` on the file \
          that its owner writes with `precinto record export`."

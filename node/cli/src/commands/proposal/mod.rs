@@ -90,7 +90,9 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
     let client = target.client()?;
     let mut cautions = Vec::new();
     let answer = match command {
-        ProposalCommand::New(args) => return new::run(*args, &client, json).await,
+        ProposalCommand::New(args) => {
+            return new::run(*args, &client, target.channel(), json).await;
+        }
         ProposalCommand::List { status } => return list(&client, status, json).await,
         ProposalCommand::Show { proposal } => {
             cautions = client.proposal_cautions(proposal).await?;
@@ -123,7 +125,7 @@ pub async fn run(command: ProposalCommand, target: &Target, json: bool) -> anyho
             }
         },
     };
-    print(&answer, &cautions, json);
+    print(&answer, &cautions, target.channel(), json);
     Ok(())
 }
 
@@ -135,12 +137,17 @@ struct Cautioned<'a, T> {
     cautions: &'a [ProposalWarning],
 }
 
-fn print(answer: &Received<ProposalAnswer>, cautions: &[ProposalWarning], json: bool) {
+fn print(
+    answer: &Received<ProposalAnswer>,
+    cautions: &[ProposalWarning],
+    channel: &str,
+    json: bool,
+) {
     let subject = &answer.part("proposal", |it| it.proposal.clone());
     if json {
         output::json(&Cautioned { subject, cautions })
     } else {
-        show::proposal(subject, cautions)
+        show::proposal(subject, cautions, channel)
     }
 }
 

@@ -133,7 +133,12 @@ impl NewArgs {
     }
 }
 
-pub(super) async fn run(args: NewArgs, client: &Client, json: bool) -> anyhow::Result<()> {
+pub(super) async fn run(
+    args: NewArgs,
+    client: &Client,
+    channel: &str,
+    json: bool,
+) -> anyhow::Result<()> {
     if let Some(node) = args.voter.iter().find(|node| args.learner.contains(node)) {
         let message = format!("node {node} is named by both --voter and --learner");
         return Err(Failure::usage("invalid-change", message, "choose one role").into());
@@ -176,7 +181,7 @@ pub(super) async fn run(args: NewArgs, client: &Client, json: bool) -> anyhow::R
                 .await?
         }
     };
-    print(&answer, &cautions, json);
+    print(&answer, &cautions, channel, json);
     Ok(())
 }
 

@@ -57,7 +57,7 @@ pub(super) fn preview(preview: &ProposalPreview, cautions: &[ProposalWarning]) {
     warnings(cautions);
 }
 
-pub(super) fn proposal(it: &Proposal, cautions: &[ProposalWarning]) {
+pub(super) fn proposal(it: &Proposal, cautions: &[ProposalWarning], channel: &str) {
     line(format_args!("Proposal {} by {}: {}", it.id, plain(&it.proposer), plain(&it.status)));
     // The prefix keeps a reason of several lines from imitating the rest of the output.
     for text in it.reason.lines() {
@@ -88,7 +88,7 @@ pub(super) fn proposal(it: &Proposal, cautions: &[ProposalWarning]) {
     }
     warnings(&it.warnings);
     warnings(cautions);
-    next_step(it);
+    next_step(it, channel);
 }
 
 fn changes(changes: &[ProposalChange]) {
@@ -145,7 +145,7 @@ fn warnings(warnings: &[ProposalWarning]) {
     }
 }
 
-fn next_step(proposal: &Proposal) {
+fn next_step(proposal: &Proposal, channel: &str) {
     let id = proposal.id;
     let has_failed =
         proposal.installs.iter().flat_map(|it| &it.nodes).any(|it| it.status == "failed");
@@ -169,6 +169,11 @@ fn next_step(proposal: &Proposal) {
             "To let a new node join: precinto network welcome REQUEST --to WELCOME".into()
         }
         _ => return,
+    };
+    // Each channel numbers its own proposals.
+    let step = match channel {
+        precinto_server::node_config::MAIN_CHANNEL => step,
+        name => step.replace(": precinto ", &format!(": precinto --channel {name} ")),
     };
     line(format_args!("\n{step}"));
 }

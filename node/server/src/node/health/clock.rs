@@ -14,11 +14,12 @@ use std::{
 
 use futures::future::join_all;
 use minicbor::{Decode, Encode};
+use precinto_api::problems::Code;
 use precinto_network::{NetworkHandle, RequestLane};
 use precinto_protocol::{cbor, identity::NodeId, registry::NodeRole};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
-use super::{halt::Halt, metrics::Metrics};
+use super::{halt::Halt, link::Link, metrics::Metrics};
 use crate::node::{ledger::roster::Registered, messages::PeerRequest};
 
 /// How far off a leader's clock may be, in milliseconds: a third of what voters tolerate in a block
@@ -63,6 +64,8 @@ pub(in crate::node) struct Clocks {
     pub network: NetworkHandle,
     /// Told whether this node's clock is wrong.
     pub halt: Halt,
+    /// Told by how much this node's clock is wrong.
+    pub link: Link,
     /// Figures.
     pub metrics: Arc<Metrics>,
 }
@@ -80,13 +83,20 @@ impl Clocks {
             let offsets = self.offsets(active().map(|node| node.id)).await;
             self.metrics.clock.observe(&offsets);
             let voters = active().filter(|node| node.role == NodeRole::Voter).map(|node| node.id);
-            let peers = voters.clone().filter(|id| *id != self.node).collect();
+            let peers: BTreeSet<_> = voters.clone().filter(|id| *id != self.node).collect();
             off = is_off(voters.count() / 2 + 1, &peers, &offsets, off);
             self.metrics.clock.off.set(i64::from(off));
+            let mut told: Vec<_> = peers.iter().filter_map(|it| offsets.get(it).copied()).collect();
+            told.sort_unstable();
+            // While all voters are silent, the last measurement holds.
+            if !off || !told.is_empty() {
+                self.link.set_clock_ahead(off.then(|| told[told.len() / 2]));
+            }
+            self.metrics.problems.set(Code::Clock, self.link.wrong_clock());
             if self.halt.set_clock_off(off) {
                 match off {
                     true => {
-                        self.metrics.alarms.with_label_values(&["clock"]).inc();
+                        self.metrics.alarm("clock");
                         tracing::error!(
                             ?offsets,
                             "this node's clock is wrong; the node does not lead until the clock is corrected"

@@ -25,9 +25,12 @@ const BALLAST_PART: u64 = 4;
 /// Written at once where the file system cannot allocate without writing.
 static ZEROS: [u8; 64 * 1024] = [0; 64 * 1024];
 
-/// The disk of a data directory.
+/// The disks that a channel writes to.
 pub(in crate::node) struct Disk {
+    /// The data directory, which has the ballast.
     directory: PathBuf,
+    /// The further directories, which may be on other disks.
+    others: Vec<PathBuf>,
     /// Bytes.
     reserve: u64,
     full: AtomicBool,
@@ -35,9 +38,11 @@ pub(in crate::node) struct Disk {
 }
 
 /// What a look at the disk found.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::node) struct Room {
-    /// Bytes free to this process.
+    /// The directory with the least free space.
+    pub directory: PathBuf,
+    /// Bytes free to this process there.
     pub free: u64,
     /// Whether the node must not write more than it already promised to.
     pub full: bool,
@@ -57,6 +62,7 @@ impl Disk {
         }
         let disk = Disk {
             directory: directory.to_owned(),
+            others: Vec::new(),
             reserve,
             full: AtomicBool::new(false),
             ballast: AtomicBool::new(held),
@@ -68,13 +74,35 @@ impl Disk {
         Ok(disk)
     }
 
+    /// Returns the reserve, in bytes.
+    pub(in crate::node) fn reserve(&self) -> u64 {
+        self.reserve
+    }
+
+    /// Keeps the reserve in further directories too, once they exist.
+    pub(in crate::node) fn guarding(self, others: Vec<PathBuf>) -> Disk {
+        Disk { others, ..self }
+    }
+
+    /// Returns the least free space of all directories, and that directory.
+    fn least_free(&self) -> io::Result<(u64, &Path)> {
+        let mut least = (self.free()?, self.directory.as_path());
+        for other in &self.others {
+            match free_in(other) {
+                Ok(free) if free < least.0 => least = (free, other),
+                Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+                _ => {}
+            }
+        }
+        Ok(least)
+    }
+
     fn ballast_bytes(&self) -> u64 {
         self.reserve / BALLAST_PART
     }
 
     fn free(&self) -> io::Result<u64> {
-        let found = statvfs(&self.directory)?;
-        Ok(found.f_bavail.saturating_mul(found.f_frsize))
+        free_in(&self.directory)
     }
 
     /// Looks how much room there is. For one caller at a time.
@@ -82,7 +110,7 @@ impl Disk {
     /// # Errors
     /// If the file system does not say.
     pub(in crate::node) fn look(&self) -> io::Result<Room> {
-        let free = self.free()?;
+        let (free, directory) = self.least_free()?;
         let held = self.ballast.load(Ordering::SeqCst);
         let was_full = self.full.load(Ordering::SeqCst);
         // Twice the ballast more than enough: once to make it again, once so that a full disk and
@@ -94,17 +122,17 @@ impl Disk {
             full = self.hold_ballast().is_err();
         }
         self.full.store(full, Ordering::SeqCst);
-        Ok(Room { free, full })
+        Ok(Room { directory: directory.into(), free, full })
     }
 
-    /// Whether `bytes` more leave the reserve untouched. Where the file system does not say: no.
+    /// Whether `bytes` more in the data directory leave the reserve untouched. Where the file system does not say: no.
     pub(in crate::node) fn has_room_for(&self, bytes: u64) -> bool {
         self.free().is_ok_and(|free| free >= self.reserve.saturating_add(bytes))
     }
 
-    /// Whether twice the reserve is free. Work that can wait stops there, so that it never causes writes to be refused.
+    /// Whether twice the reserve is free on every disk. Work that can wait stops there, so that it never causes writes to be refused.
     pub(in crate::node) fn has_spare_room(&self) -> bool {
-        self.has_room_for(self.reserve)
+        self.least_free().is_ok_and(|it| it.0 >= self.reserve.saturating_mul(2))
     }
 
     /// Makes sure that what must be written now finds room, if it takes the ballast.
@@ -133,6 +161,11 @@ impl Disk {
         self.ballast.store(true, Ordering::SeqCst);
         Ok(())
     }
+}
+
+fn free_in(directory: &Path) -> io::Result<u64> {
+    let found = statvfs(directory)?;
+    Ok(found.f_bavail.saturating_mul(found.f_frsize))
 }
 
 fn remove(file: &Path) -> io::Result<()> {
@@ -186,6 +219,17 @@ mod tests {
         let roomy = Disk { reserve, ..cramped };
         assert!(!roomy.look().unwrap().full, "there is room again");
         assert!(ballast.exists(), "and with it the ballast");
+    }
+
+    #[test]
+    fn a_full_disk_of_another_directory_counts_and_is_named() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = Disk::open(dir.path(), 1024).unwrap().guarding(vec![dir.path().join("not-yet")]);
+        assert!(!disk.look().unwrap().full && disk.has_spare_room());
+        // This file system has no free blocks.
+        let disk = disk.guarding(vec!["/proc".into()]);
+        assert_eq!(disk.look().unwrap(), Room { directory: "/proc".into(), free: 0, full: true });
+        assert!(disk.has_room_for(0) && !disk.has_spare_room());
     }
 
     #[test]

@@ -1,7 +1,12 @@
 //! Regular work: syncing the ledger, looking at the disk, refreshing figures.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    path::PathBuf,
+    sync::Arc,
+    time::{Duration, UNIX_EPOCH},
+};
 
+use precinto_api::{Tls, problems::Code};
 use precinto_consensus::Input;
 use precinto_core::{LedgerCell, StatePort, pending::Pending};
 use precinto_execution::Registry;
@@ -13,8 +18,15 @@ use precinto_protocol::{
 use precinto_storage::{RaftLog, StorageError};
 use tokio::time::interval;
 
-use super::{clock::wall_clock_ms, disk::Disk, halt::Halt, metrics::Metrics};
-use crate::node::{ledger::raft::RaftHandle, owner};
+use super::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::named, metrics::Metrics};
+use crate::{
+    last_backup,
+    node::{
+        ledger::{history::History, raft::RaftHandle, roster::Registered},
+        owner,
+    },
+    node_config::NodeConfig,
+};
 
 /// How often the ledger is made safe from a power failure, which lets the Raft log be compacted.
 const SYNC_EVERY: Duration = Duration::from_secs(2);
@@ -34,6 +46,48 @@ const IDENTITIES_PAGE: usize = 256;
 
 /// Identities looked at, at most; a member with more of them watches them elsewhere.
 const MAX_IDENTITIES: usize = 16 * 1024;
+
+/// How long a peer may be offline, as for a restart.
+const RESTART: Duration = Duration::from_secs(300);
+
+/// How long a witness or the earlier history may stay away.
+const OUTAGE: Duration = Duration::from_secs(900);
+
+/// The expected backups of a node.
+#[derive(Clone)]
+pub(in crate::node) struct Backups {
+    data: PathBuf,
+    max_age: Option<Duration>,
+    /// When the node was created, which counts until its first backup.
+    created_ms: u64,
+}
+
+impl Backups {
+    /// Reads the expectation from a node's settings.
+    pub(in crate::node) fn of(config: &NodeConfig) -> Backups {
+        let created = config.keys.join("identity.key").metadata().and_then(|it| it.modified());
+        let created =
+            created.ok().and_then(|it| it.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+        Backups {
+            data: config.data.clone(),
+            max_age: config.backup_max_age,
+            created_ms: created.as_millis() as u64,
+        }
+    }
+
+    fn observe(&self, metrics: &Metrics) {
+        let last_ms = last_backup::read(&self.data);
+        metrics.backup.set((last_ms.unwrap_or(0) / 1000) as i64);
+        let age = Duration::from_millis(
+            wall_clock_ms().saturating_sub(last_ms.unwrap_or(self.created_ms)),
+        );
+        let detail = self.max_age.filter(|it| age > *it).map(|_| match last_ms {
+            Some(_) => format!("the last good backup is {} hours old", age.as_secs() / 3600),
+            None => "no backup of this node is recorded".into(),
+        });
+        metrics.problems.set(Code::BackupOverdue, detail);
+    }
+}
 
 /// What is kept in order.
 #[derive(Clone)]
@@ -56,6 +110,14 @@ pub(in crate::node) struct House {
     pub disk: Arc<Disk>,
     /// Figures.
     pub metrics: Arc<Metrics>,
+    /// All nodes.
+    pub nodes: Registered,
+    /// The holders of earlier blocks.
+    pub history: Arc<History>,
+    /// The expected backups.
+    pub backups: Backups,
+    /// The API's certificate, in the channel `main`.
+    pub tls: Option<Tls>,
 }
 
 impl House {
@@ -104,13 +166,22 @@ impl House {
             // What was known stays true until the next look.
             Err(error) => return tracing::error!(%error, "failed to check free disk space"),
         };
-        self.metrics.storage.room(room);
+        self.metrics.storage.room(&room);
+        let detail = room.full.then(|| {
+            format!(
+                "the disk of {} has {} MiB free, which is too little for the reserve of {} MiB",
+                room.directory.display(),
+                room.free >> 20,
+                self.disk.reserve() >> 20
+            )
+        });
+        self.metrics.problems.set(Code::DiskFull, detail);
         if !self.halt.set_disk_full(room.full) {
             return;
         }
         let free = room.free;
         if room.full {
-            self.metrics.alarms.with_label_values(&["disk-full"]).inc();
+            self.metrics.alarm("disk-full");
             tracing::error!(
                 free,
                 "the disk is full; this node refuses writes until space is freed"
@@ -133,10 +204,41 @@ impl House {
         }
     }
 
+    /// Lists the conditions that no other task watches.
+    fn find_problems(&self) {
+        let Metrics { problems, vault_defects, witnesses_missing, .. } = &*self.metrics;
+        let mut offline: Vec<_> =
+            self.network.peers().iter().filter(|it| !it.connected).map(|it| it.node).collect();
+        offline.retain(|id| self.nodes.borrow().iter().any(|it| it.id == *id && it.is_active()));
+        let detail = (!offline.is_empty())
+            .then(|| format!("this node cannot reach {}", named(&self.nodes, &offline)));
+        problems.set_after(Code::PeerOffline, detail, RESTART);
+        let [missing, damaged] =
+            ["missing", "damaged"].map(|it| vault_defects.with_label_values(&[it]).get());
+        let detail = (missing + damaged > 0).then(|| {
+            format!("own records that are missing: {missing}; damaged records and files: {damaged}")
+        });
+        problems.set(Code::Vault, detail);
+        let silent = Some(witnesses_missing.get()).filter(|it| *it > 0);
+        problems.set_after(
+            Code::WitnessMissing,
+            silent.map(|it| format!("witnesses that do not cosign: {it}")),
+            OUTAGE,
+        );
+        let detail = self
+            .history
+            .is_stalled()
+            .then(|| "this node lacks earlier blocks, and no source supplies them".into());
+        problems.set_after(Code::HistoryIncomplete, detail, OUTAGE);
+        problems.set(Code::Certificate, self.tls.as_ref().and_then(Tls::problem));
+        self.backups.observe(&self.metrics);
+    }
+
     async fn observe(self) {
         let mut timer = interval(OBSERVE_EVERY);
         loop {
             timer.tick().await;
+            self.find_problems();
             let ledger = self.ledger.get();
             self.metrics.raft.observe(&self.raft.status(), ledger.synced().index);
             self.metrics.pending.set(self.pending.unfinished() as i64);

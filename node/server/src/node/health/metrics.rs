@@ -8,9 +8,9 @@ mod raft;
 mod register;
 mod storage;
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
-use precinto_api::Partner;
+use precinto_api::{Partner, problems::Code};
 use precinto_protocol::{identity::NodeId, registry::Identity};
 use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
 
@@ -18,10 +18,10 @@ use self::{
     clock::ClockMetrics, ledger::LedgerMetrics, network::NetworkMetrics, raft::RaftMetrics,
     register::Registrar, storage::StorageMetrics,
 };
+use super::problems::Problems;
 
 /// Kinds of alarms, exported as zero from the start so that Prometheus sees the first one as an increase.
-/// Each needs a rule in `ops/prometheus/alerts.yml`.
-const ALARMS: [&str; 21] = [
+pub(super) const ALARMS: [&str; 21] = [
     "raft-message",
     "block",
     "two-blocks",
@@ -45,6 +45,12 @@ const ALARMS: [&str; 21] = [
     "vault",
 ];
 
+/// How long records may stay outstanding.
+const DELIVERED_WITHIN: Duration = Duration::from_secs(3600);
+
+/// Days before the expiry of a key from which it is a problem.
+const KEY_WARNING_DAYS: f64 = 30.0;
+
 const DAY_MS: f64 = 24.0 * 60.0 * 60.0 * 1000.0;
 
 /// See the module.
@@ -53,6 +59,10 @@ pub(in crate::node) struct Metrics {
     pub endorsements: IntCounterVec,
     /// Alarms by kind.
     pub alarms: IntCounterVec,
+    /// The conditions and recent alarms that need a person.
+    pub problems: Problems,
+    /// When the last good backup began.
+    pub backup: IntGauge,
     /// Checkpoints of this node.
     pub checkpoints: IntCounter,
     /// Leaves that the checkpoints of enough members cover.
@@ -120,6 +130,8 @@ impl Metrics {
         to.0.register(Box::new(prometheus::process_collector::ProcessCollector::for_self()))?;
         Ok(Arc::new(Metrics {
             alarms,
+            problems: Problems::default(),
+            backup: to.gauge("precinto_backup_time_seconds", "Start of the node's last good backup; 0 if none.")?,
             checkpoints: to.counter("precinto_checkpoints_total", "Checkpoints signed since startup.")?,
             attested_size: to.gauge(
                 "precinto_attested_size",
@@ -193,6 +205,12 @@ impl Metrics {
         }))
     }
 
+    /// Counts an alarm, and lists it as a problem.
+    pub(in crate::node) fn alarm(&self, kind: &str) {
+        self.alarms.with_label_values(&[kind]).inc();
+        self.problems.alarm(kind);
+    }
+
     /// Which node this is.
     pub(in crate::node) fn introduce(&self, network: &str, node: NodeId, member: &str) {
         let node = node.to_string();
@@ -209,6 +227,19 @@ impl Metrics {
 
     /// What is owed to partners, and lacking of them.
     pub(in crate::node) fn outstanding(&self, partners: &[Partner]) {
+        // Under steady filing some record is always on its way, so the age of the oldest one counts too.
+        let old_ms =
+            super::clock::wall_clock_ms().saturating_sub(DELIVERED_WITHIN.as_millis() as u64);
+        let is_late = |it: &&Partner| {
+            [it.total.owed_since_ms, it.total.lacking_since_ms]
+                .into_iter()
+                .flatten()
+                .any(|since_ms| since_ms < old_ms)
+        };
+        let late: Vec<_> = partners.iter().filter(is_late).map(|it| it.member.as_str()).collect();
+        let detail = (!late.is_empty())
+            .then(|| format!("records for or from {} are not delivered", late.join(", ")));
+        self.problems.set_after(Code::RecordsOutstanding, detail, DELIVERED_WITHIN);
         for Partner { member, total, .. } in partners {
             let owed = ("owed", total.owed, total.owed_since_ms);
             let lacking = ("lacking", total.lacking, total.lacking_since_ms);
@@ -223,6 +254,7 @@ impl Metrics {
     /// The keys of this node's member that are in force or will be, as of `now_ms`.
     pub(in crate::node) fn identities(&self, identities: &[Identity], now_ms: u64) {
         self.identity_days_left.reset();
+        let mut expiring = Vec::new();
         for identity in identities {
             let key = precinto_protocol::identity::KeyId::of(&identity.public_key).to_string();
             let roles: Vec<String> = identity.roles.iter().map(ToString::to_string).collect();
@@ -230,6 +262,14 @@ impl Metrics {
             // Eight bytes tell the keys of a member apart; the whole would only be longer.
             let labels = [&key[..16], &roles.join("+")];
             self.identity_days_left.with_label_values(&labels).set(left_ms / DAY_MS);
+            if (0.0..KEY_WARNING_DAYS).contains(&(left_ms / DAY_MS)) {
+                expiring.push((identity.valid_until_ms, key));
+            }
         }
+        let detail = expiring.iter().min().map(|(until_ms, key)| {
+            let day = precinto_protocol::aeo::Date::of_ms(*until_ms);
+            format!("key {key} expires on {day}; keys that expire soon: {}", expiring.len())
+        });
+        self.problems.set(Code::KeyExpires, detail);
     }
 }

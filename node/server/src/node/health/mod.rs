@@ -1,7 +1,9 @@
-//! The node's own condition: its disk, its clock, reasons to halt, and metrics.
+//! The node's own condition: its link to a quorum, its disk, its clock, reasons to halt, its problems, and metrics.
 
 pub(super) mod clock;
 pub(super) mod disk;
 pub(super) mod halt;
 pub(super) mod housekeeping;
+pub(super) mod link;
 pub(super) mod metrics;
+pub(super) mod problems;

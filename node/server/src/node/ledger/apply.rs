@@ -113,7 +113,7 @@ impl Applier {
                 Err(error) => owner::halt(&error.to_string()),
             };
             if let Err(error) = self.modules.install_blocking(hash, &self.runtime)? {
-                self.metrics.alarms.with_label_values(&["missing-module"]).inc();
+                self.metrics.alarm("missing-module");
                 tracing::error!(%hash, %error, "failed to obtain a contract module; execution waits for it");
                 thread::sleep(FETCH_AGAIN_AFTER);
             }

@@ -255,7 +255,7 @@ impl Task {
     }
 
     fn alarm(&self, kind: &str) {
-        self.around.metrics.alarms.with_label_values(&[kind]).inc();
+        self.around.metrics.alarm(kind);
     }
 
     fn dropped(&mut self, kind: &'static str, node: NodeId) {

@@ -212,7 +212,7 @@ impl Fetcher {
                 Ok(_) => started.elapsed(),
                 Err(_) if !rest(Duration::ZERO) => return,
                 Err(error) => {
-                    self.metrics.alarms.with_label_values(&["history"]).inc();
+                    self.metrics.alarm("history");
                     tracing::error!(%error, "failed to fetch the earlier history");
                     backoff = (backoff * 2).min(LONGEST_PAUSE);
                     backoff

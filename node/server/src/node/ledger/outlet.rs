@@ -130,7 +130,7 @@ impl NodeOutlet {
             Alarm::TwoBlocks { from, .. } => ("two-blocks", *from),
             Alarm::Stalled { .. } => ("stalled", self.node),
         };
-        self.metrics.alarms.with_label_values(&[kind]).inc();
+        self.metrics.alarm(kind);
         if let Alarm::Message { reason: MessageRefusal::LogLost { claimed, last_index }, .. } =
             alarm
         {

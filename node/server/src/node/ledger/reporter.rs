@@ -121,7 +121,7 @@ impl Reporter {
                 tracing::error!(%error, file = %name, number, "failed to write an evidence file");
             }
             if let Some(Node { id, member, .. }) = accused {
-                self.metrics.alarms.with_label_values(&["misconduct"]).inc();
+                self.metrics.alarm("misconduct");
                 tracing::error!(node = id, member, misconduct = what, file = %name, "evidence proves misconduct by a node");
             }
         }

@@ -45,7 +45,7 @@ pub(in crate::node) fn start(
                 }
                 seal.stuck = since.elapsed() >= seal.patience();
                 if seal.stuck && !earlier.is_some_and(|it| it.stuck) {
-                    metrics.alarms.with_label_values(&["seal"]).inc();
+                    metrics.alarm("seal");
                     tracing::error!(
                         ?seal,
                         "failed to seal the next signer set; `precinto status` names the remedy"

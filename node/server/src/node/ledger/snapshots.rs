@@ -114,7 +114,7 @@ impl Snapshots {
                 true
             }
             Err(error) => {
-                self.metrics.alarms.with_label_values(&["no-snapshot"]).inc();
+                self.metrics.alarm("no-snapshot");
                 tracing::error!(%error, "failed to create a snapshot");
                 false
             }
@@ -215,7 +215,7 @@ impl Snapshots {
         let text = format!("{error:#}");
         if matches!(error.downcast_ref(), Some(StorageError::BadSnapshot(_))) {
             self.state.refused.note(from);
-            self.metrics.alarms.with_label_values(&["snapshot"]).inc();
+            self.metrics.alarm("snapshot");
             tracing::error!(index, from, error = text, "refused a peer's snapshot");
         } else {
             tracing::warn!(index, from, error = text, "failed to fetch a snapshot");

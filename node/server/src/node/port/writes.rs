@@ -12,6 +12,28 @@ use crate::node::{
 };
 
 impl SharedPort {
+    /// Returns the refusal of a write that cannot reach a quorum, or would get a wrong expiry. A halt or a full disk has its own, later refusal.
+    pub(super) fn unwritable(&self) -> Option<NodeError> {
+        if self.0.halt.writes_stopped().is_some() {
+            return None;
+        }
+        if let Some(clock) = self.0.link.wrong_clock() {
+            return Some(
+                NodeError::new(
+                    codes::CLOCK_WRONG,
+                    format!("nothing was submitted, because {clock}"),
+                )
+                .retryable(),
+            );
+        }
+        let cause = self.0.link.lost()?;
+        let message = format!("nothing was submitted, because this node is cut off: {cause}");
+        let hint = Some(
+            "Repeat the request when `precinto status` no longer lists the problem cut-off.".into(),
+        );
+        Some(NodeError { hint, ..NodeError::new(codes::NO_LEADER, message).retryable() })
+    }
+
     /// Takes the good ones in.
     pub(super) async fn take_in(
         &self,

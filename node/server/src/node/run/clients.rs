@@ -74,6 +74,8 @@ impl Shared {
             registered: self.registered.clone(),
             docket: signatures.docket,
             halt: self.halt.clone(),
+            link: self.link.clone(),
+            metrics: self.metrics.clone(),
             history: self.history.clone(),
             lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
         };

@@ -26,7 +26,7 @@ use self::results::{print_rows, print_summary, warn_of_missing_names, write_tabl
 use super::declared;
 use crate::{
     commands::verify,
-    exit::{Failure, Negative},
+    exit::Failure,
     input,
     named::Named,
     output::{self, loading::OPERATORS, received::Receive},
@@ -198,11 +198,7 @@ impl Check {
         if let Some(file) = &self.proof {
             write_proof(client, &list.at(&checked.as_of), &checked, file).await?;
         }
-        if self.check && checked.eligible < checked.rows.len() {
-            Err(Negative.into())
-        } else {
-            Ok(())
-        }
+        crate::cut_off::verdict(self.check, checked.eligible == checked.rows.len())
     }
 
     fn read(&self) -> anyhow::Result<Manifest> {

@@ -143,15 +143,21 @@ pub(super) fn print_summary(checked: &CheckedList) {
 }
 
 /// Warns that an entry that was not found may be the name of an operator whose name the node cannot show.
+/// Whether an entry may be a name that the node could not search for.
+fn may_be_unnamed(checked: &CheckedList, row: &CheckedRow) -> bool {
+    checked.unnamed > 0
+        && ["none", "similar"].contains(&row.result.matched.as_str())
+        && row.result.read_as.is_none()
+        && row.entry.contains(char::is_alphabetic)
+}
+
 pub(super) fn warn_of_missing_names(checked: &CheckedList) {
-    let may_be_name = |it: &CheckedRow| {
-        ["none", "similar"].contains(&it.result.matched.as_str())
-            && it.result.read_as.is_none()
-            && it.entry.contains(char::is_alphabetic)
-    };
-    if checked.unnamed > 0 && checked.rows.iter().any(may_be_name) {
+    if checked.rows.iter().any(|it| may_be_unnamed(checked, it)) {
         let cause = match checked.names {
             true => format!("this node lacks the names of {} authorizations", checked.unnamed),
+            false if crate::cut_off::since().is_some() => {
+                "this node shows no names until it has caught up, or not to your account".into()
+            }
             false => "your account may not read names".into(),
         };
         output::notice(format_args!(
@@ -196,7 +202,14 @@ pub(super) fn write_table(
         headings.iter().map(|it| (it.as_str(), it == "line")),
     )?;
     let read = manifest.describe();
-    for (own, CheckedRow { entry, result, .. }) in manifest.entries.iter().zip(&checked.rows) {
+    for (own, row @ CheckedRow { entry, result, .. }) in manifest.entries.iter().zip(&checked.rows)
+    {
+        let unnamed = (list.scheme.is_none() && may_be_unnamed(checked, row)).then(|| {
+            format!(
+                "may still be an AEO: the names of {} authorizations were not available",
+                checked.unnamed
+            )
+        });
         let (found, due) = (
             result.authorization.as_ref(),
             result.decision.arrangements.iter().filter(|it| it.due),
@@ -208,7 +221,7 @@ pub(super) fn write_table(
             Some(due.map(|it| it.mra.as_str()).collect::<Vec<_>>().join("+")),
             identifier.map(|it| it.scheme.clone()),
             identifier.map(|it| it.value.clone()),
-            Some(row_note(own, result)),
+            Some(row_note(own, result)).filter(|it| !it.is_empty()).or(unnamed),
         ];
         let row = [own.line.to_string(), entry.clone()].into_iter().chain(cells(result));
         let row = row.chain(details.map(Option::unwrap_or_default)).chain(question.clone());

@@ -32,7 +32,10 @@ impl StorageMetrics {
                 "Duration of a synced Raft log write.",
                 LOG_WRITE_SECONDS,
             )?,
-            disk_free: to.gauge("precinto_disk_free_bytes", "Free space on the data disk.")?,
+            disk_free: to.gauge(
+                "precinto_disk_free_bytes",
+                "Free space on the fullest disk that the node writes to.",
+            )?,
             disk_full: to.gauge(
                 "precinto_disk_full",
                 "1 while the node refuses writes for lack of disk space.",
@@ -45,7 +48,7 @@ impl StorageMetrics {
         self.write_stopped.with_label_values(&[name]).set(i64::from(figures.write_stalled));
     }
 
-    pub(in crate::node) fn room(&self, room: Room) {
+    pub(in crate::node) fn room(&self, room: &Room) {
         self.disk_free.set(room.free as i64);
         self.disk_full.set(i64::from(room.full));
     }

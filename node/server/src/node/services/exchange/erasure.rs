@@ -142,7 +142,7 @@ impl Exchange {
     fn wipe(&self) -> Result<(), NodeError> {
         self.vault.wipe().map_err(|error| {
             if !matches!(error, VaultError::Full) {
-                self.metrics.alarms.with_label_values(&["vault"]).inc();
+                self.metrics.alarm("vault");
             }
             vault_error(error)
         })

@@ -307,7 +307,7 @@ impl Exchange {
         match error {
             VaultError::Chunk(rule) => NodeError::new(codes::WRONG_CHUNK, rule),
             VaultError::Digest(file) => {
-                self.metrics.alarms.with_label_values(&["record"]).inc();
+                self.metrics.alarm("record");
                 tracing::error!(%file, "file does not match its SHA-256 digest; deleted it");
                 NodeError::new(codes::WRONG_DIGEST, VaultError::Digest(file).to_string())
             }

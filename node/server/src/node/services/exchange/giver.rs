@@ -101,7 +101,7 @@ impl Exchange {
         self.metrics.given.inc_by(records);
         self.metrics.given_bytes.inc_by(bytes);
         if self.quotas.charge(member, records, bytes) {
-            self.metrics.alarms.with_label_values(&["quota"]).inc();
+            self.metrics.alarm("quota");
             tracing::warn!(member, "a member reached its hourly limit for fetching records");
         }
     }

@@ -69,7 +69,7 @@ impl Exchange {
                 Ok(now_missing) => {
                     let now_damaged = self.vault.damaged_count() as i64;
                     if now_missing > missing.get() || now_damaged > damaged.get() {
-                        self.metrics.alarms.with_label_values(&["vault"]).inc();
+                        self.metrics.alarm("vault");
                         tracing::error!(
                             missing = now_missing,
                             damaged = now_damaged,
@@ -82,7 +82,7 @@ impl Exchange {
                     damaged.set(now_damaged);
                 }
                 Err(error) => {
-                    self.metrics.alarms.with_label_values(&["vault"]).inc();
+                    self.metrics.alarm("vault");
                     tracing::error!(%error, "failed to compare the vault with the ledger");
                 }
             }

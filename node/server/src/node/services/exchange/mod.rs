@@ -35,6 +35,7 @@ mod quota;
 mod reading;
 mod recovery;
 mod references;
+mod removed;
 mod returning;
 mod status;
 mod tables;
@@ -54,6 +55,7 @@ pub use quota::Quota;
 pub(in crate::node) use quota::Quotas;
 pub use references::Duplicates;
 pub(in crate::node) use references::Located;
+pub(in crate::node) use removed::MainChannel;
 pub(in crate::node) use status::Status;
 pub(in crate::node) use taker::take;
 pub(in crate::node) use usage::{Basis, usable_entry};
@@ -85,7 +87,7 @@ use tokio::{
 
 use super::loading::Loading;
 use crate::node::{
-    health::{clock::wall_clock_ms, disk::Disk, halt::Halt, metrics::Metrics},
+    health::{clock::wall_clock_ms, disk::Disk, halt::Halt, link::Link, metrics::Metrics},
     ledger::{own_calls::OwnCalls, raft::RaftHandle, roster::Registered},
     port::{disk_full, internal},
 };
@@ -96,10 +98,6 @@ const CONFIRMED_WITHIN: Duration = Duration::from_secs(5);
 
 /// Pause before a node that starts asks again whether it is.
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(250);
-
-/// How many reserves must be free on the disk while records and files of others are taken, and files copied: without anybody at this
-/// node it must not fill so far that it takes no writes.
-const RESERVES: u64 = 2;
 
 /// Both sides of the exchange at one node.
 pub(in crate::node) struct Exchange {
@@ -153,8 +151,10 @@ pub(in crate::node) struct Exchange {
     pub halt: Halt,
     /// The disk.
     pub disk: Arc<Disk>,
-    /// What this node keeps free on it, in bytes.
-    pub reserve: u64,
+    /// Whether the node reaches a quorum.
+    pub link: Link,
+    /// The channel `main`, unless this is that channel.
+    pub main: Option<MainChannel>,
     /// Figures.
     pub metrics: Arc<Metrics>,
     /// When the ledger was last known to be up to date.
@@ -163,6 +163,11 @@ pub(in crate::node) struct Exchange {
     pub has_caught_up: AtomicBool,
     /// Announces the records that were delivered, acknowledged or erased here, after the vault has stored that.
     pub touched: broadcast::Sender<Vec<RecordRef>>,
+}
+
+fn not_caught_up() -> NodeError {
+    let message = "this node does not yet know which records were withdrawn while it was offline";
+    NodeError::new(codes::NOT_CAUGHT_UP, message).retryable()
 }
 
 impl Exchange {
@@ -199,9 +204,7 @@ impl Exchange {
 
     /// Refuses what nobody at this node has asked for while there is little room.
     fn check_spare_room(&self) -> Result<(), NodeError> {
-        // One reserve the disk counts by itself.
-        let has_room = self.disk.has_room_for((RESERVES - 1) * self.reserve);
-        if has_room { Ok(()) } else { Err(disk_full()) }
+        if self.disk.has_spare_room() { Ok(()) } else { Err(disk_full()) }
     }
 
     /// Refuses to show private records before this node has caught up with the ledger once: what was taken back while it was
@@ -210,13 +213,19 @@ impl Exchange {
         if self.has_caught_up.load(Ordering::Relaxed) {
             return Ok(());
         }
-        if !self.hears_leader().await {
-            let message =
-                "this node does not yet know which records were withdrawn while it was offline";
-            return Err(NodeError::new(codes::NOT_CAUGHT_UP, message).retryable());
+        if self.link.lost().is_some() || !self.hears_leader().await {
+            return Err(not_caught_up());
         }
         self.has_caught_up.store(true, Ordering::Relaxed);
         Ok(())
+    }
+
+    /// Like [`Exchange::check_caught_up`], but lets the only node of a member serve that member's records, which no other
+    /// node can have erased. [`Exchange::access`] then refuses partners' copies.
+    pub(in crate::node) async fn check_own_records(&self) -> Result<(), NodeError> {
+        let is_alone =
+            || self.member_of(self.node).is_some() && self.nodes_of(&self.member).is_empty();
+        self.check_caught_up().await.or_else(|error| if is_alone() { Ok(()) } else { Err(error) })
     }
 
     /// Whether private records can be shown. Unlike [`Exchange::check_caught_up`], does not wait for an election.
@@ -249,10 +258,13 @@ impl Exchange {
         }
     }
 
-    /// The member of an active node.
+    /// The member of an active node that may receive records.
     fn member_of(&self, node: NodeId) -> Option<MemberId> {
-        let nodes = self.nodes.borrow();
-        nodes.iter().find(|it| it.id == node && it.is_active()).map(|it| it.member.clone())
+        let member =
+            self.nodes.borrow().iter().find(|it| it.id == node && it.is_active())?.member.clone();
+        let is_member =
+            member == self.member || self.main.as_ref().is_none_or(|it| it.vouches_for(&member));
+        is_member.then_some(member)
     }
 
     /// Other nodes of a member, those that are connected first.

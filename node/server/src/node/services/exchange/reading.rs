@@ -156,12 +156,12 @@ impl Exchange {
         let opened = told.and_then(|told| told.open(&self.member, &reading.root).zip(Some(told)));
         let Some((read, list)) = opened else {
             teller.told_nothing();
-            self.metrics.alarms.with_label_values(&["reading"]).inc();
+            self.metrics.alarm("reading");
             tracing::error!(member, node = reading.node, %transaction, "a partner node did not deliver its notarized access report");
             return self.vault.set_teller(reading.node, &teller).map_err(vault_error);
         };
         if teller.told(reading.until_ms, &read.reads) {
-            self.metrics.alarms.with_label_values(&["reading"]).inc();
+            self.metrics.alarm("reading");
             tracing::warn!(member, node = reading.node, %transaction, "a partner node read far more of this member's records than usual");
         }
         let heard = Heard { member, reading, transaction, list };

@@ -281,7 +281,7 @@ impl Exchange {
                 let entry = reply.proven(&record, &version.schema).and_then(open);
                 *is_lacking = entry.is_none();
                 if *is_lacking {
-                    self.metrics.alarms.with_label_values(&["record"]).inc();
+                    self.metrics.alarm("record");
                     tracing::error!(node, record = %record.id, "a returned record does not match the notarized record");
                 }
                 entries.extend(entry);

@@ -101,7 +101,7 @@ impl Exchange {
                 if owner::blocking(move || this.store_table(&file, common, &content)).await? {
                     break;
                 }
-                self.metrics.alarms.with_label_values(&["record"]).inc();
+                self.metrics.alarm("record");
                 tracing::error!(node, %file, "a received table does not match its SHA-256 digest");
             }
         }

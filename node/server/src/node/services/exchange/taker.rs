@@ -442,7 +442,7 @@ impl Exchange {
         let taken = taken.map_err(undecided)?;
         for Receipt { record, fault } in &taken.checked {
             if let Some(code) = fault {
-                self.metrics.alarms.with_label_values(&["record"]).inc();
+                self.metrics.alarm("record");
                 tracing::error!(owner, record = %record.id, code, "a received record does not match the notarized record");
             }
             let verdict = fault.as_deref().unwrap_or("verified");

@@ -113,7 +113,7 @@ impl Keeper {
         &self,
         work: impl FnOnce(&Parts) -> Result<T, NodeError> + Send + 'static,
     ) -> Result<T, NodeError> {
-        self.0.exchange.check_caught_up().await?;
+        self.0.exchange.check_own_records().await?;
         self.blocking(work).await
     }
 }
@@ -294,7 +294,7 @@ impl RecordsPort for Keeper {
 
     fn chunk(&self, record: RecordRef, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>> {
         Box::pin(async move {
-            self.0.exchange.check_caught_up().await?;
+            self.0.exchange.check_own_records().await?;
             self.0.exchange.chunk(record, file, index).await
         })
     }

@@ -197,7 +197,7 @@ impl Parts {
             known.is_none()
         })?;
         if let Some(label) = unknown.filter(|it| self.codes.is_news(&name, it)) {
-            self.exchange.metrics.alarms.with_label_values(&["record"]).inc();
+            self.exchange.metrics.alarm("record");
             tracing::error!(
                 code = "unknown-schema",
                 name,

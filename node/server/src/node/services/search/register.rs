@@ -61,7 +61,8 @@ impl LiveRegister {
         let head = ledger.view().head().map_err(|error| internal(&error.into()))?;
         let end = Position { height: head.map_or(0, |it| it.block.height) + 1, index: 0 };
         let mut follower = self.0.clone().read_owned().await;
-        while !follower.has_reached(end) {
+        let present_ms = |it: &Follower| exchange.link.present_ms(it.register.state().1);
+        while !follower.has_reached(end) || follower.register.needs_turn(present_ms(&follower)) {
             drop(follower);
             let mut writing = self.0.clone().write_owned().await;
             // Read under the lock, so that no step sees an older state than the step before it.
@@ -69,6 +70,10 @@ impl LiveRegister {
             let exchange = exchange.clone();
             let (result, writing) = owner::blocking(move || {
                 let step = writing.step(&state);
+                if writing.has_reached(end) {
+                    let present_ms = exchange.link.present_ms(writing.register.state().1);
+                    writing.register.turn(present_ms);
+                }
                 (step.and_then(|()| writing.report_progress(&exchange, &state)), writing)
             })
             .await;

@@ -1,0 +1,39 @@
+//! The headers with which a node says that it is cut off, and with which a caller limits the age of an answer.
+
+use axum::http::{HeaderMap, HeaderName, HeaderValue};
+
+use crate::{codes, error::ApiError, ports::port::CutOff};
+
+/// Response header: the start of the outage, the node's present, and `; stale` once the outage has lasted for the configured age.
+const CUT_OFF: HeaderName = HeaderName::from_static("precinto-cut-off");
+
+/// Request header: the longest outage that the caller accepts, in seconds, or `configured`.
+const MAX_AGE: HeaderName = HeaderName::from_static("precinto-max-age");
+
+/// Marks a response of a node that is cut off.
+pub(super) fn mark(headers: &mut HeaderMap, cut_off: Option<CutOff>) {
+    if let Some(CutOff { since_ms, now_ms, stale }) = cut_off {
+        let value = format!("{since_ms}; now={now_ms}{}", if stale { "; stale" } else { "" });
+        headers.insert(CUT_OFF, HeaderValue::try_from(value).expect("the text is ASCII"));
+    }
+}
+
+/// Refuses a read if the node has been cut off for longer than the caller accepts.
+pub(super) fn check_age(headers: &HeaderMap, cut_off: Option<CutOff>) -> Result<(), ApiError> {
+    let Some(value) = headers.get(MAX_AGE) else { return Ok(()) };
+    let malformed =
+        || ApiError::parameter("Precinto-Max-Age", "must be a number of seconds, or `configured`");
+    let seconds: Option<u64> = match value.to_str().map_err(|_| malformed())? {
+        "configured" => None,
+        text => Some(text.parse().map_err(|_| malformed())?),
+    };
+    let Some(CutOff { since_ms, now_ms, stale }) = cut_off else { return Ok(()) };
+    let age = now_ms.saturating_sub(since_ms) / 1000;
+    if seconds.map_or(stale, |it| age >= it) {
+        let detail = format!(
+            "this node has been cut off for {age} s, which is more than the request accepts"
+        );
+        return Err(ApiError::new(codes::CUT_OFF, detail).retryable());
+    }
+    Ok(())
+}

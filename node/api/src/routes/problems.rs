@@ -1,0 +1,298 @@
+//! The node's one list of present problems, which feeds `/readyz`, the metrics, `precinto status` and the explorer.
+
+use std::collections::BTreeMap;
+
+use axum::{Json, extract::State};
+use precinto_protocol::{
+    aeo::{self, schedule::RENEWING_REVISION},
+    governance::{self, Configuration},
+    limits::{GOVERNED_VERSION, NEWEST_VERSION},
+    records::WithdrawNewest,
+};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::{aeo::guarding::revision, differences, governance::cautions::removal};
+use crate::{
+    error::ApiError,
+    http::limits::MAX_READY_LAG,
+    ports::port::{Consistency, CutOff, QueryCall},
+    problems::Code,
+    state::{AppState, Shared},
+};
+
+/// The contracts of records, whose earlier modules lack [`WithdrawNewest::QUERY`].
+const NOTARIES: [&str; 6] = [
+    "aeo-details",
+    "control-results",
+    "document-details",
+    "models",
+    "reference-data",
+    "table-details",
+];
+
+/// The present problems of a node.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ProblemsAnswer {
+    /// The problems, the most urgent first.
+    problems: Vec<NodeProblem>,
+}
+
+/// A condition that needs a person.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct NodeProblem {
+    #[serde(skip)]
+    pub(super) kind: Code,
+    /// Stable code; docs/operating/OPERATIONS.md lists the codes.
+    #[schema(example = "cut-off")]
+    code: &'static str,
+    /// `critical` or `warning`.
+    severity: &'static str,
+    /// Whether `/readyz` fails because of the problem.
+    stops_service: bool,
+    /// The additional channel that has the problem; absent for the channel of the request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    channel: Option<String>,
+    /// The present facts.
+    detail: String,
+    /// The operator's task.
+    action: &'static str,
+    /// Commands that resolve the problem. Words in capitals stand for files, directories and numbers.
+    commands: Vec<String>,
+}
+
+impl NodeProblem {
+    fn new(
+        kind: Code,
+        channel: Option<&str>,
+        detail: String,
+        commands: Vec<String>,
+    ) -> NodeProblem {
+        NodeProblem {
+            kind,
+            code: kind.kind().name,
+            severity: kind.severity(),
+            stops_service: kind.stops_service(),
+            channel: channel.map(str::to_owned),
+            detail,
+            action: kind.kind().action,
+            commands,
+        }
+    }
+}
+
+/// Lists the node's present problems.
+///
+/// In the channel `main`, the list includes the problems of the node's additional channels.
+#[utoipa::path(
+    get, path = "/v1/problems", operation_id = "list_problems", tag = "operation",
+    responses((status = 200, description = "The problems", body = ProblemsAnswer)),
+)]
+pub(crate) async fn list(State(app): State<AppState>) -> Json<ProblemsAnswer> {
+    Json(ProblemsAnswer { problems: all(&app).await })
+}
+
+/// Returns the problems that need no read of the ledger. They include all that stop service.
+pub(super) fn at_hand(channel: &Shared) -> BTreeMap<Code, String> {
+    let (health, cut_off) = (channel.node.health(), channel.node.cut_off());
+    let mut found = health.problems;
+    let mut add = |code, is_present: bool, detail: String| {
+        if is_present {
+            found.entry(code).or_insert(detail);
+        }
+    };
+    if let Some(CutOff { since_ms, .. }) = cut_off {
+        let since = jiff::Timestamp::from_second((since_ms / 1000) as i64).unwrap_or_default();
+        let cause = health.obstacle.as_deref().unwrap_or("it has not caught up with the leader");
+        add(Code::CutOff, true, format!("this node is cut off since {since}: {cause}"));
+    }
+    let is_led = health.leader_known && health.leader_settled;
+    add(
+        Code::NoLeader,
+        !is_led && cut_off.is_none(),
+        "no leader has committed a block in its term".into(),
+    );
+    add(
+        Code::ExecutionBehind,
+        health.lag > MAX_READY_LAG,
+        format!("{} blocks await execution", health.lag),
+    );
+    add(Code::Halted, health.halted.is_some(), health.halted.unwrap_or_default());
+    add(
+        Code::Disputed,
+        health.disputed,
+        "half of the members, or the leader, have another history".into(),
+    );
+    add(Code::Convicted, health.convicted, "misconduct is proven for this node".into());
+    add(Code::DiskFull, health.disk_full, "a disk has less than its reserve".into());
+    add(Code::Clock, health.clock_off, "this node's clock is wrong".into());
+    add(
+        Code::AuditUnavailable,
+        channel.trail.is_failing(),
+        "the audit trail cannot be written".into(),
+    );
+    let accused: Vec<_> = health.misconduct.iter().map(|it| format!("node {it}")).collect();
+    add(
+        Code::Misconduct,
+        accused.len() > usize::from(health.convicted),
+        format!("misconduct is proven for {}", accused.join(", ")),
+    );
+    if let Some(seal) = channel.governance.pending_seal() {
+        add(
+            Code::Seal,
+            seal.stuck,
+            format!("signer set {} needs the signatures of {} members", seal.version, seal.needed),
+        );
+    }
+    found
+}
+
+/// Returns all problems of the request's channel and, in `main`, those of the additional channels.
+pub(super) async fn all(app: &AppState) -> Vec<NodeProblem> {
+    let own = at_hand(app)
+        .into_iter()
+        .map(|(code, detail)| NodeProblem::new(code, None, detail, Vec::new()));
+    let mut found: Vec<_> = own.collect();
+    if app.trail.has_restarted() {
+        let detail = "the audit trail began again at line 1".into();
+        found.push(NodeProblem::new(Code::AuditRestarted, None, detail, Vec::new()));
+    }
+    if let Err(error) = add_from_ledgers(app, &mut found).await {
+        found.push(NodeProblem::new(
+            Code::NotChecked,
+            None,
+            error.problem().detail.clone(),
+            Vec::new(),
+        ));
+    }
+    found.sort_by_key(|it| it.kind);
+    found
+}
+
+async fn add_from_ledgers(app: &AppState, found: &mut Vec<NodeProblem>) -> Result<(), ApiError> {
+    let mut add = |code, channel: Option<&str>, detail, commands| {
+        found.push(NodeProblem::new(code, channel, detail, commands))
+    };
+    if let Some(detail) = unfinished_upgrade(app).await? {
+        add(Code::UpgradeUnfinished, None, detail, Vec::new());
+    }
+    if app.governance.state().await?.recovery_pending {
+        add(
+            Code::RecoveryPending,
+            None,
+            "the recovery statement is not ordered yet".into(),
+            Vec::new(),
+        );
+    }
+    let Some(main) = app.siblings.main() else { return Ok(()) };
+    let is_main = main.node.channel() == app.node.channel();
+    for (name, channel) in app.additional_channels() {
+        let Some(channel) = channel else {
+            let cause = app.channels.borrow().get(&name).and_then(|it| it.clone().err());
+            if is_main {
+                add(
+                    Code::ChannelStopped,
+                    Some(&name),
+                    cause.unwrap_or_else(|| "the channel is closing".into()),
+                    Vec::new(),
+                );
+            }
+            continue;
+        };
+        if !is_main && channel.node.channel() != app.node.channel() {
+            continue;
+        }
+        let (place, configuration) =
+            (is_main.then_some(name.as_str()), channel.governance.state().await?.configuration);
+        for former in main
+            .node
+            .former_members()
+            .await?
+            .iter()
+            .filter(|it| configuration.member(&it.member.id).is_some())
+        {
+            let detail = format!("{} is still a member of channel {name}", former.member.id);
+            add(
+                Code::FormerMember,
+                place,
+                detail,
+                removal(&name, &configuration, &former.member.id),
+            );
+        }
+        if is_main {
+            let mut problems = at_hand(&channel);
+            problems.remove(&Code::AuditUnavailable);
+            problems.extend(
+                unfinished_upgrade(&channel).await?.map(|it| (Code::UpgradeUnfinished, it)),
+            );
+            for (code, detail) in problems {
+                add(
+                    if code.stops_service() { Code::ChannelStopped } else { code },
+                    place,
+                    detail,
+                    Vec::new(),
+                );
+            }
+        }
+    }
+    if is_main {
+        let differences = differences::of(app, &main, &app.node.member()).await;
+        for it in differences.into_iter().filter(|it| it.code != differences::NOT_COMPARED) {
+            add(Code::ChannelDiffers, Some(&it.channel), it.message, it.commands);
+        }
+    }
+    Ok(())
+}
+
+/// Describes the rules of this release that a channel lacks.
+async fn unfinished_upgrade(channel: &Shared) -> Result<Option<String>, ApiError> {
+    let configuration = channel.governance.state().await?.configuration;
+    let (mut lacks, protocol) = (Vec::new(), configuration.protocol);
+    if protocol < GOVERNED_VERSION {
+        lacks.push("governance is not enabled".to_owned());
+    }
+    if protocol < NEWEST_VERSION {
+        lacks.push(format!("the protocol version is {protocol}, not {NEWEST_VERSION}"));
+    }
+    let outdated = outdated_contracts(channel, &configuration).await?;
+    if !outdated.is_empty() {
+        lacks.push(format!("these contracts have earlier rules: {}", outdated.join(", ")));
+    }
+    Ok((!lacks.is_empty()).then(|| lacks.join("; ")))
+}
+
+/// Finds outdated modules by what they offer. Their hashes also change when their rules do not.
+async fn outdated_contracts(
+    channel: &Shared,
+    configuration: &Configuration,
+) -> Result<Vec<&'static str>, ApiError> {
+    let mut outdated = Vec::new();
+    if configuration.contract(aeo::CONTRACT).is_some()
+        && revision(&*channel.node).await? < RENEWING_REVISION
+    {
+        outdated.push(aeo::CONTRACT);
+    }
+    for (name, method) in
+        [("documents", "cancel-movement"), (governance::CONTRACT, governance::START_SIGNING)]
+    {
+        if configuration.contract(name).is_some_and(|it| it.policy(method).is_none()) {
+            outdated.push(name);
+        }
+    }
+    for name in NOTARIES.into_iter().filter(|it| configuration.contract(it).is_some()) {
+        let call = QueryCall {
+            contract: name.into(),
+            method: WithdrawNewest::QUERY.into(),
+            args: precinto_protocol::cbor::encode(&()),
+        };
+        if channel
+            .node
+            .query(call, Consistency::Local)
+            .await
+            .is_err_and(|it| it.code == "unknown-method")
+        {
+            outdated.push(name);
+        }
+    }
+    Ok(outdated)
+}

@@ -1,0 +1,120 @@
+//! What a command does with the answers of a node that is cut off from its quorum.
+
+use std::{
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
+
+use precinto_client::{CutOff, on_cut_off};
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::{
+    exit::{Failure, Negative},
+    output,
+};
+
+/// The column or field that an export gains.
+pub(crate) const COLUMN: &str = "node_cut_off_since";
+
+/// The last mark of a response to this command.
+static SEEN: Mutex<Option<CutOff>> = Mutex::new(None);
+
+/// Whether the user has stated an age, which the node then enforces.
+static HAS_MAX_AGE: AtomicBool = AtomicBool::new(false);
+
+/// Whether the command's output says that the node is cut off.
+static IS_PRINTED: AtomicBool = AtomicBool::new(false);
+
+fn seen() -> Option<CutOff> {
+    *SEEN.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Runs a command, and warns after its output if the node was cut off.
+pub(crate) async fn watching(
+    has_max_age: bool,
+    command: impl Future<Output = anyhow::Result<()>>,
+) -> anyhow::Result<()> {
+    HAS_MAX_AGE.store(has_max_age, Ordering::Relaxed);
+    let result =
+        on_cut_off(|it| *SEEN.lock().unwrap_or_else(PoisonError::into_inner) = Some(it), command)
+            .await;
+    let has_result = result.as_ref().err().is_none_or(|it| it.is::<Negative>());
+    if let Some(notice) = notice().filter(|_| has_result && !IS_PRINTED.load(Ordering::Relaxed)) {
+        output::notice(format_args!("warning: {notice}, so the result may lack later changes"));
+    }
+    result
+}
+
+/// Ends a result for people with the mark, if the node is cut off.
+pub(crate) fn print() {
+    if let Some(notice) = notice() {
+        output::line(format_args!("NOT CONFIRMED: {notice}, so this may lack later changes"));
+        IS_PRINTED.store(true, Ordering::Relaxed);
+    }
+}
+
+/// Says since when the node is cut off, if it is.
+pub(crate) fn notice() -> Option<String> {
+    seen().map(|it| {
+        format!("the node is cut off from the network since {} UTC", output::time(it.since_ms))
+    })
+}
+
+/// Returns the value of [`COLUMN`], if the node is cut off.
+pub(crate) fn since() -> Option<String> {
+    seen().map(|it| rfc_3339(it.since_ms))
+}
+
+/// Returns a JSON result with [`COLUMN`] in its object, or in each object of its array, if the node is cut off.
+pub(crate) fn marked(result: &impl Serialize) -> Option<Value> {
+    let since = since()?;
+    let mut value = serde_json::to_value(result).expect("our own types serialize");
+    let items = match &mut value {
+        Value::Array(items) => &mut items[..],
+        single => std::slice::from_mut(single),
+    };
+    for fields in items.iter_mut().filter_map(Value::as_object_mut) {
+        fields.insert(COLUMN.into(), since.clone().into());
+    }
+    Some(value)
+}
+
+/// Returns the present time if the node is cut off, because its result is then for a later time than its proofs.
+pub(crate) fn present() -> Option<String> {
+    seen().map(|it| rfc_3339(it.now_ms))
+}
+
+fn rfc_3339(time_ms: u64) -> String {
+    format!("{}Z", output::time(time_ms).replace(' ', "T"))
+}
+
+/// Ends a command that has the option `--check`. A stale answer never meets the condition.
+pub(crate) fn verdict(check: bool, is_met: bool) -> anyhow::Result<()> {
+    match notice() {
+        _ if !check => Ok(()),
+        _ if !is_met => Err(Negative.into()),
+        Some(notice)
+            if seen().is_some_and(|it| it.stale) && !HAS_MAX_AGE.load(Ordering::Relaxed) =>
+        {
+            let hint = "use another node, or accept the age of this result with --max-age, such as --max-age 12h";
+            Err(Failure::retry("cut-off", format!("the result is not confirmed: {notice}"), hint)
+                .into())
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Parses a number of seconds, or a number with the unit `s`, `m`, `h` or `d`.
+pub(crate) fn age(text: &str) -> Result<Duration, &'static str> {
+    let units = [("s", 1), ("m", 60), ("h", 3600), ("d", 86_400), ("", 1)];
+    let seconds = units.into_iter().find_map(|(unit, length)| {
+        text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(length)
+    });
+    seconds
+        .map(Duration::from_secs)
+        .ok_or("expected a whole number with the unit s, m, h or d, such as 12h")
+}

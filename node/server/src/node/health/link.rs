@@ -1,0 +1,280 @@
+//! Whether this node's copy of the ledger is current.
+//!
+//! Every second the node has a quorum confirm that it has executed every committed block. A node without a recent
+//! confirmation is *cut off*. The confirmation needs no wall clock, and also fails at a learner that still names a lost
+//! leader, at a halted node, and at one that refuses blocks because its clock is behind.
+
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use precinto_api::CutOff;
+use precinto_core::LedgerCell;
+use precinto_network::NetworkHandle;
+use precinto_protocol::identity::NodeId;
+use tokio::{join, time::sleep};
+
+use super::clock::wall_clock_ms;
+use crate::node::ledger::{raft::RaftHandle, roster::Registered};
+
+/// Pause between two confirmations, and the longest wait for one.
+const CONFIRM_EVERY: Duration = Duration::from_secs(1);
+
+/// Pause between two looks at the leader and the voters.
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+
+/// Election timeouts that a confirmation lasts, so that an election cuts no node off.
+const ELECTIONS: u32 = 5;
+
+/// Least time that a confirmation lasts.
+const LEAST_PATIENCE: Duration = Duration::from_secs(5);
+
+/// Further time that a confirmation lasts while a quorum is in reach: the node or a link is only busy.
+const BUSY_PATIENCE: Duration = Duration::from_secs(25);
+
+/// The connection of one channel to its quorum. Clones share the state.
+#[derive(Clone)]
+pub(in crate::node) struct Link {
+    state: Arc<Mutex<State>>,
+    patience: Duration,
+    /// The setting `cut_off.max_age_seconds`.
+    max_age: Duration,
+    started: Instant,
+}
+
+#[derive(Default)]
+struct State {
+    /// The start of the last confirmation that succeeded.
+    confirmed: Option<Instant>,
+    /// The time up to which the node has every block, Unix time in milliseconds.
+    current_ms: u64,
+    /// The value of `current_ms` at the last confirmation, or else at the start.
+    anchor_ms: u64,
+    /// The reason why no quorum is in reach.
+    obstacle: Option<String>,
+    /// The lead of this node's clock over the voters' clocks, if it is known to be wrong.
+    clock_ahead_ms: Option<i64>,
+}
+
+impl State {
+    fn now_ms(&self) -> u64 {
+        wall_clock_ms().saturating_add_signed(self.clock_ahead_ms.unwrap_or(0).saturating_neg())
+    }
+}
+
+impl Link {
+    /// Creates the link of a node that starts with a block of the time `head_ms`.
+    pub(in crate::node) fn new(
+        head_ms: u64,
+        election_timeout: Duration,
+        max_age: Duration,
+    ) -> Link {
+        Link {
+            state: Arc::new(Mutex::new(State {
+                current_ms: head_ms,
+                anchor_ms: head_ms,
+                ..State::default()
+            })),
+            patience: LEAST_PATIENCE.max(election_timeout * ELECTIONS),
+            max_age,
+            started: Instant::now(),
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns since when the node is cut off. A node that starts is cut off until its first confirmation.
+    pub(in crate::node) fn cut_off(&self) -> Option<CutOff> {
+        let state = self.state();
+        let busy = if state.obstacle.is_none() { BUSY_PATIENCE } else { Duration::ZERO };
+        if state.confirmed.is_some_and(|it| it.elapsed() < self.patience + busy) {
+            return None;
+        }
+        // A clock that is set back must not make the outage shorter.
+        let steady_ms =
+            state.anchor_ms + state.confirmed.unwrap_or(self.started).elapsed().as_millis() as u64;
+        let (since_ms, now_ms) =
+            (state.current_ms, state.now_ms().max(steady_ms).max(state.current_ms));
+        let stale = Duration::from_millis(now_ms - since_ms) >= self.max_age;
+        Some(CutOff { since_ms, now_ms, stale })
+    }
+
+    /// Returns the time that a query means by "now". The ledger's time stands still while the node is cut off.
+    pub(in crate::node) fn present_ms(&self, head_ms: u64) -> u64 {
+        self.cut_off().map_or(head_ms, |it| it.now_ms.max(head_ms))
+    }
+
+    /// Returns the reason why the node is cut off, unless it has just started or is only catching up.
+    pub(in crate::node) fn lost(&self) -> Option<String> {
+        self.cut_off().filter(|_| self.started.elapsed() >= self.patience)?;
+        self.obstacle()
+    }
+
+    /// Returns the reason why no quorum is in reach.
+    pub(in crate::node) fn obstacle(&self) -> Option<String> {
+        self.state().obstacle.clone()
+    }
+
+    /// Records by how much this node's clock is ahead, or that it is right.
+    pub(in crate::node) fn set_clock_ahead(&self, ahead_ms: Option<i64>) {
+        self.state().clock_ahead_ms = ahead_ms;
+    }
+
+    /// Describes this node's clock, if it is wrong.
+    pub(in crate::node) fn wrong_clock(&self) -> Option<String> {
+        let ahead_ms = self.state().clock_ahead_ms?;
+        let (seconds, side) =
+            (ahead_ms.unsigned_abs() / 1000, if ahead_ms > 0 { "ahead of" } else { "behind" });
+        Some(format!("this node's clock is {seconds} s {side} the clocks of the other voters"))
+    }
+
+    fn confirm(&self, asked: Instant) {
+        let mut state = self.state();
+        let current_ms = state.now_ms().saturating_sub(asked.elapsed().as_millis() as u64);
+        (state.confirmed, state.current_ms, state.anchor_ms) =
+            (Some(asked), current_ms, current_ms);
+    }
+}
+
+/// Keeps a [`Link`] current.
+pub(in crate::node) struct LinkWatch {
+    pub link: Link,
+    pub node: NodeId,
+    pub nodes: Registered,
+    pub ledger: LedgerCell,
+    pub raft: RaftHandle,
+    pub network: NetworkHandle,
+}
+
+impl LinkWatch {
+    /// Runs until the node ends.
+    pub(in crate::node) async fn run(self) {
+        join!(self.confirm(), self.look());
+    }
+
+    async fn confirm(&self) {
+        loop {
+            let asked = Instant::now();
+            let limit = if self.link.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_PATIENCE };
+            let is_confirmed = self.raft.read_barrier(limit).await;
+            if is_confirmed {
+                self.link.confirm(asked);
+            }
+            // A refusal may come at once, if the Raft thread is overloaded or has stopped.
+            sleep(if is_confirmed {
+                CONFIRM_EVERY
+            } else {
+                LOOK_EVERY.saturating_sub(asked.elapsed())
+            })
+            .await;
+        }
+    }
+
+    async fn look(&self) {
+        let mut was_lost = false;
+        loop {
+            let (obstacle, head) = (self.obstacle(), self.ledger.get().head());
+            {
+                let mut state = self.link.state();
+                state.obstacle = obstacle;
+                state.current_ms = state.current_ms.max(head.map_or(0, |it| it.block.time_ms));
+            }
+            let lost = self.link.lost();
+            match &lost {
+                Some(cause) if !was_lost => tracing::warn!(cause, "this node is cut off"),
+                None if was_lost => tracing::info!("this node reaches a quorum again"),
+                _ => {}
+            }
+            was_lost = lost.is_some();
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    fn obstacle(&self) -> Option<String> {
+        let (status, peers) = (self.raft.status(), self.network.peers());
+        let is_reached =
+            |id: NodeId| id == self.node || peers.iter().any(|it| it.node == id && it.connected);
+        let voters = &status.membership.voters;
+        let missing: Vec<_> = voters.iter().copied().filter(|it| !is_reached(*it)).collect();
+        if let Some(clock) = self.link.wrong_clock() {
+            return Some(clock);
+        }
+        if status.leader.is_some_and(is_reached) && 2 * missing.len() < voters.len() {
+            return None;
+        }
+        Some(match missing.is_empty() {
+            true => "the voters have not elected a leader".into(),
+            false => format!(
+                "of {} voters, it cannot reach {}",
+                voters.len(),
+                named(&self.nodes, &missing)
+            ),
+        })
+    }
+}
+
+/// Lists nodes with their members.
+pub(super) fn named(nodes: &Registered, ids: &[NodeId]) -> String {
+    let nodes = nodes.borrow();
+    let name = |id: &NodeId| match nodes.iter().find(|it| it.id == *id) {
+        Some(node) => format!("node {id} of {}", node.member),
+        None => format!("node {id}"),
+    };
+    ids.iter().map(name).collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HOUR_MS: u64 = 3_600_000;
+
+    /// Returns the link of a node that has run for a minute, and whose last confirmation began `seconds` ago.
+    fn confirmed(seconds: u64, obstacle: Option<&str>) -> Link {
+        let ago = |seconds| Instant::now() - Duration::from_secs(seconds);
+        let link = Link {
+            started: ago(60),
+            ..Link::new(0, Duration::from_secs(1), Duration::from_secs(20))
+        };
+        link.confirm(ago(seconds));
+        link.state().obstacle = obstacle.map(str::to_owned);
+        link
+    }
+
+    #[test]
+    fn an_election_or_a_busy_node_is_no_outage() {
+        for (seconds, obstacle, stale, is_lost) in [
+            (3, Some("no leader"), None, false),
+            (10, None, None, false),
+            (10, Some("no leader"), Some(false), true),
+            (25, Some("no leader"), Some(true), true),
+            (40, None, Some(true), false),
+        ] {
+            let link = confirmed(seconds, obstacle);
+            let found = (link.cut_off().map(|it| it.stale), link.lost().is_some());
+            assert_eq!(found, (stale, is_lost), "{seconds} s, {obstacle:?}");
+            assert_eq!(link.present_ms(7) == 7, stale.is_none());
+        }
+    }
+
+    #[test]
+    fn a_clock_that_is_set_back_does_not_shorten_an_outage() {
+        let link = confirmed(25, Some("no leader"));
+        link.set_clock_ahead(Some(HOUR_MS as i64));
+        assert!(link.cut_off().unwrap().stale);
+    }
+
+    #[test]
+    fn a_starting_node_is_cut_off_since_its_last_block_and_corrects_a_wrong_clock() {
+        let head_ms = wall_clock_ms() - 9 * HOUR_MS;
+        let link = Link::new(head_ms, Duration::from_secs(1), Duration::ZERO);
+        link.state().obstacle = Some("no leader".into());
+        assert_eq!((link.cut_off().unwrap().since_ms, link.lost()), (head_ms, None));
+        link.set_clock_ahead(Some(4 * HOUR_MS as i64));
+        assert_eq!((link.present_ms(head_ms) - head_ms) / HOUR_MS, 5);
+        assert!(link.wrong_clock().unwrap().contains("14400 s ahead"));
+    }
+}

@@ -1,0 +1,103 @@
+//! The problems that the parts of a channel report. `precinto_api::problems` describes each, and adds those of the API.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use precinto_api::problems::Code;
+
+/// How long an event counts as a problem, unless it repeats.
+const EVENT_LASTS: Duration = Duration::from_secs(600);
+
+/// The same for a missing module, which the node reports every few seconds.
+const RETRY_LASTS: Duration = Duration::from_secs(30);
+
+/// The conditions and the recent events of one channel.
+#[derive(Default)]
+pub(in crate::node) struct Problems(Mutex<Reported>);
+
+#[derive(Default)]
+struct Reported {
+    /// Each with the time from which it counts.
+    conditions: BTreeMap<Code, (String, Instant)>,
+    /// Each with the time until which it counts.
+    events: BTreeMap<Code, (String, Instant)>,
+}
+
+impl Problems {
+    fn reported(&self) -> MutexGuard<'_, Reported> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Reports a condition, or with `None` its end.
+    pub(in crate::node) fn set(&self, code: Code, detail: Option<String>) {
+        self.set_after(code, detail, Duration::ZERO);
+    }
+
+    /// Reports a condition that is a problem only once it has lasted for `delay`.
+    pub(in crate::node) fn set_after(&self, code: Code, detail: Option<String>, delay: Duration) {
+        let conditions = &mut self.reported().conditions;
+        let from = conditions.remove(&code).map_or_else(|| Instant::now() + delay, |it| it.1);
+        conditions.extend(detail.map(|it| (code, (it, from))));
+    }
+
+    /// Reports an alarm. One that begins a condition is left to that condition.
+    pub(super) fn alarm(&self, kind: &str) {
+        let code = match kind {
+            "split" | "misconduct" | "seal" | "disk-full" | "clock" => return,
+            "raft-message" | "bad-checkpoint" | "checkpoint-within-block" | "malformed-gossip" => {
+                Code::PeerMessage
+            }
+            other => {
+                Code::named(other).expect("every other kind of alarm is the code of a problem")
+            }
+        };
+        // A node whose own clock is wrong refuses good blocks.
+        if matches!(code, Code::Block | Code::Stalled)
+            && self.reported().conditions.contains_key(&Code::Clock)
+        {
+            return;
+        }
+        let lasts = if code == Code::MissingModule { RETRY_LASTS } else { EVENT_LASTS };
+        let detail = format!("the node raised the alarm {kind}; its log has the details");
+        self.reported().events.insert(code, (detail, Instant::now() + lasts));
+    }
+
+    /// Returns the problems at a time, with their details.
+    pub(in crate::node) fn at(&self, now: Instant) -> BTreeMap<Code, String> {
+        let Reported { conditions, events } = &*self.reported();
+        let events = events.iter().filter(|it| now < it.1.1);
+        let conditions = conditions.iter().filter(|it| now >= it.1.1);
+        events.chain(conditions).map(|(code, it)| (*code, it.0.clone())).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::metrics::ALARMS, *};
+
+    #[test]
+    fn every_alarm_is_a_problem_that_ends_unless_a_condition_takes_its_place() {
+        let listed = ALARMS.iter().filter(|kind| {
+            let problems = Problems::default();
+            problems.alarm(kind);
+            assert!(problems.at(Instant::now() + EVENT_LASTS).is_empty(), "{kind}");
+            problems.at(Instant::now()).values().any(|it| it.contains(**kind))
+        });
+        assert_eq!(listed.count(), ALARMS.len() - 5);
+    }
+
+    #[test]
+    fn a_delay_counts_from_the_first_report_of_a_condition() {
+        let (problems, minute) = (Problems::default(), Duration::from_secs(60));
+        problems.set_after(Code::PeerOffline, Some("first".into()), minute);
+        let due = Instant::now() + minute;
+        problems.set_after(Code::PeerOffline, Some("second".into()), minute * 9);
+        assert!(problems.at(Instant::now()).is_empty());
+        assert_eq!(problems.at(due)[&Code::PeerOffline], "second");
+        problems.set(Code::PeerOffline, None);
+        assert!(problems.at(due).is_empty());
+    }
+}

@@ -1,0 +1,69 @@
+//! The tasks that watch a running channel's condition.
+
+use std::sync::Arc;
+
+use anyhow::Context;
+use precinto_storage::RaftLog;
+
+use super::Shared;
+use crate::{
+    node::health::{
+        clock::Clocks,
+        disk::Disk,
+        housekeeping::{Backups, House},
+        link::LinkWatch,
+    },
+    node_config::NodeConfig,
+};
+
+/// Guards the free space of every directory that the channel writes to.
+pub(super) fn open_disk(config: &NodeConfig) -> anyhow::Result<Arc<Disk>> {
+    let NodeConfig { data, vault, audit, saved, code, users, .. } = config;
+    let disk = Disk::open(data, config.disk_reserve)
+        .with_context(|| format!("cannot reserve disk space in {}", data.display()))?;
+    let others =
+        [users.with_file_name("."), vault.clone(), audit.clone(), saved.clone(), code.clone()];
+    Ok(Arc::new(disk.guarding(others.into())))
+}
+
+impl Shared {
+    pub(super) fn clocks(&self) -> Clocks {
+        Clocks {
+            node: self.node.id,
+            nodes: self.registered.clone(),
+            network: self.network.clone(),
+            halt: self.halt.clone(),
+            link: self.link.clone(),
+            metrics: self.metrics.clone(),
+        }
+    }
+
+    pub(super) fn link_watch(&self) -> LinkWatch {
+        LinkWatch {
+            link: self.link.clone(),
+            node: self.node.id,
+            nodes: self.registered.clone(),
+            ledger: self.ledger.clone(),
+            raft: self.raft.clone(),
+            network: self.network.clone(),
+        }
+    }
+
+    pub(super) fn house(&self, raft_log: &RaftLog, config: &NodeConfig) -> House {
+        House {
+            member: self.node.member.clone(),
+            ledger: self.ledger.clone(),
+            raft_log: raft_log.clone(),
+            raft: self.raft.clone(),
+            network: self.network.clone(),
+            pending: self.pending.clone(),
+            halt: self.halt.clone(),
+            disk: self.disk.clone(),
+            metrics: self.metrics.clone(),
+            nodes: self.registered.clone(),
+            history: self.history.clone(),
+            backups: Backups::of(config),
+            tls: self.host.tls.clone(),
+        }
+    }
+}

@@ -1,0 +1,84 @@
+//! A node's condition: whether it is cut off, and its problems.
+
+use std::time::Duration;
+
+use reqwest::header::HeaderMap;
+use serde::{Deserialize, Serialize};
+
+use crate::{Client, ClientError};
+
+tokio::task_local! {
+    static OBSERVER: Box<dyn Fn(CutOff) + Send>;
+}
+
+/// The mark on a response of a node whose copy of the ledger no quorum confirms. The response may lack later changes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct CutOff {
+    /// The time up to which the node has every change, Unix time in milliseconds.
+    pub since_ms: u64,
+    /// The present by the node's clock, for which its results hold.
+    pub now_ms: u64,
+    /// Whether the outage has lasted for the age that the node's operator has configured.
+    pub stale: bool,
+}
+
+/// A condition of a node that needs a person.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct NodeProblem {
+    /// The stable code.
+    pub code: String,
+    /// `critical` or `warning`.
+    pub severity: String,
+    /// Whether the node is not ready because of the problem.
+    pub stops_service: bool,
+    /// The additional channel that has the problem.
+    pub channel: Option<String>,
+    /// The present facts.
+    pub detail: String,
+    /// The operator's task.
+    pub action: String,
+    /// Commands that resolve the problem.
+    pub commands: Vec<String>,
+}
+
+/// Awaits calls of a [`Client`], and calls `observer` for each response of a node that is cut off. Tasks that `calls`
+/// spawns are not observed.
+pub async fn on_cut_off<F: Future>(
+    observer: impl Fn(CutOff) + Send + 'static,
+    calls: F,
+) -> F::Output {
+    OBSERVER.scope(Box::new(observer), calls).await
+}
+
+/// Reports the mark of a response, if the caller is within [`on_cut_off`].
+pub(crate) fn observe(headers: &HeaderMap) {
+    let Some(mark) = headers.get("precinto-cut-off") else { return };
+    let mut parts = mark.to_str().unwrap_or_default().split(';').map(str::trim);
+    let since_ms = parts.next().and_then(|it| it.parse().ok());
+    // A mark that cannot be read must not pass for a harmless one.
+    let stale = since_ms.is_none() || parts.clone().any(|it| it == "stale");
+    let now_ms = parts.find_map(|it| it.strip_prefix("now=")?.parse().ok()).unwrap_or(0);
+    let _ = OBSERVER.try_with(|it| it(CutOff { since_ms: since_ms.unwrap_or(0), now_ms, stale }));
+}
+
+impl Client {
+    /// Returns a client whose reads of records fail with `cut-off` once the node has been cut off for `age`.
+    pub fn with_max_age(mut self, age: Duration) -> Client {
+        self.max_age = Some(age);
+        self
+    }
+
+    /// Returns the node's present problems, the most urgent first.
+    ///
+    /// # Errors
+    /// `unknown-path` at a node before release 0.4.
+    pub async fn problems(&self) -> Result<Vec<NodeProblem>, ClientError> {
+        #[derive(Deserialize)]
+        struct Answer {
+            problems: Vec<NodeProblem>,
+        }
+        Ok(self.get::<Answer>(&["v1", "problems"], &()).await?.problems)
+    }
+}
