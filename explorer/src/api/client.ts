@@ -36,7 +36,14 @@ api.use({
   onRequest({ request }) {
     if (Date.now() - lastInput > IDLE_MS) request.headers.set("Precinto-Background", "1");
   },
+  onResponse({ response }) {
+    const since = response.headers.get("Precinto-Cut-Off");
+    if (response.ok) cutOffSince = since === null ? undefined : parseInt(since);
+  },
 });
+
+/** The start of the node's outage according to its last response, as Unix time in milliseconds. */
+export let cutOffSince: number | undefined;
 
 export const queries = new QueryClient({
   defaultOptions: {

@@ -7,7 +7,7 @@
 import { hashKey, type Query, type QueryKey } from "@tanstack/react-query";
 import { useSyncExternalStore } from "react";
 import { DAY_MS } from "../text";
-import { advance, baseUrl, type Head, head, queries } from "./client";
+import { advance, baseUrl, cutOffSince, type Head, head, queries } from "./client";
 import { type LedgerEvent, nextDeadline, sourceOf } from "./sources";
 
 declare module "@tanstack/react-query" {
@@ -131,6 +131,9 @@ function subscribe(listener: () => void): () => void {
   listeners.add(listener);
   return () => listeners.delete(listener);
 }
+
+/** Returns since when the node is cut off from the network, if it is. */
+export const useCutOff = (): number | undefined => useSyncExternalStore(subscribe, () => cutOffSince);
 
 /** Says why one list, or else the rest of the page, may be out of date. */
 export function useOutdated(list?: QueryKey): "interrupted" | "outdatedList" | "outdatedPage" | false {

@@ -3,9 +3,10 @@ import { useQuery } from "@tanstack/react-query";
 import { Component, type ReactElement, type ReactNode, Suspense, useEffect, useRef, useState } from "react";
 import { Link, useLocation } from "wouter";
 import { advance, api, ApiError, channel, ok, queries } from "../api/client";
+import { useCutOff } from "../api/live";
 import { useSession } from "../api/session";
 import { Ring } from "../proof/Ring";
-import { useText } from "../text";
+import { useFormat, useText } from "../text";
 import { ErrorNote, Loading } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { isReturning } from "../ui/history";
@@ -20,6 +21,7 @@ import { type PendingSeal, StuckSeal } from "./StuckSeal";
 import { WatchCount } from "./WatchCount";
 
 const POLL_MS = 5_000;
+const PROBLEMS_MS = 30_000;
 
 /** Polls the node. The poll also notices that the session has ended, or that another tab has changed the account. */
 function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?: PendingSeal | null } {
@@ -34,6 +36,8 @@ function useConnection(): { connection: "ready" | "degraded" | "offline"; seal?:
       if (who.name !== account.name) location.reload();
       const status = await ok(api.GET("/v1/status"));
       advance(status);
+      // Expiries and scheduled changes take effect although no block arrives.
+      advance({ time_ms: status.cut_off?.now_ms });
       return { ready: (await api.GET("/readyz")).response.ok, seal: status.seal };
     },
   });
@@ -48,7 +52,7 @@ export function Frame(): ReactElement {
   const [t, { account, member, can }, members] = [useText("shell"), useSession(), useMembers()];
   const [path] = useLocation();
   const [open, setOpen] = useState<"menu" | "account">();
-  const { connection, seal } = useConnection();
+  const [{ connection, seal }, since, format] = [useConnection(), useCutOff(), useFormat()];
   const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
   useEffect(() => void (isReturning() || scrollTo(0, 0)), [path]);
@@ -93,9 +97,12 @@ export function Frame(): ReactElement {
       <main id="content" className={css.content}>
         {connection !== "ready" && (
           <p className={css.warning} role="alert">
-            {t(`warning.${connection}`)}
+            {connection === "degraded" && since !== undefined
+              ? t("warning.cutOff", { since: format.time(since) })
+              : t(`warning.${connection}`)}
           </p>
         )}
+        {can("admin") && path !== "/ledger/nodes" && <ProblemCount />}
         {seal?.stuck && <StuckSeal of={seal} />}
         <Boundary key={path}>
           <Suspense fallback={<Loading />}>
@@ -114,6 +121,20 @@ export function Frame(): ReactElement {
       </main>
       {open === "account" && <Account onClose={() => setOpen(undefined)} />}
     </div>
+  );
+}
+
+/** Leads an admin to the node's problems. */
+function ProblemCount(): ReactElement | false {
+  const t = useText("shell");
+  const queryFn = async (): Promise<number> => (await ok(api.GET("/v1/problems"))).problems.length;
+  const { data: count = 0 } = useQuery({ queryKey: ["problems"], queryFn, refetchInterval: PROBLEMS_MS });
+  return (
+    count > 0 && (
+      <p className={css.warning}>
+        <Link href="/ledger/nodes">{t("problems", { count })}</Link>
+      </p>
+    )
   );
 }
 

@@ -1,5 +1,6 @@
 /** The buttons that download a table as XLSX or CSV. A file is written only after all its rows have been read. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
+import { cutOffSince } from "../api/client";
 import { useText } from "../text";
 import { ErrorNote, Progress } from "./feedback";
 import { Button } from "./fields";
@@ -24,7 +25,10 @@ export function Export({ label, name, rows }: Props): ReactElement {
     const { signal } = (running.current = new AbortController());
     setState({});
     try {
-      const cells = await rows(signal, (count) => signal.aborted || setState({ count }));
+      const [before, read] = [cutOffSince, await rows(signal, (count) => signal.aborted || setState({ count }))];
+      const since = before ?? cutOffSince;
+      const mark = since === undefined ? undefined : new Date(since).toISOString().replace(/\.\d+/, "");
+      const cells = mark ? read.map((row, at) => [...row, at === 0 ? c("cutOffSince") : mark]) : read;
       const sheets = format === "xlsx" && (await import("./xlsx"));
       signal.throwIfAborted();
       if (sheets && !sheets.fits(cells)) throw new Error(c("exceedsSheet", sheets.LIMITS));

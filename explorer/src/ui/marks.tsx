@@ -2,6 +2,7 @@
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../api/client";
+import { useCutOff } from "../api/live";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
 import { announce } from "./feedback";
@@ -35,6 +36,7 @@ export function Status({ tone, children }: { tone: Tone; children: ReactNode }):
 
 /** The answer of a page, as a sentence. `then` is a second sentence in the colour of ink. */
 export function Verdict({ tone, children, then }: { tone: Tone; children: ReactNode; then?: ReactNode }): ReactElement {
+  const [c, format, since] = [useText("common"), useFormat(), useCutOff()];
   return (
     <p className={css.verdict} data-tone={tone} role="status">
       <span>
@@ -42,6 +44,9 @@ export function Verdict({ tone, children, then }: { tone: Tone; children: ReactN
         {children}
       </span>{" "}
       {then}
+      {since !== undefined && (
+        <small className={css.unconfirmed}>{c("unconfirmed", { since: format.time(since) })}</small>
+      )}
     </p>
   );
 }

@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 import pickle
 from collections.abc import Callable, Iterator
+from datetime import timedelta
 from typing import Any
 
 import httpx
 import pytest
 
-from precinto import Certification, Client, PrecintoError, Retries, Retry, Statement
+from precinto import Certification, Client, CutOffWarning, PrecintoError, Retries, Retry, Statement
 from precinto.decode import from_ms
 from precinto.records import IncompleteError
 
@@ -192,3 +193,16 @@ def test_a_preview_outwaits_the_node_and_is_not_repeated_after_a_timeout(node, t
         client.control_results.preview(b"reference")
     assert not failed.value.maybe_done
     assert [it.extensions["timeout"]["read"] > 900 for it in scripted.requests] == [True, True]
+
+
+def test_a_result_of_a_node_that_is_cut_off_says_so_and_the_accepted_age_reaches_the_node():
+    def respond(request: httpx.Request) -> httpx.Response:
+        assert request.headers["precinto-max-age"] == "7200"
+        body = {"members": [], "cut_off": {"since_ms": 60_000, "now_ms": 90_000, "stale": True}, **AS_OF}
+        return httpx.Response(200, json=body, headers={"precinto-cut-off": "60000; stale"})
+
+    client = Client("http://node", "t", http=httpx.MockTransport(respond), max_age=timedelta(hours=2))
+    with pytest.warns(CutOffWarning, match="since 1970-01-01 00:01:00 UTC"):
+        cut_off = client.members().cut_off
+    assert cut_off
+    assert (cut_off.since, cut_off.stale) == (from_ms(60_000), True)

@@ -15,21 +15,20 @@ interface Network {
   nodes: Node[];
   status: Schemas["StatusAnswer"];
   checkpoints: Schemas["CheckpointAnswer"][];
-  readiness: Schemas["Readiness"] | undefined;
+  problems: Schemas["NodeProblem"][];
 }
 
 const POLL_MS = 5_000;
 const TONES = { connected: "valid", offline: "suspended", convicted: "ended", retired: "neutral" } as const;
 
 async function load(): Promise<Network> {
-  const [{ nodes }, status, { checkpoints }] = await Promise.all([
+  const [{ nodes }, status, { checkpoints }, { problems }] = await Promise.all([
     ok(api.GET("/v1/nodes")),
     ok(api.GET("/v1/status")),
     ok(api.GET("/v1/checkpoints")),
+    ok(api.GET("/v1/problems")),
   ]);
-  // A node that is not ready sends the same body with status 503.
-  const { data, error } = await api.GET("/readyz");
-  return { nodes, status, checkpoints, readiness: data ?? error };
+  return { nodes, status, checkpoints, problems };
 }
 
 export function Nodes(): ReactElement {
@@ -60,30 +59,42 @@ export function Nodes(): ReactElement {
   );
 }
 
-function Answer({ nodes, status, readiness }: Network): ReactElement {
+function Answer({ nodes, status, problems }: Network): ReactElement {
   const t = useText("ledger");
   const active = nodes.filter((it) => !it.retired_ms);
   const count = active.filter((it) => !it.this && !it.connected).length;
-  const problems = Object.entries({
-    leader: !status.leader,
-    halted: status.halted,
-    disputed: status.disputed,
-    disk: readiness?.disk_full,
-    clock: readiness?.clock_off,
+  const isReady = !problems.some((it) => it.stops_service);
+  const gaps = Object.entries({
     history: active.every((it) => it.history_from),
     historyUnknown: active.every((it) => it.history_from !== 0) && active.some((it) => !it.history_from),
   }).filter(([, present]) => present);
   return (
     <>
       <Verdict
-        tone={count === 0 && readiness?.ready && problems.length === 0 && !status.seal?.stuck ? "valid" : "suspended"}
-        then={t(readiness?.ready ? "writable" : "notReady")}
+        tone={count === 0 && problems.length + gaps.length === 0 ? "valid" : "suspended"}
+        then={t(isReady ? "writable" : "notReady")}
       >
         {t(count === 0 ? "allConnected" : "someOffline", { count, total: active.length })}
       </Verdict>
-      {problems.map(([problem, detail]) => (
-        <Note key={problem} tone="ended">
-          {t.code("problem", problem)} {typeof detail === "string" && <small lang="en">{detail}</small>}
+      {problems.map(({ code, severity, channel, detail, action, commands }, at) => (
+        <Note key={at} tone={severity === "critical" ? "ended" : "suspended"}>
+          <p>
+            <strong>{t.code("problem", code)}</strong> {channel && t("problemChannel", { channel })}
+          </p>
+          <p lang="en">
+            {detail.charAt(0).toUpperCase() + detail.slice(1)}.{" "}
+            {action.split("`").map((it, at) => (at % 2 ? <code key={at}>{it}</code> : it))}. <small>[{code}]</small>
+          </p>
+          {commands.map((it) => (
+            <p key={it}>
+              <code>{it}</code>
+            </p>
+          ))}
+        </Note>
+      ))}
+      {gaps.map(([gap]) => (
+        <Note key={gap} tone="ended">
+          {t.code("gap", gap)}
         </Note>
       ))}
       {status.seal?.stuck === false && <Note>{t("sealPending", { version: status.seal.version })}</Note>}

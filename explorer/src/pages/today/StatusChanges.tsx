@@ -19,6 +19,12 @@ const LIMITS = [10, 100, 1000];
 const REREAD_MS = 2_000;
 
 /** Changes precede `children`, so that nothing above them reads as "all clear". An empty list follows `children`. */
+/** Returns the changes that took effect after the newest block, as they do at a node that is cut off. */
+const later = (changes: Schemas["StatusChange"][], time_ms: number): Schemas["DismissForm"]["changes"] =>
+  changes
+    .filter((it) => it.changed_ms > time_ms)
+    .map(({ authorization: { member, number }, changed_ms }) => ({ member, number, changed_ms }));
+
 export function StatusChanges({ children }: { children: ReactNode }): ReactElement {
   const check = useText("listCheck");
   const [t, top] = [useText("watch", "operators", "common"), useRef<HTMLDivElement>(null)];
@@ -101,7 +107,9 @@ export function StatusChanges({ children }: { children: ReactNode }): ReactEleme
                 <Actions>
                   {total > changes.length && <span>{t("outOf", { part: changes.length, whole: total })}</span>}
                   {total > changes.length && larger && <Button onClick={() => setLimit(larger)}>{t("more")}</Button>}
-                  <Button {...dismiss({ until_ms: time_ms })}>{t("dismissAll", { count: total })}</Button>
+                  <Button {...dismiss({ until_ms: time_ms, changes: later(changes, time_ms) })}>
+                    {t("dismissAll", { count: total })}
+                  </Button>
                 </Actions>
               )}
             </>

@@ -39,7 +39,7 @@ from precinto.aeo_types import (
 )
 from precinto.client import Client
 from precinto.documents import Document, DocumentKind, Documents, DocumentStanding
-from precinto.errors import PrecintoError, Remedy, Retry
+from precinto.errors import CutOffWarning, PrecintoError, Remedy, Retry
 from precinto.events import Event
 from precinto.governance import Governance
 from precinto.records import (
@@ -73,6 +73,7 @@ from precinto.transport import Retries
 from precinto.types import (
     Consistency,
     Contracts,
+    CutOff,
     Evaluation,
     ItemResult,
     Members,
@@ -107,6 +108,8 @@ __all__ = [
     "Consistency",
     "Contracts",
     "ControlResult",
+    "CutOff",
+    "CutOffWarning",
     "Decision",
     "Document",
     "DocumentKind",

@@ -50,6 +50,9 @@ class Client:
     Close it, or use it in a `with` statement.
 
     `ca_file` (default: `PRECINTO_CA_FILE`) is a PEM file of the only certificate authorities to trust.
+
+    A node that is cut off from its quorum keeps answering, and its results raise a `CutOffWarning`. With
+    `max_age`, reads of records fail with `cut-off` once the outage has lasted that long.
     """
 
     def __init__(
@@ -60,8 +63,11 @@ class Client:
         retries: Retries | None = None,
         http: httpx.BaseTransport | None = None,
         ca_file: str | Path | None = None,
+        max_age: timedelta | None = None,
     ) -> None:
         self._transport = Transport(base_url, token, retries=retries, http=http, ca_file=ca_file)
+        if max_age is not None:
+            self._transport.limit_age(max_age)
         self.aeo = Aeo(self._transport)
         """Authorized Economic Operators."""
         self.register = Register(self._transport)
@@ -83,10 +89,16 @@ class Client:
 
     @classmethod
     def from_token_file(
-        cls, base_url: str, token_file: str | Path, *, ca_file: str | Path | None = None
+        cls,
+        base_url: str,
+        token_file: str | Path,
+        *,
+        ca_file: str | Path | None = None,
+        max_age: timedelta | None = None,
     ) -> Client:
         """A client with the token in a file (`nodes/<id>/tokens/<account>` of a network's directory)."""
-        return cls(base_url, Path(token_file).read_text(encoding="ascii").strip(), ca_file=ca_file)
+        token = Path(token_file).read_text(encoding="ascii").strip()
+        return cls(base_url, token, ca_file=ca_file, max_age=max_age)
 
     def close(self) -> None:
         """Closes its connections."""

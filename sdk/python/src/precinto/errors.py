@@ -7,6 +7,10 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 
+class CutOffWarning(UserWarning):
+    """A result comes from a node that is cut off from its quorum, and may lack later changes."""
+
+
 class Retry(StrEnum):
     """What can be expected of the same request, sent again unchanged."""
 

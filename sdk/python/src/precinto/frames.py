@@ -107,7 +107,8 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
             *(checked.effective, checked.known, "+".join(row.evidence)),
         )
 
-    return _frame(list(map(values, checked.rows)), _CHECKED)
+    frame = _frame(list(map(values, checked.rows)), _CHECKED)
+    return frame.assign(node_cut_off_since=checked.cut_off.since) if checked.cut_off else frame
 
 
 def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.DataFrame:

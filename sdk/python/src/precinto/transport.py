@@ -6,17 +6,19 @@ import os
 import random
 import ssl
 import time
+import warnings
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import timedelta
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
 import httpx
 
-from precinto.decode import problem_error, unexpected
-from precinto.errors import PrecintoError, Retry
+from precinto.decode import from_ms, problem_error, unexpected
+from precinto.errors import CutOffWarning, PrecintoError, Retry
 
 Query = Mapping[str, str | int | None]
 
@@ -27,7 +29,7 @@ READ_SECONDS = 50.0
 RECONNECT_SECONDS = 300.0
 """Default time for which an event stream reconnects: enough to restart a node, or its machine."""
 
-_REFUSED_UNREAD = frozenset({"overloaded", "queue-full", "no-leader", "budget-exceeded"})
+_REFUSED_UNREAD = frozenset({"overloaded", "queue-full", "no-leader", "budget-exceeded", "clock-wrong"})
 """Codes with which a node refuses before anything is submitted: a command may be sent again."""
 
 
@@ -81,6 +83,10 @@ class Transport:
             # What HTTP_PROXY says must not send an administration's token elsewhere.
             trust_env=False,
         )
+
+    def limit_age(self, age: timedelta) -> None:
+        """Makes the node refuse reads of records once it has been cut off for `age`."""
+        self._http.headers["precinto-max-age"] = str(int(age.total_seconds()))
 
     def close(self) -> None:
         """Closes the connections."""
@@ -181,6 +187,12 @@ class Transport:
                 headers=body and {"content-type": body[0]},
                 timeout=httpx.Timeout(seconds, connect=CONNECT_SECONDS),
             )
+        since = response.headers.get("precinto-cut-off", "").partition(";")[0]
+        # That a document is unknown is a result too.
+        if since and not response.is_server_error:
+            start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
+            message = f"the node is cut off from the network since {start}; results may lack later changes"
+            warnings.warn(message, CutOffWarning, stacklevel=1)
         if not response.is_success:
             raise _refusal(response)
         return response

@@ -41,6 +41,18 @@ class Status(StrEnum):
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class CutOff:
+    """The outage of a node whose copy of the ledger no quorum confirms."""
+
+    since: datetime
+    """The time up to which the node has every change."""
+    now: datetime
+    """The present by the node's clock, at which expiries and scheduled changes take effect."""
+    stale: bool
+    """Whether the outage has lasted for the age that the node's operator has configured."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class Answer:
     """An answer about the ledger, and when it was true."""
 
@@ -50,6 +62,8 @@ class Answer:
     """Ledger time of that height."""
     age: timedelta
     """How long ago that was by the node's clock."""
+    cut_off: CutOff | None = None
+    """Present if the node is cut off. The answer may then lack later changes."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -48,8 +48,8 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     top.current?.focus({ preventScroll: true });
     top.current?.firstElementChild?.scrollIntoView({ block: "center" });
   }, [query.isSuccess, top]);
-  function answer({ rows, eligible, question, effective_ms, known_ms }: Checked): ReactElement {
-    const asked = t("asked", { day: format.day(effective_ms), time: format.time(known_ms) });
+  function answer({ rows, eligible, question, effective_ms, known_ms, cut_off }: Checked): ReactElement {
+    const asked = t("asked", { day: format.day(effective_ms), time: format.time(cut_off?.now_ms ?? known_ms) });
     const facts = [asked, t.code("role", question.role ?? ""), t.code("type", question.type ?? ""), columnsRead];
     return (
       <div>
@@ -103,7 +103,7 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
   function cells(): Cell[][] {
-    const [day, time] = [isoDay(effective_ms), new Date(known_ms).toISOString()];
+    const [day, time] = [isoDay(effective_ms), new Date(checked.cut_off?.now_ms ?? known_ms).toISOString()];
     const named = (it: Authorization): string =>
       [it.name, it.member, it.number, t.code("standing", it.standing)].filter(Boolean).join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
@@ -147,7 +147,9 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
       </Actions>
       {error && <ErrorNote error={error} />}
       {(!names || unnamed > 0) && rows.some(isUnnamed) && (
-        <Note tone="suspended">{names ? t("unnamed", { count: unnamed }) : t("noNames")}</Note>
+        <Note tone="suspended">
+          {names ? t("unnamed", { count: unnamed }) : t(checked.cut_off ? "namesCutOff" : "noNames")}
+        </Note>
       )}
       <small>
         {t("filesHint")} {t("proofOfUnknown")}
