@@ -23,10 +23,10 @@ build: ## build everything that the tests need
 run: ## build the node and run the development network until Ctrl-C (RELEASE=1 for speed trials)
 	@scripts/run.sh
 
-package: ## build the Debian package and the Python wheel into dist/ (BINARY=path skips the build)
+package: ## build the Debian package, the archive and the Python wheel into dist/ (BINARY=path skips the build)
 	@scripts/package.sh
 
-deployment-test: ## follow docs/operating/DEPLOYMENT.md on three containers with the package in dist/ (needs root)
+deployment-test: ## test the package and the archive in dist/ on containers, following docs/operating/DEPLOYMENT.md (needs root)
 	@tests/deployment/run.sh
 
 test: ## run all tests (STAGES="cluster python" selects stages; CHANGED=1 skips unchanged ones)

@@ -3,9 +3,12 @@
 Covers the crates of the node and the contracts, the C libraries that crates bundle, the Rust standard
 library, the country names of CLDR, and the npm packages and fonts of the web pages, which must be
 installed. Fails if a package has no licence text.
+
+For the shared libraries in the archive: licences.py --libraries DIRECTORY FILE_NAME=DEBIAN_PACKAGE...
 """
 
 import json
+import platform
 import re
 import shutil
 import subprocess
@@ -14,12 +17,32 @@ from collections import defaultdict
 from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
+from urllib.parse import quote
 
 ROOT = Path(__file__).resolve().parent.parent
 NOTICE = re.compile(r"(un)?licen[cs]e|copying|copyright|notice", re.IGNORECASE)
 SOURCE_SUFFIXES = {".rs", ".js", ".ts", ".py", ".sh", ".json"}
 # Directories of a package whose code is not in the binary.
 UNUSED = {".github", "contrib", "examples", "java", "node_modules", "programs", "test", "tests"}
+COMMON_LICENCE = re.compile(r"/usr/share/common-licenses/[\w.+-]*\w")
+LIBRARIES_PREFACE = """\
+Shared libraries in lib/precinto
+
+Each library is an unmodified file of the package that is named below. Where a library offers a choice
+between the GPL and another licence, as RocksDB and Zstandard do, Precinto uses it under the other licence.
+
+libstdc++ and libgcc_s are under the GNU GPL, version 3, with the GCC Runtime Library Exception. The
+complete source code of each library, with its build scripts, is the source package that is named below.
+It is available at no charge at the stated address, or with: apt-get source NAME=VERSION
+
+If you distribute this archive, or an image that contains it, you must keep the source code of these two
+libraries available to the recipients, and say where it is next to the download (GPL version 3, section 6).
+"""
+# The permanent archive of each distribution's source packages.
+SOURCE_ARCHIVES = {
+    "debian": "https://snapshot.debian.org/package/{name}/{version}/",
+    "ubuntu": "https://launchpad.net/ubuntu/+source/{name}/{version}",
+}
 
 
 class Package(NamedTuple):
@@ -114,7 +137,36 @@ def main(output: Path) -> None:
     shutil.copyfile(rust / "COPYRIGHT-library.html", output / "rust-standard-library.html")
 
 
+def shared_libraries(output: Path, libraries: list[str]) -> None:
+    """Writes the package, the source and the licence texts of each library to the directory."""
+    system = platform.freedesktop_os_release()["ID"]
+    if system not in SOURCE_ARCHIVES:
+        sys.exit(
+            f"licences: cannot name the libraries' source code: no source archive is known for {system}"
+        )
+    lines = [LIBRARIES_PREFACE]
+    users: dict[str, list[str]] = defaultdict(list)
+    for library in sorted(libraries):
+        file, package = library.split("=")
+        fields = "${Package},${Version},${source:Package},${source:Version}"
+        name, version, source, source_version = run(f"dpkg-query -W -f {fields} {package}").split(",")
+        address = SOURCE_ARCHIVES[system].format(name=source, version=quote(source_version))
+        lines += [f"{file}: package {name} {version}", f"  source: {source} {source_version}, {address}"]
+        notice = Path("/usr/share/doc", name, "copyright").read_text("utf-8").strip()
+        users[notice].append(f"{file}: copyright file of {name}")
+        # A copyright file only refers to the common licences, which other systems do not have.
+        for path in sorted(set(COMMON_LICENCE.findall(notice))):
+            users[Path(path).read_text("utf-8").strip()].append(f"{file}: {path}")
+    for text, names in users.items():
+        lines += ["", "=" * 80, *names, "-" * 80, text]
+    (output / "shared-libraries.txt").write_text("\n".join(lines) + "\n", "utf-8")
+
+
 if __name__ == "__main__":
-    if len(sys.argv[1:]) != 1:
-        sys.exit(__doc__)
-    main(Path(sys.argv[1]))
+    match sys.argv[1:]:
+        case ["--libraries", directory, *names] if names:
+            shared_libraries(Path(directory), names)
+        case [directory] if not directory.startswith("-"):
+            main(Path(directory))
+        case _:
+            sys.exit(__doc__)

@@ -1,16 +1,26 @@
 #!/usr/bin/env bash
-# Builds the Debian package, the Python wheel and their SHA256SUMS.
+# Builds the Debian package, the relocatable archive, the Python wheel and their SHA256SUMS.
+#
+#   package.sh [deb] [archive] [wheel]    only the named files
 #
 #   BINARY=path              package this binary instead of building a release
 #   DIST=directory           where the files go; default: dist
 #   DEBFULLNAME, DEBEMAIL    the maintainer that the package names
-# shellcheck disable=SC2034 # The fields of ops/debian/control are read by name.
+# shellcheck disable=SC2034 # The fields of the templates are read by name.
 set -euo pipefail
+fail() {
+  echo "package: $*" >&2
+  exit 1
+}
 binary="${BINARY:+$(realpath -e "$BINARY")}"
 dist="${DIST:+$(realpath -m "$DIST")}"
 cd "$(dirname "$0")/.."
 dist="${dist:-$PWD/dist}"
-scripts/setup.sh python package
+[ $# -gt 0 ] || set -- deb archive wheel
+for format in "$@"; do
+  [[ $format =~ ^(deb|archive|wheel)$ ]] || fail "unknown format $format; expected one of: deb, archive, wheel"
+done
+scripts/setup.sh package
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
@@ -22,11 +32,7 @@ if [ -z "$binary" ]; then
   binary="$CARGO_TARGET_DIR/dist/precinto"
 fi
 read -r name release _ <<<"$("$binary" --version)"
-if [ "$name" != precinto ]; then
-  echo "package: $binary is not a precinto binary" >&2
-  exit 1
-fi
-venv="$(scripts/python.sh --venv | tail -n 1)"
+[ "$name" = precinto ] || fail "$binary is not a precinto binary"
 
 # The commit's time orders the versions; a count of commits would be wrong in a shallow clone.
 if [ -z "${SOURCE_DATE_EPOCH:-}" ]; then
@@ -38,57 +44,137 @@ architecture="$(dpkg --print-architecture)"
 maintainer="${DEBFULLNAME:-Precinto contributors} <${DEBEMAIL:-packages@precinto.invalid}>"
 
 umask 022
-work="$(mktemp -d)"
+work="$(realpath "$(mktemp -d)")"
 trap 'rm -rf "$work"' EXIT
-root="$work/debian/precinto"
-share="$root/usr/share"
-mkdir -p "$root/DEBIAN" "$root/usr/bin" "$work/dist"
+# The files that the package and the archive have in common.
+common="$work/common"
+mkdir -p "$common/bin" "$work/dist"
 
-strip --remove-section=.comment -o "$root/usr/bin/precinto" "$binary"
-chmod 755 "$root/usr/bin/precinto"
-install -D -m 644 -t "$root/lib/systemd/system" ops/systemd/precinto@.service
-install -D -m 644 -t "$share/doc/precinto" README.md CHANGELOG.md ops/debian/copyright
-# The manual keeps its directories, so that the links between its pages work.
-find docs -type f -exec install -D -m 644 {} "$share/doc/precinto/{}" \;
-for directory in ops/nginx ops/prometheus ops/grafana network-configs; do
-  install -D -m 644 -t "$share/precinto/${directory#ops/}" "$directory"/*.*
-done
-# Not in /usr/share/doc, from which minimal systems drop everything but `copyright`.
-# shellcheck source=scripts/npm.sh
-. scripts/npm.sh
-install_packages sdk/typescript
-install_packages explorer
-"$venv/bin/python" -B scripts/licences.py "$share/precinto/licences"
-completions() {
-  mkdir -p "$(dirname "$2")"
-  "$binary" completions "$1" >"$2"
+# fill TEMPLATE VARIABLE...: prints the template with the value of each variable in place of ${variable}.
+fill() {
+  local text field
+  text="$(<"$1")"
+  for field in "${@:2}"; do
+    text="${text//"\${$field}"/"${!field}"}"
+  done
+  printf '%s\n' "$text"
 }
-completions bash "$share/bash-completion/completions/precinto"
-completions zsh "$share/zsh/vendor-completions/_precinto"
-completions fish "$share/fish/vendor_completions.d/precinto.fish"
-printf 'precinto (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' \
-  "$version" "$maintainer" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$share/doc/precinto/changelog.gz"
 
-# dpkg-shlibdeps expects the layout of a source package.
-printf 'Source: precinto\n\nPackage: precinto\nArchitecture: any\n' >"$work/debian/control"
-libraries="$(cd "$work" && dpkg-shlibdeps -O debian/precinto/usr/bin/precinto)"
-libraries="${libraries#shlibs:Depends=}"
-size="$(du -sk --apparent-size "$root" | cut -f1)"
-control="$(<ops/debian/control)"
-for field in version architecture maintainer size libraries; do
-  control="${control//"\${$field}"/"${!field}"}"
+# generate FILE COMMAND...: without the environment, because the binary's help shows the values of its variables.
+generate() {
+  mkdir -p "$(dirname "$1")"
+  env -i PATH="$common/bin:$PATH" SOURCE_DATE_EPOCH="$SOURCE_DATE_EPOCH" "${@:2}" >"$1"
+}
+
+collect_common() {
+  local share="$common/share" directory
+  strip --remove-section=.comment -o "$common/bin/precinto" "$binary"
+  chmod 755 "$common/bin/precinto"
+  install -D -m 644 -t "$share/doc/precinto" README.md CHANGELOG.md
+  # The manual keeps its directories, so that the links between its pages work.
+  find docs -type f -exec install -D -m 644 {} "$share/doc/precinto/{}" \;
+  for directory in ops/nginx ops/prometheus ops/grafana network-configs; do
+    install -D -m 644 -t "$share/precinto/${directory#ops/}" "$directory"/*.*
+  done
+  # shellcheck source=scripts/npm.sh
+  . scripts/npm.sh
+  install_packages sdk/typescript
+  install_packages explorer
+  # Not in share/doc, from which minimal systems drop everything but `copyright`.
+  python3 -B scripts/licences.py "$share/precinto/licences"
+  generate "$share/bash-completion/completions/precinto" precinto completions bash
+  generate "$share/zsh/vendor-completions/_precinto" precinto completions zsh
+  generate "$share/fish/vendor_completions.d/precinto.fish" precinto completions fish
+  generate "$share/man/man1/precinto.1" help2man --no-info --version-string="$release" --include=ops/man/precinto.h2m precinto
+  gzip -9n "$share/man/man1/precinto.1"
+}
+
+build_deb() {
+  local root="$work/debian/precinto" libraries size
+  mkdir -p "$root/DEBIAN"
+  cp -a "$common" "$root/usr"
+  install -D -m 644 -t "$root/lib/systemd/system" ops/systemd/*
+  install -m 644 -t "$root/usr/share/doc/precinto" ops/debian/copyright
+  printf 'precinto (%s) unstable; urgency=medium\n\n  * See CHANGELOG.md.\n\n -- %s  %s\n' \
+    "$version" "$maintainer" "$(date -uR -d "@$SOURCE_DATE_EPOCH")" | gzip -9n >"$root/usr/share/doc/precinto/changelog.gz"
+
+  # dpkg-shlibdeps expects the layout of a source package.
+  printf 'Source: precinto\n\nPackage: precinto\nArchitecture: any\n' >"$work/debian/control"
+  libraries="$(cd "$work" && dpkg-shlibdeps -O debian/precinto/usr/bin/precinto)"
+  libraries="${libraries#shlibs:Depends=}"
+  size="$(du -sk --apparent-size "$root" | cut -f1)"
+  fill ops/debian/control version architecture maintainer size libraries >"$root/DEBIAN/control"
+  install -m 755 -t "$root/DEBIAN" ops/debian/{postinst,prerm,postrm}
+  (cd "$root" && find lib usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum >DEBIAN/md5sums)
+  dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$work/dist" >/dev/null
+}
+
+# Prints the path of each shared library that a binary loads, directly or indirectly.
+loaded_libraries() { env -u LD_LIBRARY_PATH -u LD_PRELOAD ldd "$1" | sed -n 's/.* => \(.*\) (0x.*/\1/p'; }
+
+# Prints the installed package that owns a file. With a merged /usr, dpkg knows only one of the file's two paths.
+owner() {
+  local file found
+  file="$(realpath "$1")"
+  found="$(dpkg-query --search "$file" 2>/dev/null || dpkg-query --search "${file#/usr}" 2>/dev/null)" ||
+    fail "cannot determine the licence of $1: the file belongs to no Debian package"
+  echo "${found%%: *}"
+}
+
+# Prints the newest glibc version whose symbols the ELF files need.
+least_glibc() {
+  # Packed relocations have a version name without a number; they need glibc 2.36.
+  LC_ALL=C readelf --version-info --wide "$@" | sed 's/GLIBC_ABI_DT_RELR/GLIBC_2.36/' |
+    sed -n 's/.*Name: GLIBC_\([0-9.]*\) .*/\1/p' | sort --version-sort | tail -n 1
+}
+
+build_archive() {
+  local top="precinto-$version-$architecture" library package unit glibc
+  local root="$work/$top" packages=()
+  cp -a "$common" "$root"
+  # Not lib/ itself: in /usr/local/lib, these libraries would replace the system's for every application.
+  mkdir -p "$root/lib/precinto" "$root/lib/systemd/system"
+  while read -r library; do
+    package="$(owner "$library")"
+    [ "${package%:*}" != libc6 ] || continue
+    install -m 644 -t "$root/lib/precinto" "$library"
+    packages+=("${library##*/}=$package")
+  done < <(loaded_libraries "$binary")
+  # Unlike RUNPATH, RPATH also applies to the libraries' own dependencies, so the libraries remain unmodified.
+  # shellcheck disable=SC2016 # The dynamic loader expands $ORIGIN.
+  patchelf --force-rpath --set-rpath '$ORIGIN/../lib/precinto' "$root/bin/precinto"
+  while read -r library; do
+    [[ $library == "$root"/* || $(owner "$library") == libc6:* ]] || fail "the archive's binary loads the system's $library"
+  done < <(loaded_libraries "$root/bin/precinto")
+  python3 -B scripts/licences.py --libraries "$root/share/precinto/licences" "${packages[@]}"
+  install -m 644 LICENSE "$root/share/precinto/licences/precinto.txt"
+
+  for unit in ops/systemd/*; do
+    sed 's|/usr/bin/precinto|/usr/local/bin/precinto|' "$unit" >"$root/lib/systemd/system/${unit##*/}"
+  done
+  glibc="$(least_glibc "$root/bin/precinto" "$root"/lib/precinto/*)"
+  [ -n "$glibc" ] || fail "cannot determine the glibc version that $binary needs"
+  fill ops/archive/INSTALL version architecture glibc >"$root/share/doc/precinto/INSTALL"
+  tar --create --directory "$work" --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" "$top" |
+    gzip -6n >"$work/dist/$top.tar.gz"
+  echo "package: the archive needs glibc $glibc or newer"
+}
+
+build_wheel() {
+  local venv
+  venv="$(scripts/python.sh --venv | tail -n 1)"
+  (cd sdk/python && PYTHONDONTWRITEBYTECODE=1 "$venv/bin/python" -m hatchling build --target wheel --directory "$work/dist" >/dev/null)
+}
+
+collect_common
+for format in "$@"; do
+  "build_$format"
 done
-printf '%s\n' "$control" >"$root/DEBIAN/control"
-install -m 755 -t "$root/DEBIAN" ops/debian/{postinst,prerm,postrm}
-(cd "$root" && find lib usr -type f -print0 | LC_ALL=C sort -z | xargs -0 md5sum >DEBIAN/md5sums)
-dpkg-deb --root-owner-group -Zgzip -z6 --build "$root" "$work/dist" >/dev/null
-
-(cd sdk/python && PYTHONDONTWRITEBYTECODE=1 "$venv/bin/python" -m hatchling build --target wheel --directory "$work/dist" >/dev/null)
-(cd "$work/dist" && sha256sum -- *.deb *.whl >SHA256SUMS)
+(cd "$work/dist" && sha256sum -- precinto* >SHA256SUMS)
 
 # Only the new version remains, so that `apt install ./dist/precinto_*.deb` names one file.
 mkdir -p "$dist"
-rm -f "$dist"/precinto_*.deb "$dist"/precinto-*.whl
+rm -f "$dist"/precinto_*.deb "$dist"/precinto-*.{tar.gz,whl}
 mv "$work"/dist/* "$dist"
 echo "package: created in $dist:"
 cat "$dist/SHA256SUMS"

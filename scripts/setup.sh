@@ -140,6 +140,7 @@ explain() {
     "  postgresql               Debian, Fedora, macOS: postgresql" \
     "  nodejs, npm              Debian, Fedora: nodejs npm; macOS: brew install node; 18 or newer" \
     "  openssl, age, dpkg-dev   the packages of these names" \
+    "  patchelf, help2man       the packages of these names" \
     "Install them with the system's package manager, then run this script again."
 }
 
@@ -189,11 +190,17 @@ main() {
       have promtool || unpack /usr/bin/promtool promtool prometheus
       have nginx || unpack /usr/sbin/nginx nginx
       ;;
-    package) { have dpkg-shlibdeps && have strip; } || missing+=(dpkg-dev binutils) ;;
+    package)
+      { have dpkg-shlibdeps && have strip; } || missing+=(dpkg-dev binutils)
+      have patchelf || missing+=(patchelf)
+      have help2man || missing+=(help2man)
+      have python3 || missing+=(python3)
+      ;;
     deployment)
       have systemd-nspawn || missing+=(systemd-container)
       have mmdebstrap || missing+=(mmdebstrap)
       have ip || missing+=(iproute2)
+      have age || missing+=(age)
       ;;
     lint) have cargo-deny || install_cargo_deny ;;
     *) fail "unknown part $part; expected one of: python, training, postgresql, chaos, bench, typescript, ops, package, deployment, lint" ;;
