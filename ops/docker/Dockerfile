@@ -8,8 +8,8 @@ SHELL ["/bin/bash", "-euo", "pipefail", "-c"]
 WORKDIR /precinto
 # What the build needs is listed once, in scripts/setup.sh; it installs what is missing.
 COPY scripts scripts
-RUN scripts/setup.sh
-COPY Cargo.toml Cargo.lock rustfmt.toml clippy.toml ./
+RUN scripts/setup.sh package
+COPY Cargo.toml Cargo.lock rustfmt.toml clippy.toml README.md CHANGELOG.md LICENSE ./
 COPY .cargo .cargo
 COPY sdk sdk
 COPY node node
@@ -18,28 +18,27 @@ COPY explorer explorer
 COPY tests tests
 COPY benches benches
 COPY docs docs
+COPY ops ops
 COPY schemas schemas
 COPY network-configs network-configs
 ENV CARGO_TARGET_DIR=/build
 # The commit that `precinto --version` names; the build context has no .git.
 ARG PRECINTO_COMMIT
-# The binary embeds the contracts and the explorer, so they are built first.
-RUN scripts/build-contracts.sh \
- && scripts/build-explorer.sh \
- && . scripts/env.sh \
- && cargo build --profile dist --locked --workspace --bin precinto
+RUN DIST=/dist scripts/package.sh archive
 
 FROM debian:bookworm-slim
-# The binary links RocksDB and verifies outbound HTTPS with the CA certificates. HEALTHCHECK uses curl.
+# The binary verifies outbound HTTPS with the CA certificates. HEALTHCHECK uses curl.
 # A new named volume takes the owner of its mount point; ops/compose mounts volumes below /volumes.
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends librocksdb7.8 ca-certificates curl \
+ && apt-get install --yes --no-install-recommends ca-certificates curl \
  && rm -rf /var/lib/apt/lists/* \
  && useradd --system --uid 10001 --home-dir /network --shell /usr/sbin/nologin precinto \
  && install -d -o 10001 -g 10001 -m 0700 /network /volumes/1 /volumes/2 /volumes/3
-COPY --from=build /build/dist/precinto /usr/local/bin/precinto
-COPY --from=build /build/contracts /usr/local/share/precinto/contracts
-COPY --from=build /precinto/network-configs /usr/local/share/precinto/network-configs
+# The archive contains RocksDB and the binary's other libraries.
+COPY --from=build /dist/precinto-*.tar.gz /tmp/
+RUN tar -xzf /tmp/precinto-*.tar.gz -C /usr/local --strip-components=1 --no-overwrite-dir \
+ && rm /tmp/precinto-*.tar.gz \
+ && precinto contract export --to /usr/local/share/precinto/contracts
 USER 10001:10001
 WORKDIR /network
 # The port must match `api` in node.toml. The check is for liveness: a restart cannot repair a lost quorum.
