@@ -12,7 +12,11 @@ from pathlib import Path
 BRIDGE = "members"
 CGROUPS = Path("/sys/fs/cgroup")
 COMMAND_SECONDS = 300
-ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"}
+ENVIRONMENT = {
+    "PATH": "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    "HOME": "/root",
+    "DEBIAN_FRONTEND": "noninteractive",
+}
 
 
 def run(*command: str | Path) -> str:
@@ -32,15 +36,26 @@ def eventually(attempt: Callable[[], object], seconds: int = 120) -> None:
             time.sleep(1)
 
 
+def overlay(system: Path, disk: Path, stack: ExitStack) -> Path:
+    """Mounts a writable view of a root file system, with the changes in `disk`, and returns its path."""
+    for part in ("root", "upper", "work"):
+        (disk / part).mkdir(parents=True)
+    layers = f"lowerdir={system},upperdir={disk}/upper,workdir={disk}/work"
+    run("mount", "-t", "overlay", "overlay", "-o", layers, disk / "root")
+    stack.callback(run, "umount", "--lazy", disk / "root")
+    return disk / "root"
+
+
+def create_bridge() -> None:
+    """Prepares this process's own network and mount namespaces for machines."""
+    run("mount", "-t", "tmpfs", "run", "/run")
+    run("sh", "-ec", f"ip link set lo up; ip link add {BRIDGE} type bridge; ip link set {BRIDGE} up")
+
+
 class Machine:
     def __init__(self, name: str, address: str, system: Path, disk: Path, stack: ExitStack):
         self.name = name
-        self.root = disk / "root"
-        for part in ("root", "upper", "work"):
-            (disk / part).mkdir(parents=True)
-        layers = f"lowerdir={system},upperdir={disk}/upper,workdir={disk}/work"
-        run("mount", "-t", "overlay", "overlay", "-o", layers, self.root)
-        stack.callback(run, "umount", "--lazy", self.root)
+        self.root = overlay(system, disk, stack)
         self.path("/etc/hostname").write_text(f"{name}\n")
         self.path("/etc/hosts").write_text(f"{Path('/etc/hosts').read_text()}127.0.1.1 {name}\n")
         # Each systemd needs a control group of its own, in cgroup v2 or in both hierarchies of a hybrid host.
@@ -50,7 +65,8 @@ class Machine:
             cgroup.mkdir()
         enter = "".join(f"echo $$ >{it}/cgroup.procs; " for it in self.cgroups) + 'exec "$@"'
         options = ["--register=no", "--keep-unit", "--resolv-conf=off", "--link-journal=no", "--console=pipe"]
-        boot = ["systemd-nspawn", "--boot", "-D", self.root, "-M", disk.name, "--network-bridge", BRIDGE, *options]
+        boot = ["systemd-nspawn", "--boot", "-D", str(self.root), "-M", disk.name, "--network-bridge", BRIDGE]
+        boot += options
         with (disk / "console.log").open("w") as log:
             self.process = subprocess.Popen(
                 ["sh", "-c", enter, "sh", *boot], stdin=subprocess.DEVNULL, stdout=log, stderr=log
@@ -90,7 +106,7 @@ class Machine:
         """Ends the machine without a shutdown, as a power failure does."""
         if self.process.poll() is None:
             if sys.exception():
-                print(self.shell("journalctl --unit 'precinto@*' --lines 20 --output cat || true"))
+                print(self.shell("journalctl --unit 'precinto*' --lines 20 --output cat || true"))
             os.kill(int(self.init()), signal.SIGKILL)
             self.process.wait(COMMAND_SECONDS)
         for cgroup in self.cgroups:

@@ -1,26 +1,55 @@
 #!/usr/bin/env bash
-# Follows docs/operating/DEPLOYMENT.md on three Debian containers, with the package in dist/ (make package) or the given one. Needs root.
+# Tests the package and the archive of `make package` on Debian containers. Needs root.
+#
+#   run.sh [archive] [image] [story]    only the named tests; story follows docs/operating/DEPLOYMENT.md
+#   DIST=directory                      where the files are; default: dist
 set -euo pipefail
+fail() {
+  echo "deployment: $*" >&2
+  exit 2
+}
+dist="${DIST:+$(realpath -m "$DIST")}"
 cd "$(dirname "$0")/../.."
-[ "$(id -u)" -eq 0 ] || { echo "deployment: containers need root: run with sudo" >&2; exit 2; }
-package="${1:-$(compgen -G 'dist/precinto_*.deb' | tail -n 1 || true)}"
-[ -f "$package" ] || { echo "deployment: there is no package: run make package" >&2; exit 2; }
-package="$(realpath "$package")"
+dist="${dist:-$PWD/dist}"
+[ "$(id -u)" -eq 0 ] || fail "containers need root: run with sudo"
+[ $# -gt 0 ] || set -- archive image story
+package="$(compgen -G "$dist/precinto_*.deb")" || fail "there is no package in $dist: run make package"
+archive="$(compgen -G "$dist/precinto-*.tar.gz")" || fail "there is no archive in $dist: run make package"
+(cd "$dist" && sha256sum --check --quiet SHA256SUMS)
 scripts/setup.sh python typescript deployment
 # shellcheck source=scripts/npm.sh
 . scripts/npm.sh
 install_packages explorer
 
-# A minimal Debian 12. The package's dependencies are only downloaded, because the containers have no route to a mirror.
-system="${XDG_CACHE_HOME:-$HOME/.cache}/precinto/debian-12"
-if [ ! -d "$system" ]; then
+systems="${XDG_CACHE_HOME:-$HOME/.cache}/precinto"
+# bootstrap NAME SUITE [OPTIONS]: creates a minimal Debian once.
+bootstrap() {
+  local system="$systems/$1"
+  [ ! -d "$system" ] || return 0
+  mkdir -p "$systems"
   rm -rf "$system.unfinished"
-  mmdebstrap --quiet --variant=apt --include=systemd,systemd-sysv,dbus,sudo,curl,iproute2 \
-    --skip=cleanup/apt/lists bookworm "$system.unfinished"
+  mmdebstrap --quiet --variant=apt "${@:3}" "$2" "$system.unfinished"
   mv "$system.unfinished" "$system"
-fi
-cp "$package" "$system/package.deb"
-chroot "$system" sh -c 'apt-get -qq update && apt-get -qq install --download-only /package.deb age'
-rm "$system/package.deb"
+}
+readonly HOST=systemd,systemd-sysv,dbus,sudo,curl,iproute2
+bootstrap debian-12 bookworm --include=$HOST --skip=cleanup/apt/lists
+bootstrap debian-13 trixie --include=$HOST,ca-certificates,passwd
 
-exec unshare --net --mount python3 -B tests/deployment/story.py "$package" "$system"
+for test in "$@"; do
+  case "$test" in
+  archive) unshare --net --mount python3 -B tests/deployment/archive.py "$archive" "$systems"/debian-{12,13} ;;
+  image)
+    bootstrap debian-12-slim bookworm
+    # The image's build installs packages, so this test creates its network namespace later.
+    unshare --mount python3 -B tests/deployment/image.py "$archive" "$systems/debian-12-slim"
+    ;;
+  story)
+    # The package's dependencies are only downloaded, because the containers have no route to a mirror.
+    cp "$package" "$systems/debian-12/package.deb"
+    chroot "$systems/debian-12" sh -c 'apt-get -qq update && apt-get -qq install --download-only /package.deb age'
+    rm "$systems/debian-12/package.deb"
+    unshare --net --mount python3 -B tests/deployment/story.py "$package" "$archive" "$systems"
+    ;;
+  *) fail "unknown test $test; expected one of: archive, image, story" ;;
+  esac
+done

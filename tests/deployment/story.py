@@ -1,4 +1,7 @@
-"""Three members follow docs/operating/DEPLOYMENT.md; one restores a lost disk. run.sh starts this program."""
+"""Three members follow docs/operating/DEPLOYMENT.md; one restores a lost disk. run.sh starts this program.
+
+Uruguay and Peru install the package on Debian 12. Brazil installs the archive on Debian 13.
+"""
 
 import json
 import shutil
@@ -8,13 +11,14 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from machine import BRIDGE, Machine, eventually, run
+from backups import Backups
+from machine import BRIDGE, Machine, create_bridge, eventually, run
 from manual import Manual
 
 EXPLORER = Path(__file__).parents[2] / "explorer"
 MEMBERS = {"uy": "uy-dna", "br": "br-rfb", "pe": "pe-sunat"}
 HOME = "/var/lib/precinto"
-RECORDS = 50
+RECORDS = 400
 PERSON = {"sub": "u-1", "name": "luis", "password": "secret", "groups": ["customs-officers"]}
 
 
@@ -37,15 +41,14 @@ def hand(machine: Machine, *files: Path) -> None:
 class World:
     """What surrounds the nodes: a network with host names, and each member's CA and identity provider."""
 
-    def __init__(self, package: Path, system: Path, work: Path, stack: ExitStack):
-        self.package, self.system, self.work, self.stack = package, system, work, stack
+    def __init__(self, package: Path, archive: Path, systems: Path, work: Path, stack: ExitStack):
+        self.package, self.archive, self.systems, self.work, self.stack = package, archive, systems, work, stack
         hosts = [
             f"10.77.0.{number(it)} ledger.{it}.example\n10.77.0.10{number(it)} login.{it}.example" for it in MEMBERS
         ]
         (work / "hosts").write_text("\n".join(["127.0.0.1 localhost", *hosts, ""]))
         run("mount", "--bind", work / "hosts", "/etc/hosts")
-        run("mount", "-t", "tmpfs", "run", "/run")
-        run("sh", "-ec", f"ip link set lo up; ip link add {BRIDGE} type bridge; ip link set {BRIDGE} up")
+        create_bridge()
         (work / "people.json").write_text(json.dumps([PERSON]))
         for country in MEMBERS:
             (work / country).mkdir()
@@ -85,12 +88,13 @@ class World:
         assert any("is running" in line for line in provider.stdout)
 
     def machine(self, country: str, disk: str) -> Machine:
+        system, software = ("debian-13", self.archive) if country == "br" else ("debian-12", self.package)
         machine = Machine(
-            country, f"10.77.0.{number(country)}", self.system, self.work / "disks" / disk, self.stack
+            country, f"10.77.0.{number(country)}", self.systems / system, self.work / "disks" / disk, self.stack
         )
         for name in ("ca.pem", "certificate.pem", "key.pem", "sso-secret"):
             shutil.copy(self.work / country / name, machine.path("/root"))
-        shutil.copy(self.package, machine.path("/root"))
+        shutil.copy(software, machine.path("/root"))
         machine.path("/media/offline").mkdir()
         return machine
 
@@ -151,6 +155,23 @@ def check_renewal(world: World, machine: Machine) -> None:
     eventually(lambda: machine.shell(served), 20)
 
 
+def check_training(machine: Machine) -> None:
+    """The hardened unit lets the node start a training process, and lets that process reach the node."""
+    machine.shell("precinto user add trainer --roles analyst --no-password", "precinto")
+    token = machine.shell("precinto user token add trainer test --roles analyst", "precinto").strip()
+    request = f"curl --silent --show-error --fail-with-body -H 'Authorization: Bearer {token}'"
+    request += f" https://ledger.{machine.name}.example:8701/v1/analytics/training"
+    machine.shell(f"{request} --json '{json.dumps({'name': 'unit', 'trees': 5})}'")
+
+    def ended() -> None:
+        assert json.loads(machine.shell(request))["job"]["status"] != "running"
+
+    eventually(ended)
+    job = json.loads(machine.shell(request))["job"]
+    assert job.get("model") == "unit/1", job
+    machine.shell("precinto model show unit/1", "precinto")
+
+
 def story(world: World) -> None:
     manual = Manual()
     machines = {country: world.machine(country, country) for country in MEMBERS}
@@ -161,7 +182,9 @@ def story(world: World) -> None:
             for block in blocks:
                 manual.follow(*block, machine, values(country))
 
-    everywhere((1, 1))
+    manual.follow(1, 1, uruguay)
+    manual.follow(1, 2, brazil)
+    manual.follow(1, 1, peru)
     check_demo(peru)
     found(manual, machines)
     everywhere((2, 4), (3, 1), (3, 2), (3, 3), (4, 1), (4, 2), (5, 1))
@@ -183,14 +206,28 @@ def story(world: World) -> None:
     documents = [it["record"] for it in own["control-result"]]
     assert [it["record"] for it in exported(brazil, "control-result")] == documents
     assert exported(peru, "control-result") == []
+    check_training(uruguay)
+    check_training(brazil)
 
     # Peru's host stands in for the other machine with the backup key.
     manual.follow(8, 1, peru)
-    hand(uruguay, peru.path(f"{HOME}/backup.pub"))
-    manual.follow(8, 2, uruguay)
+    backups = Backups(uruguay, 1)
+    backups.check_missing_recipients()
+    upgrade, reminder = "dpkg --install precinto_*.deb", "no backup timer is enabled"
+    assert reminder in peru.shell(upgrade)
+    for country, machine in machines.items():
+        hand(machine, peru.path(f"{HOME}/backup.pub"))
+        manual.follow(8, 2, machine, values(country))
+        Backups(machine, number(country)).check_first()
+    assert reminder not in peru.shell(f"{upgrade} && systemctl is-active precinto-backup@3.timer")
+    backups.check_timer()
+    backups.check_overdue()
+    backups.check_retention()
+    Backups(brazil, 2).check_overrides()
+    Backups(peru, 3).check_stopped_node()
     kept = world.work / "kept"
     shutil.copytree(uruguay.path("/media/offline/uy-dna"), kept)
-    backup = Path(shutil.copy(next(uruguay.path(HOME).glob("*.backup")), kept))
+    backup = Path(shutil.copy(backups.files()[-1], kept))
     images = {it.read_bytes() for it in uruguay.path(f"{HOME}/sample/images").iterdir()}
     listed = run("sh", "-c", 'age -d -i "$0" "$1" | tar -t', peru.path(f"{HOME}/backup.key"), backup)
     assert "node/users.json" in listed.split() and "identity.key" not in listed
@@ -209,9 +246,10 @@ def story(world: World) -> None:
     manual.follow(3, 2, uruguay)
     partner_ca = Path(shutil.copy(world.work / "br/ca.pem", kept / "partner-ca.pem"))
     secrets = [peru.path(f"{HOME}/backup.key"), kept / "admin.key", brazil.path(f"{HOME}/partner.token")]
-    hand(uruguay, backup, partner_ca, *secrets)
+    hand(uruguay, backup, partner_ca, peru.path(f"{HOME}/backup.pub"), *secrets)
     manual.follow(9, 2, uruguay)
     manual.follow(9, 3, uruguay)
+    Backups(uruguay, 4).check_first()
 
     assert {it: exported(uruguay, it) for it in own} == own
     for scan in own["reference-data"]:
@@ -227,7 +265,9 @@ def story(world: World) -> None:
         assert [it["id"] for it in nodes if it["votes"]] == [2, 3, 4], nodes
 
     eventually(votes)
-    peru.shell("apt-get --yes purge precinto && ! systemctl is-active precinto@3")
+    peru.shell("apt-get --yes purge precinto && ! systemctl is-active precinto@3 precinto-backup@3.timer")
+    assert peru.shell("find /etc/systemd /var/lib/systemd -name '*precinto*'") == ""
+    assert Backups(peru, 3).files()
     assert peru.path(f"{HOME}/network/nodes/3/node.toml").exists()
     eventually(lambda: uruguay.shell("precinto agreement suspend controls", "precinto"), 30)
     assert not manual.unused, f"blocks of the manual that were not followed: {sorted(manual.unused)}"
@@ -236,5 +276,6 @@ def story(world: World) -> None:
 if __name__ == "__main__":
     with ExitStack() as resources:
         directory = Path(resources.enter_context(tempfile.TemporaryDirectory(prefix="precinto-deployment-")))
-        story(World(Path(sys.argv[1]), Path(sys.argv[2]), directory, resources))
+        package, archive, systems = map(Path, sys.argv[1:])
+        story(World(package, archive, systems, directory, resources))
     print("deployment: passed")
