@@ -372,3 +372,12 @@ def test_a_wrong_question_is_no_refusal(wrong: list[str]) -> None:
     with pytest.raises(SystemExit) as ended:
         main(["operator.precinto", *wrong])
     assert ended.value.code == 2
+
+
+def test_a_file_of_version_two_has_the_same_body_and_its_own_tag():
+    vector = VECTORS["accepted"][0]
+    body, trust = body_of(vector), trust_of(vector)
+    file = encode(["precinto/proof/2", body, tagged("precinto/proof/2", body)])
+    assert verify(file, trust) == verify(bundle_of(vector), trust)
+    with pytest.raises(ProofError, match="damaged"):
+        verify(encode(["precinto/proof/2", body, tagged("precinto/proof", body)]), trust)

@@ -18,9 +18,11 @@ import {
 import type { Pin, Trust } from "./trust.js";
 
 const LARGEST = 4 * 1024 * 1024;
-const FORMAT = "precinto/proof/1";
-/** `[FORMAT, ...`: how every bundle begins. */
-const BEGINNING = Uint8Array.of(0x83, ...encode(FORMAT));
+/** The tag of the hash for each label. Version 2 has the same body, and keeps earlier verifiers from a corrected first day. */
+const TAGS = new Map([
+  ["precinto/proof/1", "precinto/proof"],
+  ["precinto/proof/2", "precinto/proof/2"],
+]);
 
 /** What a bundle proves: what is said here, and nothing after `timeMs`. */
 export interface Proven {
@@ -103,12 +105,12 @@ export function checkBundle({ seals, head, claims, disclosure }: Bundle, trust: 
  * @throws {Refused} if the file is not a proof
  */
 export function shorten(file: Uint8Array): Uint8Array {
-  const whole = readFile(file);
+  const { label, tag, body: whole } = unwrap(file);
   const reader = new Reader(whole, "the bundle", "malformed");
   const [, start] = reader.encoded(() => reader.array(3, 4));
   const [, seals] = reader.encoded(() => reader.list(() => readSeal(reader)));
   const body = concat([start, encode([]), whole.subarray(start.length + seals.length)]);
-  return encode([FORMAT, body, tagged("precinto/proof", body)]);
+  return encode([label, body, tagged(tag, body)]);
 }
 
 /** The version, among those that are listed, that fields are of. */
@@ -125,15 +127,23 @@ function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"])
 
 /** The body of an undamaged file. */
 export function readFile(file: Uint8Array): Uint8Array {
+  return unwrap(file).body;
+}
+
+function unwrap(file: Uint8Array): { label: string; tag: string; body: Uint8Array } {
   if (file.length > LARGEST) throw new Refused("malformed", `the file is larger than ${LARGEST} bytes`);
   return decode(
     file,
     "the file",
     (reader) => {
-      reader.literal(BEGINNING, "a proof bundle of version 1");
+      const beginning = (label: string): Uint8Array => Uint8Array.of(0x83, ...encode(label));
+      const [label, tag] =
+        [...TAGS].find((it) => startsWith(file, beginning(it[0]))) ??
+        reader.fail("a proof bundle of version 1 or 2 is expected");
+      reader.literal(beginning(label), "a label");
       const body = reader.bytes();
       const hash = reader.bytes(32);
-      return equal(hash, tagged("precinto/proof", body)) ? body : reader.fail("hash mismatch");
+      return equal(hash, tagged(tag, body)) ? { label, tag, body } : reader.fail("hash mismatch");
     },
     "damaged",
   );

@@ -9,6 +9,10 @@ import {
   toHex,
   verify,
 } from "../src/index.js";
+import { shorten } from "../src/bundle.js";
+import { tagged } from "../src/bytes.js";
+import { encode } from "../src/cbor.js";
+import { bodyOf } from "./forging.js";
 import { accepted, type Json, refused } from "./vectors.js";
 
 /** What the vectors say a bundle proves, with the times that they ask about. */
@@ -128,4 +132,13 @@ test("refused bundles, each for its reason", () => {
     const [reason] = Object.entries(REASONS).find(([, names]) => names.includes(name)) ?? ["signatures"];
     assert.throws(() => verify(bytes, trust), { name: "Refused", reason }, name);
   }
+});
+
+test("a file of version 2 has the same body and its own tag, also in its short form", () => {
+  const { bytes, trust } = accepted[0] ?? assert.fail("no vector");
+  const second = (body: Uint8Array, tag = "precinto/proof/2"): Uint8Array =>
+    encode(["precinto/proof/2", body, tagged(tag, body)]);
+  assert.deepEqual(verify(second(bodyOf(bytes)), trust), verify(bytes, trust));
+  assert.deepEqual(shorten(second(bodyOf(bytes))), second(bodyOf(shorten(bytes))));
+  assert.throws(() => verify(second(bodyOf(bytes), "precinto/proof"), trust), /hash mismatch/);
 });

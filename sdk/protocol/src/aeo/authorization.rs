@@ -281,6 +281,14 @@ pub struct Transition {
 /// The eighth element of a transition that corrects a first day.
 const CORRECTS_FIRST_DAY: u8 = 1;
 
+impl Transition {
+    /// Whether a payload is a transition that corrects a first day.
+    pub(crate) fn is_correction(payload: &[u8]) -> bool {
+        let has_eight = minicbor::Decoder::new(payload).array().is_ok_and(|it| it == Some(8));
+        has_eight && crate::cbor::decode::<Transition>(payload).is_ok()
+    }
+}
+
 /// A correction of the first day has an eighth element. Verifiers before release 0.4 may take the first day from the
 /// grant, and so must be unable to decode such a history.
 impl<C> Encode<C> for Transition {

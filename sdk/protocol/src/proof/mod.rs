@@ -68,6 +68,10 @@ pub const MAX_BUNDLE_BYTES: usize = 4 * 1024 * 1024;
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/proof/1", tag: "precinto/proof" };
 
+/// The same body, with a history that corrects a first day. A verifier before release 0.4 cannot decode that history, and
+/// would take the operator for unknown, so it must refuse the whole file.
+const CORRECTED: FileFormat = FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
+
 /// Whether the Ed25519 public key made the signature over the message, by the strict rule.
 pub type CheckSignature<'a> = &'a dyn Fn(&[u8; 32], &[u8], &[u8; 64]) -> bool;
 
@@ -236,7 +240,17 @@ impl ProofBundle {
 
     /// Its bytes: the content of a `.precinto` file.
     pub fn encode(&self) -> Vec<u8> {
-        FORMAT.encode(self)
+        if self.corrects_first_day() { CORRECTED.encode(self) } else { FORMAT.encode(self) }
+    }
+
+    fn corrects_first_day(&self) -> bool {
+        let corrects = |record: &Record| match &record.value {
+            RecordValue::Log(entries) => {
+                entries.iter().any(|it| crate::aeo::Transition::is_correction(&it.payload))
+            }
+            RecordValue::Plain(_) => false,
+        };
+        self.listings().flat_map(Listing::records).any(corrects)
     }
 
     /// Reads a file. Nothing is verified yet.
@@ -245,7 +259,10 @@ impl ProofBundle {
     /// [`ProofError::TooLarge`], [`ProofError::UnknownFormat`], [`ProofError::Encoding`] and
     /// [`ProofError::Damaged`].
     pub fn decode(bytes: &[u8]) -> Result<ProofBundle, ProofError> {
-        FORMAT.decode(bytes)
+        match FORMAT.decode(bytes) {
+            Err(ProofError::UnknownFormat) => CORRECTED.decode(bytes),
+            read => read,
+        }
     }
 
     /// Checks everything in the bundle, signatures by the strict rule. If it succeeds, each claim

@@ -225,3 +225,30 @@ fn proofs_decide_benefits_with_every_reason() {
     let trust = trusted(&Trust::in_genesis(&world.genesis));
     assert_kept("benefit.json", &json!({ "trust": trust, "proofs": proofs }));
 }
+
+#[test]
+fn the_proof_of_a_corrected_first_day_has_a_version_that_earlier_verifiers_refuse() {
+    use precinto_protocol::{
+        aeo::{ReasonClass, Transition},
+        outcome::Outcome,
+        proof::ProofBundle,
+    };
+    let mut world = World::new();
+    world.certify("typo");
+    for label in ["precinto/proof/1", "precinto/proof/2"] {
+        let bundle = world.bundle(&[1, 2, 3], vec![world.operator("typo")]);
+        let file = bundle.encode();
+        assert_eq!(
+            (&file[2..18], &ProofBundle::decode(&file).unwrap()),
+            (label.as_bytes(), &bundle)
+        );
+        let record = &bundle.listings().next().unwrap().records()[0];
+        let RecordValue::Log(entries) = &record.value else { panic!("{record:?}") };
+        let grant: Transition = cbor::decode(&entries[0].payload).unwrap();
+        let correction =
+            Transition { action: Action::Amend, class: Some(ReasonClass::Correction), ..grant };
+        let transaction = world.execute(aeo::CONTRACT, "amend", Outcome::Committed);
+        world.log_append(crate::world::history("typo"), transaction, cbor::encode(&correction));
+        world.close();
+    }
+}

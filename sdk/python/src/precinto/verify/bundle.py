@@ -19,7 +19,8 @@ from precinto.verify.trust import Pin, Trust
 
 MAX_BYTES = 4 * 1024 * 1024
 
-_FORMAT = "precinto/proof/1"
+_TAGS = {"precinto/proof/1": "precinto/proof", "precinto/proof/2": "precinto/proof/2"}
+"""The tag of the hash for each label. Version 2 keeps earlier verifiers from a corrected first day."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -94,10 +95,11 @@ def claimed_disclosure(bundle: bytes) -> bytes:
 
 def _read_file(reader: Reader) -> bytes:
     reader.array(3)
-    if reader.text() != _FORMAT:
+    tag = _TAGS.get(reader.text())
+    if tag is None:
         raise ProofError("the file is not a proof bundle of a supported version")
     body = reader.binary()
-    if reader.hash() != tagged("precinto/proof", body):
+    if reader.hash() != tagged(tag, body):
         raise ProofError("the bundle is damaged: request a new copy")
     return body
 
