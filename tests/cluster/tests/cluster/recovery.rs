@@ -68,8 +68,8 @@ fn recover(network: &mut Network) {
 
 async fn the_old_epoch_stays_outside(network: &mut Network) {
     network.boot(2);
-    // The read waits five seconds for a leader, during which the node dials its old peers.
-    shell(network).until(SAVED, "aeo show aeo BEYOND --check", |_| true).await;
+    // The node is cut off, and meanwhile dials its old peers.
+    shell(network).until(SAVED, "aeo show aeo BEYOND --check --max-age 1d", |_| true).await;
     shell(network).refused(SAVED, "aeo show aeo BEYOND --linearizable", "no-leader");
     for (at, peer) in [(2, 1), (1, 2)] {
         let nodes = network.client(at).nodes().await.unwrap().nodes;

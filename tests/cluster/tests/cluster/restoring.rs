@@ -36,7 +36,7 @@ async fn a_restored_voter_stops_or_is_named_for_the_fork() {
     assert!(!eventually("the node halts", PATIENCE, halted).await.ready);
     let status =
         String::from_utf8(run(&network, &["--at", &voter.to_string(), "status"]).stdout).unwrap();
-    assert!(status.contains("HALTED") && status.contains("replace this node"), "{status}");
+    assert!(status.contains("[halted]") && status.contains("replace this node"), "{status}");
     network.kill(voter);
     network.boot(voter);
     assert!(!network.ended(voter).await.success(), "it does not vote after a restart either");

@@ -130,7 +130,13 @@ impl NodeOutlet {
             Alarm::TwoBlocks { from, .. } => ("two-blocks", *from),
             Alarm::Stalled { .. } => ("stalled", self.node),
         };
-        self.metrics.alarm(kind);
+        match alarm {
+            // A node that was just removed still has messages on their way, which need nobody's attention.
+            Alarm::Message { reason: MessageRefusal::UnknownPeer, .. } => {
+                self.metrics.alarms.with_label_values(&[kind]).inc()
+            }
+            _ => self.metrics.alarm(kind),
+        }
         if let Alarm::Message { reason: MessageRefusal::LogLost { claimed, last_index }, .. } =
             alarm
         {

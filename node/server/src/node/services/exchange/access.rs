@@ -4,7 +4,7 @@
 //! no agreement covers stays readable, but not for a purpose. Projections and training include only
 //! covered records, through the same [`Basis`].
 
-use std::{collections::BTreeSet, sync::atomic::Ordering};
+use std::collections::BTreeSet;
 
 use precinto_api::{NodeError, Reader, Sharing, codes};
 use precinto_exchange::Entry;
@@ -15,7 +15,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Agreed, Basis, Exchange, not_caught_up, vault_error};
+use super::{Agreed, Basis, Exchange, vault_error};
 use crate::node::{health::clock::wall_clock_ms, services::cursor::RecordKey};
 
 /// The terms of one read of a partner's copy.
@@ -95,9 +95,7 @@ impl Exchange {
         if version.member == self.member {
             return Ok(Some(Access { entry, sharing: None }));
         }
-        if !self.has_caught_up.load(Ordering::Relaxed) {
-            return Err(not_caught_up());
-        }
+        self.check_owner(&version.member)?;
         let Some(terms) = self.terms(agreed, record, &entry.withheld, purpose)? else {
             return Ok(None);
         };

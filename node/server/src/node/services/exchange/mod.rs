@@ -221,11 +221,17 @@ impl Exchange {
     }
 
     /// Like [`Exchange::check_caught_up`], but lets the only node of a member serve that member's records, which no other
-    /// node can have erased. [`Exchange::access`] then refuses partners' copies.
+    /// node can have erased. [`Exchange::check_owner`] then refuses partners' copies.
     pub(in crate::node) async fn check_own_records(&self) -> Result<(), NodeError> {
         let is_alone =
             || self.member_of(self.node).is_some() && self.nodes_of(&self.member).is_empty();
         self.check_caught_up().await.or_else(|error| if is_alone() { Ok(()) } else { Err(error) })
+    }
+
+    /// Refuses a partner's record before this node has caught up once.
+    pub(in crate::node) fn check_owner(&self, owner: &str) -> Result<(), NodeError> {
+        let is_known = owner == self.member || self.has_caught_up.load(Ordering::Relaxed);
+        if is_known { Ok(()) } else { Err(not_caught_up()) }
     }
 
     /// Whether private records can be shown. Unlike [`Exchange::check_caught_up`], does not wait for an election.

@@ -259,6 +259,7 @@ impl RecordsPort for Keeper {
 
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
         Box::pin(self.read(move |parts| {
+            parts.exchange.check_owner(&record.owner)?;
             let Some((standing, entry)) = parts.version(&record, version)? else { return Ok(None) };
             let agreed = Agreed::newest(&parts.exchange.ledger, &parts.exchange.member)?;
             let access = entry.map(|it| {
