@@ -202,6 +202,7 @@ async fn a_member_that_main_has_removed_receives_nothing_in_another_channel() {
     expect(&network, 1, &format!("{DRUGS} record file control-result @late.json"), 0, "");
     network.boot(3);
     until(&network, 3, &format!("{DRUGS} aeo certify aeo LATER PE-1 {TERMS}"), 0, "").await;
+    // The test expects no delivery, so it can only give the exchange time to make one.
     tokio::time::sleep(Duration::from_secs(4)).await;
     assert_eq!(network.client(1).problems().await.unwrap().len(), 1);
     let (exit, said) =
