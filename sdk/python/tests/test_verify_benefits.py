@@ -1,17 +1,23 @@
-"""Eligibility for benefits, against schemas/vectors/benefit.json."""
+"""Eligibility for benefits, against benefit.json, years.json and years-proof.json in schemas/vectors."""
 
 from __future__ import annotations
 
 import json
 from base64 import b64decode
+from functools import cache
 from pathlib import Path
 
 import pytest
 
+from precinto.aeo_types import AeoType, Role
 from precinto.decode import from_ms
+from precinto.verify import BenefitQuestion, Trust, benefits, listings
+from precinto.verify import verify as verify_proof
 from precinto.verify.__main__ import main
+from precinto.verify.authorizations import read_history
 
-VECTORS = json.loads((Path(__file__).parents[3] / "schemas/vectors/benefit.json").read_text())
+DIRECTORY = Path(__file__).parents[3] / "schemas/vectors"
+VECTORS = json.loads((DIRECTORY / "benefit.json").read_text())
 PROOFS = {it["name"]: it for it in VECTORS["proofs"]}
 
 
@@ -59,3 +65,29 @@ def test_the_text_states_the_reason_and_the_terms(tmp_path, capsys):
 def test_the_effective_time_defaults_to_the_known_time_as_at_a_node(tmp_path):
     verify = [*command(tmp_path, "h/brief i/brief m/open"), "--check"]
     assert (main(verify), main([*verify, "--known", "2026-01-18"])) == (5, 0)
+
+
+def test_a_proof_of_ten_years_of_lists_gives_the_eligibility_of_their_model(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    # Each call of `benefits` decodes all histories again, which would be most of the time of this test.
+    monkeypatch.setattr(listings, "read_history", cache(read_history))
+    signed, operators = (
+        json.loads((DIRECTORY / it).read_text()) for it in ("years-proof.json", "years.json")
+    )
+    proof = verify_proof(b64decode(signed["bundle"]), Trust.from_json(json.dumps(signed["trust"])))
+    for tag, operator in zip(signed["tags"], operators, strict=True):
+        asked = BenefitQuestion(
+            mra="south",
+            tag=tag,
+            party="br-rfb",
+            issuer="uy-dna",
+            type=AeoType("AEOS"),
+            role=Role("exporter"),
+        )
+        for known, day, eligible in operator["known_day_eligible"]:
+            effective, recorded = (from_ms((it + 1) * 86_400_000 - 1) for it in (day, known))
+            [found] = benefits(proof, asked, effective, recorded)
+            assert (found.due, found.complete) == (eligible, True), (known, day, found)
+            since = found.results[0].since
+            assert not eligible or (since is not None and since <= effective), (known, day, found)

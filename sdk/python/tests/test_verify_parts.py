@@ -228,18 +228,6 @@ def test_how_an_authorization_stood() -> None:
     assert authorization.standing(moment(it["effective_ms"])) == stood
 
 
-def test_ten_years_of_lists_give_the_results_of_their_model() -> None:
-    for vector in vectors("years"):
-        history = [{"recorded_ms": time_ms, "transition": it} for time_ms, it in vector["history"]]
-        authorization = aeo_history({"history": history})
-        for known, day, eligible in vector["known_day_eligible"]:
-            effective, recorded = (moment((it + 1) * 86_400_000 - 1) for it in (day, known))
-            stood = authorization.standing(effective, recorded)
-            assert stood is not None
-            assert (stood.in_force and stood.consent) == eligible
-            assert not eligible or stood.valid_from <= stood.since.date() <= effective.date()
-
-
 def test_the_last_day_that_there_is() -> None:
     authorization = aeo_history(vectors("aeo"))
     grant = authorization.history[0]

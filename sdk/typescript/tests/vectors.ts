@@ -23,7 +23,7 @@ export interface Bundle {
   proves: Json;
 }
 
-function toBundle({ name, why, bundle, trust, proves }: Json): Bundle {
+export function toBundle({ name, why, bundle, trust, proves }: Json): Bundle {
   const trustFile = utf8ToBytes(JSON.stringify(trust));
   const bytes = Uint8Array.from(Buffer.from(bundle, "base64"));
   return { name: name ?? why, bytes, trust: readTrust(trustFile), trustFile, proves };

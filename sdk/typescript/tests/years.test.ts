@@ -1,27 +1,24 @@
-/** Histories of ten years of national lists, against the results of a model: schemas/vectors/years.json. */
+/** The proof of ten years of lists in schemas/vectors/years-proof.json, against the model's results in years.json. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { authorizations, DAY_MS } from "../src/aeo.js";
-import { stateKey } from "../src/state.js";
-import { hex, type Json, vectors } from "./vectors.js";
+import { benefits, verify } from "../src/index.js";
+import { toBundle, vectors } from "./vectors.js";
 
-const endOf = (day: number): bigint => BigInt(day + 1) * DAY_MS - 1n;
+const ASKED = { mra: "south", party: "br-rfb", issuer: "uy-dna", type: "AEOS", role: "exporter" } as const;
+const endOf = (day: number): bigint => BigInt(day + 1) * 86_400_000n - 1n;
 
-test("after each list, an operator is eligible on the days that the lists say", () => {
-  for (const { history, known_day_eligible: questions } of vectors("years")) {
-    const entries = history.map(([timeMs, payload]: Json) => ({
-      height: 1n,
-      timeMs: BigInt(timeMs),
-      transaction: "",
-      member: "uy-dna",
-      payload: hex(payload),
-    }));
-    const key = stateKey(2, "h", hex("00"), "uy-dna", "N");
-    const [authorization] = authorizations(2, stateKey(2), [{ key, value: null, entries }])?.found ?? [];
-    for (const [known, day, eligible] of questions) {
-      const stood = authorization?.standing(endOf(day), endOf(known));
-      assert.equal(stood?.standing === "valid" && stood.terms.consent, eligible, `${known} ${day}`);
-      assert(!eligible || (stood && stood.sinceMs <= endOf(day) && stood.validFrom <= day));
+test("after each list, a proof shows an operator as eligible on the days that the lists say", () => {
+  const [signed, operators] = [vectors("years-proof"), vectors("years")];
+  const { bytes, trust } = toBundle(signed);
+  const proven = verify(bytes, trust);
+  assert.equal(signed.tags.length, operators.length);
+  for (const [index, tag] of signed.tags.entries()) {
+    for (const [known, day, eligible] of operators[index].known_day_eligible) {
+      const [found] = benefits(proven, { ...ASKED, tag, effectiveMs: endOf(day), knownMs: endOf(known) });
+      const asked = `operator ${index} on day ${day}, as known on day ${known}: ${found?.reason}`;
+      assert.deepEqual([found?.reason === "due", found?.complete], [eligible, true], asked);
+      const sinceMs = found?.results[0]?.sinceMs;
+      assert(!eligible || (typeof sinceMs === "bigint" && sinceMs <= endOf(day)), asked);
     }
   }
 });

@@ -1,16 +1,12 @@
 //! Ten years of monthly national lists. After each import, a partner's eligibility equals a model of the lists.
 //!
-//! `schemas/vectors/years.json` has the resulting histories with the model's results, which the verifiers in TypeScript
-//! and Python must derive too.
+//! `schemas/vectors/years.json` has the resulting histories with the model's results. The three verifiers must derive
+//! those results from a signed proof of the histories, which `sdk/protocol/tests/proof/years.rs` builds.
 #![allow(clippy::disallowed_methods, reason = "a test may write files")]
 
 use std::collections::BTreeSet;
 
-use precinto_protocol::{
-    aeo::{AsOf, Date, Standing, standing},
-    cbor,
-    hash::sha256,
-};
+use precinto_protocol::{aeo::Date, cbor, hash::sha256};
 use serde_json::{Value, json};
 
 use crate::{
@@ -225,24 +221,13 @@ async fn the_ledger_follows_ten_years_of_lists() {
     keep_vectors(&questions);
 }
 
-/// Checks the results of the Rust verifier, and compares the vectors with their file; `UPDATE_VECTORS` writes that file.
+/// Compares the vectors with their file; `UPDATE_VECTORS` writes that file.
 fn keep_vectors(questions: &[(String, u32, u32, bool)]) {
     let mut lines = Vec::new();
     for history in executing::histories() {
         let number = &history[0].transition.authorization.number;
         let own: Vec<_> =
             questions.iter().filter(|it| it.0 == *number).map(|it| (it.1, it.2, it.3)).collect();
-        for (known, asked, expected) in &own {
-            let as_of = AsOf {
-                effective_ms: Date(*asked).end_ms() - 1,
-                recorded_ms: Date(*known).end_ms() - 1,
-            };
-            let stood = standing(&history, as_of).unwrap();
-            assert_eq!(
-                stood.standing == Standing::Valid && stood.authorization.terms.consent,
-                *expected
-            );
-        }
         let history: Vec<_> = history
             .iter()
             .map(|it| (it.recorded_ms, hex::encode(cbor::encode(&it.transition))))

@@ -15,3 +15,4 @@ mod lists;
 mod records;
 mod vectors;
 mod world;
+mod years;

@@ -48,6 +48,8 @@ pub(crate) struct World {
     pub(crate) members: Vec<Member>,
     pub(crate) nodes: Vec<Node>,
     pub(crate) epoch: u32,
+    /// The time from the last block to the next one; a day by default.
+    pub(crate) step_ms: u64,
     pub(crate) state: BTreeMap<StateKey, RecordValue>,
     log: Frontier,
     log_nodes: BTreeMap<(u8, u64), Hash>,
@@ -132,6 +134,13 @@ pub(crate) fn of_operator(kind: &[u8], operator: &Hash) -> StateKey {
     StateKey::new(AEO).component(kind).unwrap().component(operator.as_bytes()).unwrap()
 }
 
+/// Key of an authorization's record log.
+pub(crate) fn history_of(authorization: &Authorization) -> StateKey {
+    let Authorization { operator, member, number, .. } = authorization;
+    let key = of_operator(aeo::HISTORY, operator);
+    key.component(member.as_bytes()).unwrap().component(number.as_bytes()).unwrap()
+}
+
 pub(crate) fn operator(name: &str) -> Hash {
     tagged("precinto/test-operator", &[name.as_bytes()])
 }
@@ -150,6 +159,7 @@ impl World {
             members: genesis.members.clone(),
             nodes: genesis.nodes.clone(),
             epoch: 0,
+            step_ms: DAY_MS,
             state: genesis.entries().into_iter().map(plain).collect(),
             log: Frontier::new(),
             log_nodes: BTreeMap::new(),
@@ -193,7 +203,7 @@ impl World {
         Trie::from_sorted(entries).unwrap()
     }
 
-    /// Executes one call in a block of its own, a day after the last one.
+    /// Executes one call in a block of its own, `step_ms` after the last one.
     pub(crate) fn execute(
         &mut self,
         contract: &str,
@@ -245,7 +255,7 @@ impl World {
             height: self.blocks.len() as u64 + 1,
             previous: self.blocks.last().map_or(Hash::ZERO, |(_, block)| block.content),
             content: tagged("precinto/test-content", &[&self.log.size().to_be_bytes()]),
-            time_ms: self.now_ms() + DAY_MS,
+            time_ms: self.now_ms() + self.step_ms,
             term: 1,
             leader_signature: Hash([3; 32]),
             state_root: self.trie().root(),
@@ -281,7 +291,7 @@ impl World {
             terms,
             status: AeoStatus::Valid,
             effective_ms: valid_from.start_ms(),
-            recorded_ms: self.now_ms() + DAY_MS,
+            recorded_ms: self.now_ms() + self.step_ms,
             terms_ms: valid_from.start_ms(),
         };
         adjust(&mut authorization);
@@ -293,7 +303,7 @@ impl World {
             panic!("{name} has no history")
         };
         let last: Transition = cbor::decode(&entries.last().unwrap().payload).unwrap();
-        let now_ms = self.now_ms() + DAY_MS;
+        let now_ms = self.now_ms() + self.step_ms;
         let changed = Authorization {
             status,
             effective_ms: now_ms,
@@ -314,9 +324,7 @@ impl World {
             by: Person { key_id: officer().key_id(), pseudonym: None },
             authorization,
         };
-        let Authorization { operator, member, number, .. } = &transition.authorization;
-        let key = of_operator(aeo::HISTORY, operator);
-        let key = key.component(member.as_bytes()).unwrap().component(number.as_bytes()).unwrap();
+        let key = history_of(&transition.authorization);
         self.log_append(key, transaction, cbor::encode(&transition));
         self.close();
     }
@@ -331,7 +339,7 @@ impl World {
         let entry = RecordLogEntry {
             height: self.blocks.len() as u64 + 1,
             index: 0,
-            time_ms: self.now_ms() + DAY_MS,
+            time_ms: self.now_ms() + self.step_ms,
             transaction: transaction.0,
             member: "uy-dna".into(),
             payload,
