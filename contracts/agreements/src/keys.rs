@@ -2,7 +2,10 @@
 
 use precinto_contract::Key;
 use precinto_protocol::{
-    agreements::{AGREEMENT, DESTROYED, HISTORY, INITIALS, READING, RecordRef},
+    agreements::{
+        AGREEMENT, COPIES, DESTROYED, EraseCopies, HISTORY, INITIALS, READING, REPLACED,
+        REPLACED_DESTROYED, RecordRef,
+    },
     identity::NodeId,
 };
 
@@ -28,8 +31,26 @@ pub(crate) fn initials(id: &str, member: &str) -> Key {
 
 /// Prefix of who has destroyed a record.
 pub(crate) fn destructions(record: &RecordRef) -> Key {
-    let RecordRef { owner, record_type, id } = record;
-    Key::new(DESTROYED).with(owner).with([*record_type as u8]).with(id.0)
+    about(DESTROYED, record)
+}
+
+/// The order to erase a record's replaced versions.
+pub(crate) fn replaced(record: &RecordRef) -> Key {
+    about(REPLACED, record)
+}
+
+/// Prefix of the declarations that follow that order.
+pub(crate) fn replaced_destructions(record: &RecordRef) -> Key {
+    about(REPLACED_DESTROYED, record)
+}
+
+/// A member's order to erase its copies.
+pub(crate) fn copies(holder: &str, order: &EraseCopies) -> Key {
+    Key::new(COPIES).with(holder).with(&order.owner).with(EraseCopies::component(order.record))
+}
+
+fn about(kind: &[u8], RecordRef { owner, record_type, id }: &RecordRef) -> Key {
+    Key::new(kind).with(owner).with([*record_type as u8]).with(id.0)
 }
 
 /// The record log of what a member's node has notarized of its reading.

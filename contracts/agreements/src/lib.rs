@@ -22,7 +22,8 @@
 //! Where the terms ask for two persons, the first who proposes or signs for a party only *initials* the agreement. The party
 //! is bound when another person of it signs, within seven days. One person is always enough to suspend.
 //!
-//! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `reading`. Queries: `agreement`, `history`,
+//! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `erase-replaced`, `destroyed-replaced`,
+//! `erase-copies`, `reading`. Queries: `agreement`, `history`,
 //! `list`, `destructions`. Arguments and results are defined in [`precinto_protocol::agreements`], reasons of refusal in
 //! [`code`].
 //!
@@ -41,6 +42,7 @@ extern crate alloc;
 
 pub mod code;
 mod destruction;
+mod erasure;
 mod fields;
 mod keys;
 mod methods;
@@ -65,6 +67,9 @@ impl Contract for Agreements {
             "resume" => methods::resume(host, args),
             "leave" => methods::leave(host, args),
             "destroyed" => destruction::declare(host, args),
+            "erase-replaced" => erasure::replaced(host, args),
+            "destroyed-replaced" => erasure::declare(host, args),
+            "erase-copies" => erasure::copies(host, args),
             "reading" => reading::notarize(host, args),
             other => Err(Rejection::unknown_method(other)),
         }

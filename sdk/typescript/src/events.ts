@@ -19,7 +19,7 @@ export function eventSubject(topic: string, payload: Uint8Array): EventSubject |
   const [contract] = topic.split(".");
   return unlessRefused((): EventSubject | null => {
     reader.array(1, Infinity);
-    if (contract === "agreements" && topic !== "agreements.destroyed")
+    if (contract === "agreements" && !/destroyed|eras/.test(topic))
       return { kind: "agreement", id: reader.text() };
     if (contract === "reference-tables")
       return { kind: "table", owner: reader.text(), name: reader.text() };

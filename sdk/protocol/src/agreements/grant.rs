@@ -121,6 +121,23 @@ pub fn covering<'a>(agreements: &'a [Agreement], asked: &Asked<'_>, at_ms: u64) 
     current.filter_map(grant).collect()
 }
 
+/// Returns the end of a copy's retention period: the latest end among the agreements that cover or covered the record, or
+/// `None` if one of them has no end. A replaced agreement counts only if no other one does.
+pub fn retention_end(agreements: &[Agreement], asked: &Asked<'_>, at_ms: u64) -> Option<u64> {
+    let recorded_ms = asked.facts?.recorded_ms;
+    let has_covered = |it: &&Agreement| {
+        use Obstacle::{Ended, RetentionOver, Suspended};
+        matches!(it.grants(asked, at_ms), Ok(_) | Err(Suspended | Ended | RetentionOver))
+    };
+    let periods = |replaced: bool| {
+        let all = agreements.iter().filter(has_covered);
+        all.filter(move |it| is_replaced(agreements, it, asked, at_ms) == replaced)
+            .map(|it| it.terms.kept_ms())
+    };
+    let longest = periods(false).max_by_key(|it| it.unwrap_or(u64::MAX));
+    Some(recorded_ms + longest.unwrap_or_else(|| periods(true).flatten().min())?)
+}
+
 /// Whether another one took its place, for ever: it must not be back when that one is suspended.
 fn is_replaced(agreements: &[Agreement], old: &Agreement, asked: &Asked<'_>, at_ms: u64) -> bool {
     agreements.iter().any(|newer| {
@@ -288,6 +305,30 @@ mod tests {
         without_end.parties[0].suspended_ms = Some(2);
         let both = [kept, without_end];
         assert_eq!(ask(&both, now_ms + 2 * DAY_MS), Err(Obstacle::Suspended), "it stays");
+    }
+
+    #[test]
+    fn a_retention_period_ends_exactly_when_the_record_is_no_longer_granted_for_it() {
+        let recorded_ms = FIRST.start_ms();
+        let facts = Some(ScopeFacts { chapter: 8, recorded_ms, ..ScopeFacts::default() });
+        let record_type = RecordType::ControlResult;
+        let asked = Asked { owner: "uy", receiver: "br", record_type, facts };
+        for case in 0..3 * 3 * 16 {
+            let mut all = [agreement("a", &[]), agreement("b", &[])];
+            all[0].terms.keep_days = [None, Some(1), Some(3)][case / 16 % 3];
+            all[1].terms.keep_days = [None, Some(1), Some(3)][case / 48];
+            all[1].terms.replaces = (case & 1 > 0).then(|| "a".into());
+            all[1].terms.shares[0].chapters = vec![if case & 2 > 0 { 9 } else { 8 }];
+            all[0].parties[0].left_ms = (case & 4 > 0).then_some(recorded_ms + 1);
+            all[1].parties[0].suspended_ms = (case & 8 > 0).then_some(2);
+            for at_ms in (0..5).map(|day| recorded_ms + day * DAY_MS) {
+                assert_eq!(
+                    retention_end(&all, &asked, at_ms).is_some_and(|it| it <= at_ms),
+                    ask(&all, at_ms) == Err(Obstacle::RetentionOver),
+                    "case {case} at {at_ms}"
+                );
+            }
+        }
     }
 
     #[test]

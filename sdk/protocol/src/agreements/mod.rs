@@ -12,16 +12,23 @@
 //! | ([`HISTORY`], id) | record log of the same, one entry per change |
 //! | ([`INITIALS`], id, member) | the [`Person`](crate::aeo::Person) who has initialled it last |
 //! | ([`DESTROYED`], owner, record type, record id, holder, node) | [`Destruction`]: one provable prefix for all holders of a record |
+//! | ([`REPLACED`], owner, record type, record id) | the last [`EraseReplaced`] |
+//! | ([`REPLACED_DESTROYED`], owner, record type, record id, holder, node) | the node's last [`ReplacedDestroyed`] |
+//! | ([`COPIES`], holder, owner, record) | the last [`EraseCopies`]; `record` is the type and the id, or `*` |
 //! | ([`READING`], member, node) | record log of [`Reading`]s: one entry per period |
 
+pub mod copy;
 pub mod destruction;
+pub mod erasure;
 pub mod grant;
 pub mod query;
 pub mod reading;
 pub mod terms;
 
+pub use copy::{CopyFacts, CopyState};
 pub use destruction::{Destroyed, Destruction, RecordRef};
-pub use grant::{Asked, Grant, Obstacle, ScopeFacts, covering, granted};
+pub use erasure::{EraseCopies, EraseReplaced, ReplacedDestroyed};
+pub use grant::{Asked, Grant, Obstacle, ScopeFacts, covering, granted, retention_end};
 pub use query::{AgreementPage, AgreementQuery, ListQuery};
 pub use reading::{Reading, ReadingList, Reads, ToldList};
 pub use terms::{Onward, Purpose, Share, Terms};
@@ -42,6 +49,12 @@ pub const HISTORY: &[u8] = b"h";
 pub const INITIALS: &[u8] = b"i";
 /// First component of the keys of [`Destruction`]s.
 pub const DESTROYED: &[u8] = b"d";
+/// First component of the keys of [`EraseReplaced`] orders.
+pub const REPLACED: &[u8] = b"e";
+/// First component of the keys of [`ReplacedDestroyed`] declarations.
+pub const REPLACED_DESTROYED: &[u8] = b"f";
+/// First component of the keys of [`EraseCopies`] orders.
+pub const COPIES: &[u8] = b"c";
 /// First component of the keys of the record logs of [`Reading`]s.
 pub const READING: &[u8] = b"r";
 

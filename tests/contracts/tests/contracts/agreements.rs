@@ -6,8 +6,9 @@ use precinto_contract_testing::{Built, native_and_wasm};
 use precinto_protocol::{
     aeo::{AeoType, Date, pending::PENDING_FOR_MS},
     agreements::{
-        Agreement, AgreementPage, AgreementQuery, Asked, Change, Destroyed, Destruction, ListQuery,
-        Obstacle, Propose, Purpose, Reading, RecordRef, Share, Terms, granted,
+        Agreement, AgreementPage, AgreementQuery, Asked, Change, Destroyed, Destruction,
+        EraseCopies, EraseReplaced, ListQuery, Obstacle, Propose, Purpose, Reading, RecordRef,
+        ReplacedDestroyed, Share, Terms, granted,
     },
     commitment::RecordType,
     hash::Hash,
@@ -31,6 +32,7 @@ native_and_wasm!(
     one_person_initials_and_another_one_signs,
     terms_are_checked,
     who_destroyed_a_record_is_on_record,
+    a_member_orders_and_declares_erasures_only_for_itself,
     a_node_notarizes_its_reading_once_for_each_period,
     the_largest_agreement_can_still_be_suspended_and_left,
 );
@@ -205,6 +207,30 @@ fn who_destroyed_a_record_is_on_record(mut ledger: MockLedger) {
     let found: Vec<Destruction> = minicbor::decode(&found).unwrap();
     let holders: Vec<_> = found.iter().map(|it| (it.holder.as_str(), it.node)).collect();
     assert_eq!(holders, [("br-rfb", 2), ("br-rfb", 5), ("pe-sunat", 3)], "each node has a copy");
+}
+
+fn a_member_orders_and_declares_erasures_only_for_itself(mut ledger: MockLedger) {
+    let (record_type, id) = (RecordType::ControlResult, RecordId([1; 16]));
+    let order = |before| {
+        EraseReplaced::new(RecordRef { owner: "uy-dna".into(), record_type, id }, before, None)
+    };
+    let [owner, partner] =
+        ["uy-dna", "br-rfb"].map(|it| [signer(it, &[Role::Supervisor, Role::Node])]);
+    let code = |result: Result<_, Failure>| result.map_or_else(|it| it.code, |_| "ok".into());
+    assert_eq!(code(ledger.call(&partner, "erase-replaced", &order(3))), "bad-arguments");
+    for (before, events) in [(3, 1), (2, 0), (3, 0), (4, 1)] {
+        ledger.call(&owner, "erase-replaced", &order(before)).unwrap();
+        assert_eq!(ledger.events().len(), events, "a late or repeated order revives no version");
+    }
+
+    let declared = ReplacedDestroyed::new(order(3), "br-rfb".into(), 2);
+    assert_eq!(code(ledger.call(&owner, "destroyed-replaced", &declared)), "bad-arguments");
+    ledger.call(&partner, "destroyed-replaced", &declared).unwrap();
+
+    let copies = EraseCopies::new("uy-dna".into(), Some((record_type, id)));
+    assert_eq!(code(ledger.call(&owner, "erase-copies", &copies)), "bad-arguments");
+    ledger.call(&partner, "erase-copies", &copies).unwrap();
+    assert_eq!(ledger.events()[0].0, EraseCopies::TOPIC);
 }
 
 fn a_node_notarizes_its_reading_once_for_each_period(mut ledger: MockLedger) {

@@ -1,0 +1,77 @@
+//! The state of a member's copy of a record, and what follows from that state.
+//!
+//! | State | Shown and reported as read | Matches a filter of findings; files served | Counted, trained on, delivered |
+//! |---|---|---|---|
+//! | `current` | yes | yes | yes |
+//! | `uncovered` | marked | yes | no |
+//! | `withdrawn`, `replaced` | marked | no | no |
+//! | `expired`, `erased` | no | no | no |
+
+use crate::{names::named, records::WithdrawalReason};
+
+named! {
+    /// The state of a member's copy of one version of a record. The owner's document is a copy too.
+    #[non_exhaustive]
+    pub enum CopyState {
+        /// The newest document of a record that the member owns, or that an agreement in force covers.
+        Current = 0, "current";
+        /// The newest document of a partner's record that no agreement in force covers.
+        Uncovered = 1, "uncovered";
+        /// The last document of a record that its owner has withdrawn.
+        Withdrawn = 2, "withdrawn";
+        /// A document that a correction has replaced.
+        Replaced = 3, "replaced";
+        /// A copy whose retention period has ended.
+        Expired = 4, "expired";
+        /// A copy that the member must not hold.
+        Erased = 5, "erased";
+    }
+}
+
+/// The facts that decide the state of a copy.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct CopyFacts {
+    /// The withdrawal in the record's newest version.
+    pub withdrawn: Option<WithdrawalReason>,
+    /// Whether the newest version has another document.
+    pub is_replaced: bool,
+    /// Whether the member owns the record, or an agreement in force covers the version.
+    pub is_covered: bool,
+    /// Whether the owner or the member has ordered the erasure, or a needed consent is missing.
+    pub is_barred: bool,
+    /// Whether the retention period has ended.
+    pub is_expired: bool,
+}
+
+impl CopyFacts {
+    /// Returns the state of the copy.
+    pub fn state(self) -> CopyState {
+        match self {
+            CopyFacts { withdrawn: Some(WithdrawalReason::Rights), .. }
+            | CopyFacts { is_barred: true, .. } => CopyState::Erased,
+            CopyFacts { is_expired: true, .. } => CopyState::Expired,
+            CopyFacts { is_replaced: true, .. } => CopyState::Replaced,
+            CopyFacts { withdrawn: Some(_), .. } => CopyState::Withdrawn,
+            CopyFacts { is_covered: true, .. } => CopyState::Current,
+            _ => CopyState::Uncovered,
+        }
+    }
+}
+
+impl CopyState {
+    /// Whether a node may store and show the document. Otherwise, the node erases it.
+    pub fn is_readable(self) -> bool {
+        !matches!(self, CopyState::Expired | CopyState::Erased)
+    }
+
+    /// Whether the owner still asserts the document, so that its findings and files hold.
+    pub fn stands(self) -> bool {
+        matches!(self, CopyState::Current | CopyState::Uncovered)
+    }
+
+    /// Whether the document is delivered, and enters counts, names, scores and training.
+    pub fn is_usable(self) -> bool {
+        self == CopyState::Current
+    }
+}
