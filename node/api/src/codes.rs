@@ -193,6 +193,10 @@ pub const NODES_NOT_READY: &str = "nodes-not-ready";
 pub const WOULD_LOSE_HISTORY: &str = "would-lose-history";
 /// The request needs a newer version of a contract than the channel has.
 pub const CONTRACT_OUTDATED: &str = "contract-outdated";
+/// The record has no replaced version.
+pub const NOTHING_REPLACED: &str = "nothing-replaced";
+/// An agreement with the owner has not ended.
+pub const AGREEMENT_IN_FORCE: &str = "agreement-in-force";
 
 const fn info(
     code: &'static str,
@@ -355,6 +359,8 @@ const CONTRACTS: &[CodeInfo] = &[
     info("earlier-version", 409, "Earlier version", "The record was corrected after this content was filed. To undo the correction, name the newest version in `follows`, or pass --restore."),
     info("duplicate-reference", 409, "Duplicate reference", "Compare the two records, and withdraw one of them. `precinto fsck` lists all such records."),
     info("record-withdrawn", 409, "Record withdrawn", "A withdrawal is final. File the correct record under another id."),
+    info(NOTHING_REPLACED, 409, "No replaced version", "File the correction first. To erase the whole record, withdraw it for the reason `rights`."),
+    info(AGREEMENT_IN_FORCE, 409, "Agreement not ended", "Leave the agreement first (`precinto agreement leave`), or erase single records."),
     info(UNKNOWN_FILE, 404, "Unknown file", "Check which files the record lists."),
     info(UNKNOWN_READING, 404, "Unknown access report", "`precinto record holders` lists the transactions of access reports. /v1/exchange lists the members whose reports are missing."),
     info(FILE_MISSING, 410, "File missing", "Attach the file again (`precinto record attach`), or have the node's operator restore the vault from a backup."),

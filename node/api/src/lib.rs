@@ -68,6 +68,10 @@ pub use ports::{
         AnalyticsPort, ModelHealth, ModelWarning, MoneyAtStake, ResultsPage, ResultsQuery,
         ScoreDetails, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer, TrainingResult,
     },
+    exchange::{
+        Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords, OutstandingErasures, Partner,
+        ReadBy, Recovery, ReplacedErasure, Told, UnerasedRecord,
+    },
     governance::{
         AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
     },
@@ -82,11 +86,9 @@ pub use ports::{
     proof::{ProofPort, StateValue},
     reader::Reader,
     records::{
-        ChangedSince, Checked, Coverage, CoveredRecords, Deliveries, ExchangeStatus, FileState,
-        Filed, Holder, KeptRecord, LabelTable, LostRecord, LostRecords, Opened,
-        OutstandingErasures, Partner, Pending, PendingPage, Proposed, ReadBy, RecordQuestion,
-        RecordsFound, RecordsPort, Recovery, Sharing, TableObstacle, TableReceivers, Told,
-        UnerasedRecord, Unfiled,
+        ChangedSince, Checked, Coverage, CoveredRecords, FileState, Filed, KeptRecord, LabelTable,
+        Mentioning, Mentions, Opened, Pending, PendingPage, Proposed, RecordQuestion, RecordsFound,
+        RecordsPort, Sharing, TableObstacle, TableReceivers, Unfiled,
     },
     search::{
         CategoryCount, ChapterCount, ControlSummary, DelayCount, Held, HitRateRow, NameMatches,

@@ -1,7 +1,7 @@
 //! What the exchange needs of its node: a ledger to go by, and a place for records.
 
 use precinto_protocol::{
-    agreements::{Grant, Obstacle, RecordRef},
+    agreements::{CopyFacts, CopyState, Grant, Obstacle, RecordRef},
     commitment::RecordType,
     hash::Hash,
     identity::{MemberId, NodeId},
@@ -33,6 +33,27 @@ pub trait Ledger {
         record_type: RecordType,
         version: &Version<Self::Facts>,
     ) -> Result<Result<Grant<'_>, Obstacle>, Self::Error>;
+
+    /// Returns the state of a member's `copy` of a record; without a copy, the state that the `newest` document would have.
+    /// The default serves a ledger that has neither orders of erasure nor consents.
+    ///
+    /// # Errors
+    /// If the ledger cannot be read.
+    fn state(
+        &self,
+        holder: &str,
+        (record_type, newest): (RecordType, &Version<Self::Facts>),
+        copy: Option<&Entry>,
+    ) -> Result<CopyState, Self::Error> {
+        let is_own = newest.member == holder;
+        let obstacle = if is_own { None } else { self.grant(holder, record_type, newest)?.err() };
+        let mut facts = CopyFacts::default();
+        facts.withdrawn = newest.withdrawn;
+        facts.is_replaced = copy.is_some_and(|it| it.commitment != newest.commitment);
+        facts.is_covered = obstacle.is_none();
+        facts.is_expired = obstacle == Some(Obstacle::RetentionOver);
+        Ok(facts.state())
+    }
 }
 
 /// Where records lie, and what is noted of those that travel: the part of a [`Vault`] that the exchange needs, by methods

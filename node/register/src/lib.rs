@@ -30,6 +30,6 @@ pub use check::Checker;
 pub use checked::{Checked, Match, Part};
 pub use entry::Entry;
 pub use listing::{Filter, Order, Page, SortKey};
-pub use names::{Grade, NameIndex, NameQuery, OperatorDetails};
+pub use names::{Grade, Mention, NameIndex, NameQuery, OperatorDetails};
 pub use readings::{Flaw, Readings};
 pub use register::Register;

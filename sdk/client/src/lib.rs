@@ -39,6 +39,7 @@ mod proof;
 mod proxy;
 mod records;
 mod register;
+mod rights;
 mod search;
 mod signer;
 mod sse;

@@ -170,6 +170,22 @@ impl Client {
         cursor: Option<&str>,
         limit: Option<u32>,
     ) -> Result<RecordsAnswer, ClientError> {
+        self.find_records_with(record_type, (filter, scope), None, cursor, limit).await
+    }
+
+    /// Like [`Client::find_records_in`], with or without `withdrawn` records. By default, only a filter of findings or a
+    /// purpose omits them.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn find_records_with(
+        &self,
+        record_type: &str,
+        (filter, scope): (&RecordFilter, &RecordScope),
+        withdrawn: Option<bool>,
+        cursor: Option<&str>,
+        limit: Option<u32>,
+    ) -> Result<RecordsAnswer, ClientError> {
         #[derive(Serialize)]
         struct Query<'a> {
             #[serde(flatten)]
@@ -177,11 +193,17 @@ impl Client {
             #[serde(flatten)]
             filter: &'a RecordFilter,
             #[serde(skip_serializing_if = "Option::is_none")]
+            withdrawn: Option<bool>,
+            #[serde(skip_serializing_if = "Option::is_none")]
             cursor: Option<&'a str>,
             #[serde(skip_serializing_if = "Option::is_none")]
             limit: Option<u32>,
         }
-        self.get(&["v1", "records", record_type], &Query { scope, filter, cursor, limit }).await
+        self.get(
+            &["v1", "records", record_type],
+            &Query { scope, filter, withdrawn, cursor, limit },
+        )
+        .await
     }
 
     /// The newest version of a record of `member`, of the node's own if absent.

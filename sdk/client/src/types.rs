@@ -12,6 +12,7 @@ mod documents;
 mod governance;
 mod library;
 mod losses;
+mod mentions;
 mod plans;
 mod records;
 mod register;
@@ -64,6 +65,7 @@ pub use library::{
     ScanCover, ScanObject, ScanOutline, ScanPage, ScanQuery, ScanReview, UnsharedImages,
 };
 pub use losses::{CoverageReport, ExchangeReport, LostRecord, LostRecords, RecordRecovery};
+pub use mentions::{Mention, Mentions};
 pub use plans::{
     ImportOptions, ListedNumbers, MissingAuthorization, MissingAuthorizations, PlannedChange,
     PlannedError, PlannedRefusal, PlannedRemedy, PlannedRow, PlannedStatus,

@@ -2,7 +2,7 @@
 
 use precinto_exchange::{Entry, Vault, VaultError};
 use precinto_protocol::{
-    agreements::RecordRef,
+    agreements::{CopyState, RecordRef},
     commitment::RecordType,
     records::{Version, WithdrawalReason},
     tables::{COMMON, TableVersion},
@@ -115,14 +115,14 @@ fn others(
         if let Some(ledger) = ledger
             && let Some(newest) = ledger.newest(&record)?
         {
-            let withdrawn = newest.withdrawn;
-            if is_erased(&newest) || (withdrawn.is_none() && newest.commitment == entry.commitment)
-            {
+            let (withdrawn, found) =
+                (newest.withdrawn, ledger.version_with(&record, &entry.commitment)?);
+            let is_written_or_erased =
+                |it: &(_, CopyState)| it.1.is_usable() || !it.1.is_readable();
+            if is_erased(&newest) || found.as_ref().is_some_and(is_written_or_erased) {
                 continue;
             }
-            version = ledger
-                .version_with(&record, &entry.commitment)?
-                .map(|it| Version { withdrawn, ..it });
+            version = found.map(|it| Version { withdrawn, ..it.0 });
             status =
                 version.as_ref().map(|_| withdrawn.map_or(Status::Replaced, |_| Status::Withdrawn));
         }
@@ -157,7 +157,7 @@ fn by_vault(
     Ok(match vault.proposal(record.record_type, &record.id)? {
         Some(it)
             if it.record.commitment == entry.commitment
-                && it.withdrawal.is_none()
+                && it.files()
                 && it.approved_ms.is_none() =>
         {
             Status::Unapproved

@@ -1,6 +1,7 @@
 //! The traits that a node implements for the API, and the types that cross them.
 
 pub(crate) mod analytics;
+pub(crate) mod exchange;
 pub(crate) mod governance;
 pub(crate) mod library;
 pub(crate) mod loading;

@@ -14,9 +14,12 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::ApiPath,
-    ports::records::{
-        ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, ReadBy, RecordsPort,
-        Recovery, Told,
+    ports::{
+        exchange::{
+            ExchangeStatus, Holder, LostRecords, OutstandingErasures, Partner, ReadBy, Recovery,
+            ReplacedErasure, Told,
+        },
+        records::RecordsPort,
     },
 };
 
@@ -83,7 +86,7 @@ pub(crate) struct HoldersAnswer {
 
 /// A node of a member to which a record was delivered. Times are Unix time in milliseconds.
 #[derive(Serialize, ToSchema)]
-struct HolderAnswer {
+pub(super) struct HolderAnswer {
     /// Id of the receiving member.
     member: String,
     /// Id of the receiving node. Each node has its own copy.
@@ -98,6 +101,9 @@ struct HolderAnswer {
     /// until then.
     #[serde(skip_serializing_if = "Option::is_none")]
     destroyed_ms: Option<u64>,
+    /// The order to erase the record's replaced versions, with the node's declaration; absent without an order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replaced: Option<ReplacedErasure>,
     /// Reads of the record at that node, from the access reports that the node notarized and delivered,
     /// newest first.
     readers: Vec<ReadByAnswer>,
@@ -149,13 +155,23 @@ impl From<Reads> for ReadsAnswer {
 
 impl From<Holder> for HolderAnswer {
     fn from(holder: Holder) -> HolderAnswer {
-        let Holder { member, node, agreement, given_ms, verified, destroyed_ms, readers } = holder;
+        let Holder { member, node, agreement, given_ms, verified, destroyed_ms, replaced, readers } =
+            holder;
         let answer = |it: ReadBy| {
             let ReadBy { reads, until_ms, transaction } = it;
             ReadByAnswer { reads: reads.into(), until_ms, transaction: transaction.to_string() }
         };
         let readers = readers.into_iter().map(answer).collect();
-        HolderAnswer { member, node, agreement, given_ms, verified, destroyed_ms, readers }
+        HolderAnswer {
+            member,
+            node,
+            agreement,
+            given_ms,
+            verified,
+            destroyed_ms,
+            replaced,
+            readers,
+        }
     }
 }
 

@@ -127,6 +127,12 @@ struct RecordHit {
     /// The owner's reference, if this node holds it.
     #[serde(skip_serializing_if = "Option::is_none")]
     reference: Option<String>,
+    /// State of this member's copy, as for a record.
+    #[schema(example = "current", required = false)]
+    state: &'static str,
+    /// Reason for which the record was withdrawn, if it was. Its findings then no longer hold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withdrawn: Option<&'static str>,
     /// Terms of use of a partner's record; absent for own records.
     #[serde(skip_serializing_if = "Option::is_none")]
     sharing: Option<Sharing>,
@@ -253,6 +259,8 @@ impl From<(RecordType, KeptRecord)> for RecordHit {
             member: kept.version.member,
             id: kept.version.id.to_string(),
             reference: document.and_then(|it| Some(it["reference"].as_str()?.to_owned())),
+            state: kept.state.name(),
+            withdrawn: kept.version.withdrawn.map(|it| it.name()),
             sharing: kept.sharing,
         }
     }
@@ -379,6 +387,7 @@ impl Search<'_> {
             purpose: None,
             changed_since: None,
             oldest_first: false,
+            withdrawn: true,
         };
         let found = match self.state.records.find(of, question).await {
             Err(error) if error.code == codes::INDEX_INCOMPLETE => {

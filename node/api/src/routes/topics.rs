@@ -14,7 +14,10 @@ const BUILT_IN: [(&str, &str); 11] = [
          alias-declared alias-retired mra-proposed mra-accepted mra-left",
     ),
     ("aeo-details", "notarized corrected withdrawn"),
-    ("agreements", "proposed initialled signed suspended resumed left destroyed"),
+    (
+        "agreements",
+        "proposed initialled signed suspended resumed left destroyed erasure-ordered replaced-destroyed copies-erased",
+    ),
     ("control-results", "notarized corrected withdrawn"),
     ("document-details", "notarized corrected withdrawn"),
     ("documents", "issued revoked replaced transferred surrendered moved movement-cancelled"),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use axum::{Json, extract::State};
 use precinto_protocol::{
     aeo::{Mra, PendingAction, Transition},
-    agreements::{Agreement, Destruction},
+    agreements::{Agreement, erasure::erased_record},
     cbor::decode,
     documents::{DocumentChange, Moved},
     governance::ProposalEvent,
@@ -152,8 +152,11 @@ impl TransactionSubject {
                 let changed = decode::<Transition>(bytes).ok()?.authorization;
                 authorization(changed.member, changed.number)
             }
-            ("agreements", "destroyed") => {
-                let erased = decode::<Destruction>(bytes).ok()?.record;
+            (
+                "agreements",
+                "destroyed" | "erasure-ordered" | "replaced-destroyed" | "copies-erased",
+            ) => {
+                let erased = erased_record(&event.topic, bytes).ok()??.0;
                 record(erased.record_type, erased.owner, erased.id.to_string())
             }
             ("agreements", _) => plain("agreement", decode::<Agreement>(bytes).ok()?.id),
@@ -315,7 +318,12 @@ mod tests {
 
     fn erasure(owner: String) -> Event {
         let record = RecordRef { owner, record_type: RecordType::Aeo, id: RecordId([0xab; 16]) };
-        let payload = Destruction { record, holder: "br-rfb".into(), declared_ms: 1, node: 2 };
+        let payload = precinto_protocol::agreements::Destruction {
+            record,
+            holder: "br-rfb".into(),
+            declared_ms: 1,
+            node: 2,
+        };
         event("agreements", "agreements.destroyed", encode(&payload))
     }
 

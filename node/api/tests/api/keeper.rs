@@ -14,7 +14,7 @@ use precinto_api::{
 use precinto_import::tables::{Contents, Correlation};
 use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
 use precinto_protocol::{
-    agreements::{Purpose, RecordRef, reading::Content},
+    agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
     hash::{Hash, sha256},
     outcome::Event,
@@ -84,6 +84,7 @@ impl FakeKeeper {
         };
         let kept = KeptRecord {
             version,
+            state: CopyState::Current,
             transaction: TRANSACTION,
             document: Some(document),
             partial: false,
@@ -156,13 +157,46 @@ impl RecordsPort for FakeKeeper {
             let KeptRecord { version, document, .. } = kept;
             let proposed = Proposed { id, commitment: version.commitment };
             let withdrawal = Some(reason);
-            let pending = Pending { proposed, withdrawal, by, proposed_ms: TIME_MS, document };
+            let pending = Pending {
+                proposed,
+                withdrawal,
+                erases_replaced: false,
+                by,
+                proposed_ms: TIME_MS,
+                document,
+            };
             self.pending.lock().unwrap().push(pending);
             let proposal = Some(proposed.commitment);
             Filed { id, version: version.number + 1, transaction: None, proposal }
         });
         let unknown = || NodeError::new("unknown-record", "the member has no record of this id");
         Box::pin(async move { withdrawn.ok_or_else(|| unknown().into()) })
+    }
+
+    fn erase_replaced(
+        &self,
+        _: OnBehalf,
+        _: RecordType,
+        _: RecordId,
+        _: Option<u32>,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        Box::pin(async { Err(NodeError::new("nothing-replaced", "no record is corrected").into()) })
+    }
+
+    fn count_copies(&self, _: String) -> PortFuture<'_, u64> {
+        Box::pin(async { Ok(0) })
+    }
+
+    fn copies_erasure(&self, _: EraseCopies) -> PortFuture<'_, precinto_api::OfficerCall> {
+        Box::pin(async { Err(NodeError::new("unknown-record", "no partner has a record")) })
+    }
+
+    fn mentions(
+        &self,
+        _: precinto_register::Mention,
+        _: Hash,
+    ) -> PortFuture<'_, precinto_api::Mentions> {
+        Box::pin(async { Ok(Default::default()) })
     }
 
     fn pending(&self, _: RecordType, _: Option<RecordId>, _: usize) -> PortFuture<'_, PendingPage> {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use precinto_protocol::{
-    agreements::{Grant, RecordRef, Share},
+    agreements::{Grant, Share},
     cbor,
     commitment::{Record, Secret},
     host::is_code,
@@ -13,8 +13,7 @@ use precinto_protocol::{
 use super::Clerk;
 use crate::{
     Answer, Ask, Given, LATER, Ledger, NOT_HELD, Opening, Receipt, Release, Store, VaultError,
-    Wanted,
-    release::{OVER_QUOTA, SUPERSEDED},
+    Wanted, release::OVER_QUOTA,
 };
 
 /// How old the agreements may be by which a record is given: so long may it take until a suspension counts everywhere.
@@ -155,13 +154,7 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
         member: &MemberId,
         wanted: &Wanted,
     ) -> Result<Result<Option<Grant<'a>>, &'static str>, L::Error> {
-        let Wanted { record_type, id, commitment } = *wanted;
-        let record = RecordRef { owner: self.member.clone(), record_type, id };
-        let newest = self.ledger.version(&record)?;
-        let newest = newest.filter(|it| it.commitment == commitment && it.withdrawn.is_none());
-        let Some(version) = newest else { return Ok(Err(SUPERSEDED)) };
-        let granted = self.granted(member, record_type, &version)?;
-        Ok(granted.map_err(|obstacle| obstacle.name()))
+        Ok(self.deliverable(self.member, member, wanted)?.map(|(_, grant)| grant))
     }
 
     /// What of a record is given under a share, however large it is; all, if there is none.

@@ -12,13 +12,16 @@ pub use returning::{Reclaim, Returned};
 pub use taking::{Due, Proven, Taken};
 
 use precinto_protocol::{
-    agreements::{Grant, Obstacle},
+    agreements::{CopyState, Grant, Obstacle, RecordRef},
     commitment::RecordType,
     identity::MemberId,
     records::Version,
 };
 
-use crate::{Ledger, Store};
+use crate::{Ledger, Store, Wanted, release::SUPERSEDED};
+
+/// A record's newest version with the agreement under which it is delivered, or the code of the obstacle.
+type Deliverable<'a, F> = Result<(Version<F>, Option<Grant<'a>>), &'static str>;
 
 /// Decides in one state of the ledger, and at one time.
 pub struct Clerk<'a, L, S> {
@@ -44,5 +47,24 @@ impl<'a, L: Ledger, S: Store> Clerk<'a, L, S> {
             return Ok(Ok(None));
         }
         Ok(self.ledger.grant(receiver, record_type, version)?.map(Some))
+    }
+
+    /// Decides on the delivery of a version, for the sender and the receiver alike.
+    fn deliverable(
+        &self,
+        owner: &MemberId,
+        receiver: &MemberId,
+        &Wanted { record_type, id, commitment }: &Wanted,
+    ) -> Result<Deliverable<'a, L::Facts>, L::Error> {
+        let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
+        let Some(version) = newest.filter(|it| it.commitment == commitment) else {
+            return Ok(Err(SUPERSEDED));
+        };
+        let state = self.ledger.state(receiver, (record_type, &version), None)?;
+        Ok(match self.granted(receiver, record_type, &version)? {
+            Ok(grant) if state.is_usable() => Ok((version, grant)),
+            Err(obstacle) if state != CopyState::Withdrawn => Err(obstacle.name()),
+            _ => Err(SUPERSEDED),
+        })
     }
 }

@@ -1,9 +1,7 @@
 //! Returning copies to their owner, who needs no agreement for that.
 
 use minicbor::{Decode, Encode};
-use precinto_protocol::{
-    agreements::RecordRef, hash::Hash, identity::MemberId, records::WithdrawalReason,
-};
+use precinto_protocol::{agreements::RecordRef, hash::Hash, identity::MemberId};
 
 use super::{Clerk, Proven, giving::ANSWER_BYTES, taking::prove};
 use crate::{Entry, Given, Ledger, MAX_WANTED, Opening, Store, VaultError, Wanted};
@@ -89,8 +87,9 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         let is_it = |it: &Entry| (&it.member, &*it.kind, it.id) == (owner, record_type.name(), id);
         let Some(entry) = entry.filter(is_it) else { return Ok(None) };
         let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
-        let is_erased = newest.is_some_and(|it| it.withdrawn == Some(WithdrawalReason::Rights));
-        let may_return = !is_erased && !entry.is_over(self.now_ms);
+        let state = |it| self.ledger.state(self.member, (record_type, &it), Some(&entry));
+        let may_return = newest.map(state).transpose()?.is_none_or(|it| it.is_readable())
+            && !entry.is_over(self.now_ms);
         Ok(Some((entry, may_return)))
     }
 }

@@ -1,11 +1,10 @@
 //! The receiver's side: what is lacking, and whether what came is taken.
 
 use precinto_protocol::{
-    agreements::{Obstacle, RecordRef},
     commitment::{Disclosure, Record, RecordType, Secret},
     hash::Hash,
     identity::MemberId,
-    records::{Version, WithdrawalReason},
+    records::Version,
 };
 
 use super::Clerk;
@@ -59,16 +58,12 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         record_type: RecordType,
         version: &Version<L::Facts>,
     ) -> Result<Due, L::Error> {
-        match version.withdrawn {
-            Some(WithdrawalReason::Rights) => return Ok(Due::Destroy),
-            Some(_) => return Ok(Due::Nothing),
-            None => {}
+        let state = self.ledger.state(self.member, (record_type, version), None)?;
+        if !state.is_usable() {
+            return Ok(if state.is_readable() { Due::Nothing } else { Due::Destroy });
         }
-        let grant = match self.granted(self.member, record_type, version)? {
-            Ok(grant) => grant,
-            // It may have come under an agreement of before, for longer.
-            Err(Obstacle::RetentionOver) => return Ok(Due::Destroy),
-            Err(_) => return Ok(Due::Nothing),
+        let Ok(grant) = self.granted(self.member, record_type, version)? else {
+            return Ok(Due::Nothing);
         };
         let hidden =
             |field: &String| grant.is_some_and(|grant| grant.share.withheld.contains(field));
@@ -123,12 +118,10 @@ impl<L: Ledger, S: Store> Clerk<'_, L, S> {
         given: Given,
         read: impl Fn(&Wanted, &Version<L::Facts>, Proven) -> Result<Entry, &'static str>,
     ) -> Result<Option<Result<Entry, &'static str>>, L::Error> {
-        let Wanted { record_type, id, commitment } = *wanted;
-        let newest = self.ledger.version(&RecordRef { owner: owner.clone(), record_type, id })?;
         // It may have been corrected, or an agreement suspended, while it was on its way.
-        let newest = newest.filter(|it| it.commitment == commitment && it.withdrawn.is_none());
-        let Some(version) = newest else { return Ok(None) };
-        let Ok(grant) = self.granted(self.member, record_type, &version)? else { return Ok(None) };
+        let Ok((version, grant)) = self.deliverable(owner, self.member, wanted)? else {
+            return Ok(None);
+        };
         // Its owner may have gone by another agreement than is in force here by now.
         let withheld = match &given {
             Given::Part { withheld, .. } => withheld.clone(),

@@ -1,14 +1,23 @@
 //! Verified reads of a whole vault, for exports and for checks of backups.
 
 use precinto_protocol::hash::Hash;
-use rocksdb::IteratorMode;
+use rocksdb::{Direction, IteratorMode};
 
 use super::{Entry, RECORDS, Vault, VaultError};
 
 impl Vault {
     /// Returns the commitments of all stored documents, of any owner. The iterator ends after a storage error.
     pub fn commitments(&self) -> impl Iterator<Item = Result<Hash, VaultError>> {
-        let rows = self.db.iterator_cf(self.table(RECORDS), IteratorMode::Start);
+        self.commitments_from(&Hash::ZERO)
+    }
+
+    /// Returns the same, in ascending order from a commitment on.
+    pub fn commitments_from<'a>(
+        &'a self,
+        first: &Hash,
+    ) -> impl Iterator<Item = Result<Hash, VaultError>> + use<'a> {
+        let from = IteratorMode::From(first.as_bytes(), Direction::Forward);
+        let rows = self.db.iterator_cf(self.table(RECORDS), from);
         rows.map(|row| {
             row?.0[..].try_into().map(Hash).map_err(|_| VaultError::Undecodable(RECORDS))
         })

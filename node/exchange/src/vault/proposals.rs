@@ -35,6 +35,16 @@ pub struct Proposal {
     /// The version on which the change is based, 0 for a new record; `None` if the change applies to any version.
     #[n(5)]
     pub follows: Option<u32>,
+    /// For an erasure of replaced versions: the number of the first version that stays.
+    #[n(6)]
+    pub erases_before: Option<u32>,
+}
+
+impl Proposal {
+    /// Whether the proposal files a document.
+    pub fn files(&self) -> bool {
+        self.withdrawal.is_none() && self.erases_before.is_none()
+    }
 }
 
 impl Vault {

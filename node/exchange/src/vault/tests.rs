@@ -96,6 +96,7 @@ fn one_proposal_about_a_record_waits_until_it_is_decided() {
             proposed_ms: 5,
             approved_ms: None,
             follows: Some(1),
+            erases_before: None,
         }
     };
     let results = [1, 2, 3].map(|id| proposal(RecordType::ControlResult, id, id));

@@ -1,5 +1,6 @@
 //! The index of operators' names, and of the identifiers in their private records.
 
+mod mention;
 mod overlap;
 mod query;
 mod sketch;
@@ -18,6 +19,7 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
+pub use self::mention::Mention;
 pub use self::query::{Grade, NameQuery};
 pub(crate) use self::spelling::is_longer;
 use self::{

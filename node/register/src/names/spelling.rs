@@ -137,7 +137,7 @@ pub(crate) fn is_longer(text: &str, limit: usize) -> bool {
 }
 
 /// Returns a text in lower case and without accents, with one space for each run of punctuation.
-fn fold(text: &str) -> String {
+pub(super) fn fold(text: &str) -> String {
     let mut folded = String::with_capacity(text.len());
     let decomposed = DecomposingNormalizerBorrowed::new_nfkd().normalize(text);
     for letter in decomposed.chars().flat_map(char::to_lowercase) {

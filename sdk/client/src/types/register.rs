@@ -129,6 +129,9 @@ pub struct AuthorizationRow {
     pub standing: String,
     /// Start of that status, Unix time in milliseconds.
     pub since_ms: u64,
+    /// With `issuer-left`: the status by the issuer's own decisions. The authorization is not in force, whatever this value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub own_standing: Option<String>,
     /// AEO types.
     pub types: Vec<String>,
     /// Supply chain roles.

@@ -14,6 +14,7 @@ mod channels;
 mod classifiers;
 mod clock;
 mod commands;
+mod copies;
 mod corrections;
 mod crashes;
 mod disk;

@@ -250,6 +250,7 @@ fn question(text: &str, after: Option<String>, limit: usize) -> RecordQuestion {
         purpose: None,
         changed_since: None,
         oldest_first: false,
+        withdrawn: false,
     }
 }
 

@@ -1,15 +1,23 @@
 //! Consequences of a change that members should know, but that do not block the change.
 
+use std::collections::BTreeMap;
+
 use precinto_protocol::{
-    governance::{Configuration, Objection, code},
+    governance::{Configuration, Objection, Proposal, code},
+    identity::MemberId,
     limits::GOVERNED_VERSION,
     registry::{NodeRole, SignerSet, parameter},
 };
 
-use crate::{error::ApiError, ports::port::NodeView, state::AppState};
+use crate::{
+    error::ApiError,
+    ports::{governance::GovernanceState, port::NodeView},
+    state::AppState,
+};
 
 pub(super) const NO_FAULT_TOLERANCE: &str = "no-fault-tolerance";
 const STOPS_CHANNEL: &str = "stops-channel";
+const RECORDS_STAY: &str = "records-stay";
 const STAYS_IN_CHANNEL: &str = "stays-in-channel";
 
 /// What this node knows beyond the channel's ledger.
@@ -17,6 +25,8 @@ pub(super) struct Surroundings {
     pub(super) nodes: Vec<NodeView>,
     /// In `main`, the node's additional channels: a node that `main` retires stops serving them too.
     channels: Vec<(String, Configuration)>,
+    /// For each member that a pending proposal removes, the number of its records at this node.
+    copies: BTreeMap<MemberId, u64>,
 }
 
 impl Surroundings {
@@ -32,7 +42,29 @@ impl Surroundings {
                 }
             }
         }
-        Ok(Surroundings { nodes: app.node.nodes().await?, channels })
+        Ok(Surroundings { nodes: app.node.nodes().await?, channels, copies: BTreeMap::new() })
+    }
+
+    /// Reads what the cautions about some proposals need.
+    pub(super) async fn of(
+        app: &AppState,
+        proposals: &[Proposal],
+        state: &GovernanceState,
+    ) -> Result<Surroundings, ApiError> {
+        let (mut around, before) = (Surroundings::read(app).await?, &state.configuration);
+        for after in proposals
+            .iter()
+            .filter(|it| it.is_pending())
+            .flat_map(|it| it.effect(before, state.time_ms))
+        {
+            for member in before.members.iter().filter(|it| after.member(&it.id).is_none()) {
+                // A damaged vault must not stop governance.
+                if let Ok(count) = app.records.count_copies(member.id.clone()).await {
+                    around.copies.insert(member.id.clone(), count);
+                }
+            }
+        }
+        Ok(around)
     }
 
     /// Returns the cautions about a change.
@@ -70,7 +102,16 @@ impl Surroundings {
                 ),
             })
         });
-        fragile.into_iter().chain(stopped).chain(staying).collect()
+        let records = removed().filter_map(|member| {
+            let count = self.copies.get(member).filter(|it| **it > 0)?;
+            let message = format!(
+                "records of {member} at this node: {count}. Partners' copies stay readable until their retention period ends, \
+                 but leave counts and training, and {member} can no longer correct or erase them. After the removal, a \
+                 partner's supervisor can erase them with `precinto record erase-copies --member {member} --all`"
+            );
+            Some(Objection { code: RECORDS_STAY, message })
+        });
+        fragile.into_iter().chain(stopped).chain(staying).chain(records).collect()
     }
 
     /// Returns a blocking warning for each additional channel that the change would stop permanently.

@@ -96,7 +96,7 @@ pub(crate) async fn list(
     }
     let query = ProposalQuery { status, before: params.before, limit: limit as usize };
     let page = app.governance.proposals(query).await?;
-    let around = Surroundings::read(&app).await?;
+    let around = Surroundings::of(&app, &page.proposals, &page.state).await?;
     let proposals =
         page.proposals.iter().map(|it| ProposalDetail::new(it, &page.state, &around)).collect();
     let as_of = AsOf::new(&*app.node, page.state.height, page.state.time_ms);
@@ -127,7 +127,7 @@ pub(crate) async fn preview(
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalPreview>, ApiError> {
     let (proposal, state) = draft(&app, form).await?;
-    let around = Surroundings::read(&app).await?;
+    let around = Surroundings::of(&app, std::slice::from_ref(&proposal), &state).await?;
     let as_of = AsOf::new(&*app.node, state.height, state.time_ms);
     Ok(Json(ProposalPreview::new(&proposal, &state, &around, as_of)))
 }
@@ -254,7 +254,7 @@ async fn find(app: &AppState, id: ProposalId) -> Result<(Proposal, GovernanceSta
 
 async fn answer(app: &AppState, id: ProposalId) -> Result<Json<ProposalAnswer>, ApiError> {
     let (proposal, state) = find(app, id).await?;
-    let around = Surroundings::read(app).await?;
+    let around = Surroundings::of(app, std::slice::from_ref(&proposal), &state).await?;
     Ok(Json(ProposalAnswer {
         proposal: ProposalDetail::new(&proposal, &state, &around),
         as_of: AsOf::new(&*app.node, state.height, state.time_ms),

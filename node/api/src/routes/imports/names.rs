@@ -64,7 +64,7 @@ impl<'a> Names<'a> {
         let mut after = None;
         loop {
             let page = self.keeper.pending(AEO, after, MAX_PAGE as usize).await?;
-            for proposal in page.pending {
+            for proposal in page.pending.into_iter().filter(|it| !it.erases_replaced) {
                 if let Some((number, record)) = parse(proposal.document) {
                     self.pending.insert(number, proposal.withdrawal.is_none().then_some(record));
                 }
@@ -166,6 +166,7 @@ impl<'a> Names<'a> {
             purpose: None,
             changed_since: None,
             oldest_first: false,
+            withdrawn: true,
         };
         loop {
             let page = self.keeper.find(AEO, question.clone()).await?;

@@ -129,9 +129,9 @@ pub(crate) async fn training(
         purpose: Some(Purpose::RiskModels),
         changed_since: None,
         oldest_first: false,
+        withdrawn: false,
     };
-    let mut found = state.records.find(ReferenceData, question).await?;
-    found.records.retain(|it| it.version.withdrawn.is_none() && it.document.is_some());
+    let found = state.records.find(ReferenceData, question).await?;
     reading.record(json!({ "type": ReferenceData.name() }), None, found.records.len())?;
     note_reads(&*state.records, Reader::training(&caller), ReferenceData, &found.records).await?;
     let scans = compute(|| found.records.into_iter().map(reviewed).collect()).await?;

@@ -66,6 +66,11 @@ pub(crate) struct RecordAnswer {
     /// In an outline: the time of the control or image, as the document at this node has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     happened: Option<String>,
+    /// State of this member's copy. `current`; `uncovered`: no agreement in force covers it; `withdrawn`; `replaced`: a
+    /// correction follows. Without a document also `expired`, after the retention period, and `erased`. Only a `current`
+    /// copy enters counts and training.
+    #[schema(example = "current", required = false)]
+    state: &'static str,
     /// Present and true if the document has only the fields that its owner shares.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     partial: bool,
@@ -216,6 +221,7 @@ impl TryFrom<KeptRecord> for RecordAnswer {
             version: number,
             transaction: kept.transaction.to_string(),
             recorded_ms: kept.version.recorded_ms,
+            state: kept.state.name(),
             withdrawn: kept.version.withdrawn.map(|reason| reason.name()),
             public: PublicAnswer {
                 commitment: commitment.to_hex(),

@@ -55,7 +55,8 @@ struct WaitingProposal {
     id: String,
     /// Id with which to approve the proposal: the commitment of the document in `record`.
     proposal: String,
-    /// Reason for the proposed withdrawal; absent if the proposal is to file the document.
+    /// Reason for the proposed withdrawal; absent if the proposal is to file the document. The value
+    /// `replaced-versions` proposes to erase the replaced versions, of which `record` is the last; the record stays.
     #[serde(skip_serializing_if = "Option::is_none")]
     withdrawal: Option<&'static str>,
     /// Pseudonym of the proposer.
@@ -73,11 +74,13 @@ struct WaitingProposal {
 
 impl From<Pending> for WaitingProposal {
     fn from(pending: Pending) -> WaitingProposal {
-        let Pending { proposed, withdrawal, by, proposed_ms, document } = pending;
+        let Pending { proposed, withdrawal, erases_replaced, by, proposed_ms, document } = pending;
         WaitingProposal {
             id: proposed.id.to_string(),
             proposal: proposed.commitment.to_hex(),
-            withdrawal: withdrawal.map(|reason| reason.name()),
+            withdrawal: withdrawal
+                .map(|reason| reason.name())
+                .or(erases_replaced.then_some("replaced-versions")),
             proposed_by: hex::encode(by.pseudonym),
             role: by.role.to_string(),
             proposed_ms,

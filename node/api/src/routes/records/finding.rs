@@ -1,6 +1,9 @@
 //! Finding and showing records.
 
-use std::sync::Arc;
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, Mutex, PoisonError},
+};
 
 use axum::{
     Json,
@@ -10,7 +13,7 @@ use axum::{
 use futures::TryFutureExt;
 use precinto_protocol::{
     aeo::{Date, Scheme},
-    agreements::RecordRef,
+    agreements::{RecordRef, reading::Content},
     records::{Category, ConsignmentScheme, Finding},
 };
 use precinto_records::{CodeList, RecordType, Terms, contract};
@@ -27,7 +30,7 @@ use crate::{
         port::{NodeError, NodePort},
         proof::{self, ProofParam},
         reader::Reader,
-        records::{ChangedSince, RecordQuestion, RecordsPort},
+        records::{ChangedSince, KeptRecord, RecordQuestion, RecordsPort},
     },
     routes::{
         common::fields::{Wrong, read_limit},
@@ -78,9 +81,12 @@ pub(crate) struct FindParams {
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
     /// `true`: omit the documents except for `reference` and `happened`, for example to show a list. No
-    /// read is reported to the owners.
+    /// read is reported to the owners, unless the search is for an operator or for words.
     #[serde(default)]
     outline: bool,
+    /// Whether to list withdrawn records, which have the field `withdrawn`. Default: `false` with `finding`,
+    /// `irregularity`, `category` or `purpose`, and otherwise `true`. `changed_since` always lists withdrawals.
+    withdrawn: Option<bool>,
     /// `true`: list the oldest record first. Repeat this parameter with `cursor`.
     #[serde(default)]
     oldest_first: bool,
@@ -122,7 +128,7 @@ pub(crate) struct FoundAnswer {
     total: Option<RecordTotal>,
 }
 
-/// The number of records that a search lists. Counting reports no read to the owners.
+/// The number of records that a search lists. Counting reports reads only in a search for an operator or for words.
 #[derive(Debug, PartialEq, Serialize, ToSchema)]
 struct RecordTotal {
     /// Number of records.
@@ -170,10 +176,23 @@ pub(crate) async fn find(
     let mut terms = params.coded_terms()?;
     let mut asked = json!({ "type": record_type.name(), "terms": terms.clone().into_sorted() });
     params.add_texts(&mut terms)?;
-    let operators = params.identifiers(&mut terms)?;
+    let operators = read_identifiers(params.identifier.as_deref(), &mut terms)?;
     params.check_fields(record_type, !operators.is_empty())?;
     let tags = operators.iter().map(|(scheme, it)| node.lookup_tag(*scheme, it).to_string());
     asked["operator"] = tags.reduce(|all, next| format!("{all},{next}")).into();
+    // A match discloses the private field that was searched.
+    let discloses = !operators.is_empty() || params.text.as_ref().is_some_and(|it| !it.is_empty());
+    let is_of_findings = [&params.finding, &params.irregularity, &params.category, &params.purpose];
+    let withdrawn = params.withdrawn.unwrap_or(is_of_findings.iter().all(|it| it.is_none()));
+    if withdrawn && params.purpose.is_some() {
+        return Err(ApiError::parameter(
+            "withdrawn",
+            "a withdrawn record is shared for no purpose",
+        ));
+    }
+    if params.withdrawn == Some(false) && params.changed_since.is_some() {
+        return Err(ApiError::parameter("withdrawn", "`changed_since` always lists withdrawals"));
+    }
     for (scheme, identifier) in operators {
         terms.operator(scheme, &identifier);
     }
@@ -186,6 +205,7 @@ pub(crate) async fn find(
         changed_since: params.changed_since.as_deref().map(read_changed_since).transpose()?,
         after: params.cursor,
         oldest_first: params.oldest_first,
+        withdrawn,
     };
     if question.changed_since.is_some() && (params.oldest_first || params.total) {
         let rule = "cannot be combined with `oldest_first` or `total`";
@@ -194,13 +214,25 @@ pub(crate) async fn find(
     check_range(("from", question.from_ms), ("until", question.until_ms))?;
     let reader = Reader { purpose: question.purpose, ..Reader::of(&caller) };
     let found = keeper.find(record_type, question.clone()).await?;
-    let mut total = None;
+    let (mut total, read) = (None, Mutex::new(BTreeSet::new()));
+    let note = |records: &[KeptRecord]| {
+        let of = |it: &KeptRecord| RecordRef {
+            owner: it.version.member.clone(),
+            record_type,
+            id: it.version.id,
+        };
+        let held = records.iter().filter(|it| it.document.is_some());
+        read.lock().unwrap_or_else(PoisonError::into_inner).extend(held.map(of));
+    };
     if params.total {
         // The index alone cannot count: it also has replaced versions, and matches in withheld fields.
         let page = |after: Option<String>| {
             let question =
                 RecordQuestion { after, limit: MAX_OUTLINES as usize, ..question.clone() };
-            keeper.find(record_type, question).map_ok(|it| (it.records.len(), it.next))
+            keeper.find(record_type, question).map_ok(|it| {
+                note(if discloses { &it.records } else { &[] });
+                (it.records.len(), it.next)
+            })
         };
         let counted = count(page).await?;
         asked["total"] = counted.count.into();
@@ -210,9 +242,9 @@ pub(crate) async fn find(
         asked["records"] = found.records.iter().map(|it| it.version.id.to_string()).collect();
     }
     reading.record(asked, None, found.records.len())?;
-    if !params.outline {
-        note_reads(&*keeper, reader, record_type, &found.records).await?;
-    }
+    note(if discloses || !params.outline { &found.records } else { &[] });
+    let read = read.into_inner().unwrap_or_else(PoisonError::into_inner);
+    keeper.note_reads(reader, Content::Document, read.into_iter().collect()).await?;
     let answer = if params.outline { RecordAnswer::outline } else { RecordAnswer::try_from };
     let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
     let excluded = params.purpose.map(|_| found.excluded);
@@ -274,40 +306,6 @@ impl FindParams {
         Ok(())
     }
 
-    /// Reads `identifier`. Adds a consignment to the terms, and returns the operators.
-    fn identifiers(&self, terms: &mut Terms) -> Result<Vec<(Scheme, String)>, ApiError> {
-        let all: Vec<&str> = self.identifier.iter().flat_map(|it| it.split(',')).collect();
-        let wrong = |error| Wrong::identifier(error).parameter();
-        let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
-        let mut operators = Vec::new();
-        for text in &all {
-            let (scheme, value) = text.trim().split_once([' ', ':']).unwrap_or((text, ""));
-            let scheme = scheme.to_ascii_lowercase();
-            match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
-                (Ok(it), _) if all.len() <= MAX_OPERATORS => {
-                    operators.push((it, it.normalize_lenient(value).map_err(wrong)?));
-                }
-                (_, Ok(it)) if all.len() == 1 => {
-                    terms.identifier(it, &it.normalize(value).map_err(wrong)?);
-                }
-                (Err(_), Err(_)) => {
-                    let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
-                    let known = known.collect::<Vec<_>>().join(", ");
-                    let cause = format!("{scheme:?} is not a scheme; start with one of {known}");
-                    return Err(
-                        ApiError::parameter("identifier", cause).because(Cause::UnknownValue)
-                    );
-                }
-                _ => {
-                    let rule =
-                        format!("must be one consignment, or up to {MAX_OPERATORS} operators");
-                    return Err(ApiError::parameter("identifier", rule));
-                }
-            }
-        }
-        Ok(operators)
-    }
-
     /// Adds the reference and the words, which may name a person.
     fn add_texts(&self, terms: &mut Terms) -> Result<(), ApiError> {
         if let Some(reference) = &self.reference {
@@ -358,6 +356,40 @@ impl FindParams {
         }
         Ok(terms)
     }
+}
+
+/// Reads `identifier`. Adds a consignment to the terms, and returns the operators.
+pub(super) fn read_identifiers(
+    identifier: Option<&str>,
+    terms: &mut Terms,
+) -> Result<Vec<(Scheme, String)>, ApiError> {
+    let all: Vec<&str> = identifier.iter().flat_map(|it| it.split(',')).collect();
+    let wrong = |error| Wrong::identifier(error).parameter();
+    let consignments = ConsignmentScheme::ALL.iter().map(|it| it.name());
+    let mut operators = Vec::new();
+    for text in &all {
+        let (scheme, value) = text.trim().split_once([' ', ':']).unwrap_or((text, ""));
+        let scheme = scheme.to_ascii_lowercase();
+        match (scheme.parse::<Scheme>(), scheme.parse::<ConsignmentScheme>()) {
+            (Ok(it), _) if all.len() <= MAX_OPERATORS => {
+                operators.push((it, it.normalize_lenient(value).map_err(wrong)?));
+            }
+            (_, Ok(it)) if all.len() == 1 => {
+                terms.identifier(it, &it.normalize(value).map_err(wrong)?);
+            }
+            (Err(_), Err(_)) => {
+                let known = consignments.chain(Scheme::ALL.iter().map(|it| it.name()));
+                let known = known.collect::<Vec<_>>().join(", ");
+                let cause = format!("{scheme:?} is not a scheme; start with one of {known}");
+                return Err(ApiError::parameter("identifier", cause).because(Cause::UnknownValue));
+            }
+            _ => {
+                let rule = format!("must be one consignment, or up to {MAX_OPERATORS} operators");
+                return Err(ApiError::parameter("identifier", rule));
+            }
+        }
+    }
+    Ok(operators)
 }
 
 pub(in crate::routes) fn read<T: std::str::FromStr<Err: std::fmt::Display>>(

@@ -143,7 +143,10 @@ fn table(waiting: &[PendingRecord]) -> Table {
     let mut table =
         Table::new(["PROPOSAL", "REFERENCE", "ACTION", "PROPOSED BY", "PROPOSED (UTC)"]);
     for it in waiting {
-        let what = it.withdrawal.as_ref().map(|reason| format!("withdraw: {reason}"));
+        let what = it.withdrawal.as_deref().map(|reason| match reason {
+            "replaced-versions" => "erase the replaced versions".into(),
+            reason => format!("withdraw: {reason}"),
+        });
         table.row([
             output::short(&it.proposal).to_owned(),
             reference(it.record.as_deref()),

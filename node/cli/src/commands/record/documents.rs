@@ -6,8 +6,9 @@ use anyhow::ensure;
 use precinto_client::types::KeptRecord;
 use precinto_import::Place;
 use precinto_tabular::{MAX_DOCUMENT_BYTES, MAX_FILE_BYTES, json_documents};
+use serde_json::Value;
 
-use crate::{exit::Failure, input, reading};
+use crate::{exit::Failure, input, output::received::Received, reading};
 
 /// A document, and its place in the file.
 pub(crate) struct Document {
@@ -47,6 +48,19 @@ pub(crate) fn placed(file: &Path, documents: Vec<(u64, String)>) -> anyhow::Resu
     Ok((1..).zip(documents).map(document).collect())
 }
 
+/// Returns what sets a version apart from a current one, after a comma. `sent` is the node's JSON of the version.
+pub(super) fn marks(record: &KeptRecord, sent: &Value) -> String {
+    let withdrawn = record.withdrawn.as_ref().map(|it| format!(", withdrawn: {it}"));
+    let state = match sent["state"].as_str() {
+        Some("withdrawn") if withdrawn.is_none() => ", withdrawn later",
+        Some("replaced") => ", replaced by a correction",
+        Some("expired") => ", past its retention period",
+        Some("erased") => ", erased",
+        _ => "",
+    };
+    withdrawn.unwrap_or_default() + state
+}
+
 /// Says that a partner's record is partial or no longer covered, where the output does not show that.
 pub(super) fn note_terms(record: &KeptRecord) {
     if record.sharing.as_ref().is_some_and(|it| it.agreements.is_empty()) {
@@ -61,10 +75,10 @@ pub(super) fn note_terms(record: &KeptRecord) {
 ///
 /// # Errors
 /// If the node that was asked does not have it.
-pub(super) fn of(record: &KeptRecord, is_lost: bool) -> Result<&str, Failure> {
+pub(super) fn of(record: &Received<KeptRecord>, is_lost: bool) -> Result<&str, Failure> {
     record.record.as_ref().map(|document| document.get()).ok_or_else(|| {
-        if record.withdrawn.as_deref() == Some("rights") {
-            return Failure::failed("no-document", format!("record {} was erased", record.id), "an erasure is final");
+        if record.withdrawn.as_deref() == Some("rights") || matches!(record.json["state"].as_str(), Some("erased" | "expired")) {
+            return Failure::failed("no-document", format!("this version of record {} was erased", record.id), "an erasure is final");
         }
         if is_lost {
             let message = format!("{} has lost the document of record {}", record.member, record.id);

@@ -14,6 +14,7 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
 use super::documents;
+use crate::output::received::Receive;
 use crate::{
     exit::Failure,
     output::{self, progress::Progress},
@@ -128,7 +129,7 @@ pub(super) async fn fetch(
     to: &Path,
     json: bool,
 ) -> anyhow::Result<()> {
-    let record = client.record(record_type.name(), id, member).await?;
+    let record = client.record(record_type.name(), id, member).received().await?;
     let is_lost = client.is_lost(record_type.name(), &record).await?;
     documents::note_terms(&record);
     let Listed { images, spectra, file } = serde_json::from_str(documents::of(&record, is_lost)?)?;

@@ -90,6 +90,9 @@ pub struct Find {
     /// Only your own records, and partners' records that an agreement in force shares for this purpose
     #[arg(long, value_parser = Named(Purpose::ALL, Purpose::name))]
     purpose: Option<Purpose>,
+    /// Also list withdrawn records, which --finding, --irregularity and --category omit by default
+    #[arg(long, conflicts_with = "purpose")]
+    withdrawn: bool,
     /// Only records filed, corrected, withdrawn or received since this point: a date, a time, or the resume point that
     /// an earlier export printed
     #[arg(long, value_name = "POINT")]
@@ -138,13 +141,19 @@ impl Find {
         }
         let purpose = self.purpose.map(|it| it.to_string());
         let scope = RecordScope { purpose, changed_since: self.changed_since };
-        let query = Arc::new((filter, scope));
+        let (query, withdrawn) = (Arc::new((filter, scope)), self.withdrawn.then_some(true));
         let request = |cursor: Option<String>, room: usize| {
             let (client, query) = (client.clone(), query.clone());
             let wanted = Some(PAGE.min(u32::try_from(room).unwrap_or(PAGE)));
             tokio::spawn(async move {
                 client
-                    .find_records_in(kind, (&query.0, &query.1), cursor.as_deref(), wanted)
+                    .find_records_with(
+                        kind,
+                        (&query.0, &query.1),
+                        withdrawn,
+                        cursor.as_deref(),
+                        wanted,
+                    )
                     .received()
                     .await
             })
@@ -231,7 +240,12 @@ fn table(found: &[KeptRecord]) -> Table {
             record.id.clone(),
             reference(record.record.as_deref()),
             record.version.to_string(),
-            facts(&record.public.facts)
+            record
+                .withdrawn
+                .as_ref()
+                .map(|it| format!("WITHDRAWN ({it}), was: "))
+                .unwrap_or_default()
+                + &facts(&record.public.facts)
                 + if is_uncovered { " (no agreement in force)" } else { "" },
             output::time(record.recorded_ms),
             record.delay.map_or_else(String::new, |it| output::span(it.entry_ms + it.recording_ms)),
@@ -262,9 +276,8 @@ fn facts(facts: &Value) -> String {
 }
 
 /// Shows a record to people.
-pub(super) fn print(record: &KeptRecord) {
-    let withdrawn = record.withdrawn.as_ref();
-    let withdrawn = withdrawn.map(|it| format!(", withdrawn: {it}")).unwrap_or_default();
+pub(super) fn print(record: &Received<KeptRecord>) {
+    let withdrawn = super::documents::marks(record, &record.json);
     output::line(format_args!("record      {}, version {}{withdrawn}", record.id, record.version));
     output::line(format_args!("owner       {}", record.member));
     output::line(format_args!("recorded at {} UTC", output::time(record.recorded_ms)));

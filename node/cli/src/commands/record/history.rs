@@ -32,7 +32,7 @@ pub(super) async fn run(
     if json {
         output::json(&serde_json::json!({ "versions": versions }));
     } else {
-        versions.iter().for_each(print);
+        versions.iter().enumerate().for_each(|(at, it)| print(it, &versions.json[at]));
         if let Some(held) = versions.iter().rfind(|it| it.version.sharing.is_some()) {
             super::documents::note_terms(&held.version);
         }
@@ -40,11 +40,11 @@ pub(super) async fn run(
     Ok(())
 }
 
-fn print(RecordVersion { version, author, changes, more_changes }: &RecordVersion) {
-    let withdrawn = version.withdrawn.as_ref().map(|it| format!(", withdrawn: {it}"));
+fn print(RecordVersion { version, author, changes, more_changes }: &RecordVersion, sent: &Value) {
+    let withdrawn = super::documents::marks(version, sent);
     let author = author.as_ref().map(|it| format!(", {}", author_of(it)));
     let recorded = output::time(version.recorded_ms);
-    let [withdrawn, author] = [withdrawn, author].map(Option::unwrap_or_default);
+    let author = author.unwrap_or_default();
     output::line(format_args!("version {}, {recorded} UTC{author}{withdrawn}", version.version));
     print_changes(changes.as_deref().unwrap_or_default(), *more_changes);
 }

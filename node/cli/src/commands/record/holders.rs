@@ -1,11 +1,21 @@
 //! Who has a record, and who reads it there.
 
 use precinto_client::types::{Holder, Reads, ToldReading};
+use serde_json::Value;
 
 use crate::output::{self, Table};
 
-/// Shows people who has a record, and who has read it.
-pub(super) fn print(holders: &[Holder]) {
+/// Describes a node's erasure of the replaced versions, if the owner has ordered one. `sent` is the holder's JSON.
+pub(super) fn replaced(sent: &Value) -> Option<String> {
+    let before = sent["replaced"]["before"].as_u64()?;
+    Some(match sent["replaced"]["destroyed_ms"].as_u64() {
+        Some(time_ms) => format!("versions before {before}: {}", output::time(time_ms)),
+        None => format!("versions before {before}: not yet"),
+    })
+}
+
+/// Shows people who has a record, and who has read it. `sent` is the JSON of the holders.
+pub(super) fn print(holders: &[Holder], sent: &Value) {
     let mut table =
         Table::new(["MEMBER", "NODE", "AGREEMENT", "DELIVERED (UTC)", "VERIFIED", "ERASED (UTC)"]);
     let mut readers = Table::new([
@@ -17,14 +27,17 @@ pub(super) fn print(holders: &[Holder]) {
         "PERIOD END (UTC)",
         "NOTARIZED IN",
     ]);
-    for it in holders {
+    for (at, it) in holders.iter().enumerate() {
         table.row([
             it.member.clone(),
             it.node.to_string(),
             it.agreement.clone(),
             output::time(it.given_ms),
             if it.verified { "yes" } else { "not yet" }.into(),
-            it.destroyed_ms.map_or_else(|| "no".into(), output::time),
+            it.destroyed_ms
+                .map(output::time)
+                .or_else(|| replaced(&sent[at]))
+                .unwrap_or("no".into()),
         ]);
         for reader in &it.readers {
             let [by, what, purposes, times] = cells(&reader.reads);
@@ -54,7 +67,7 @@ pub(super) fn print_reading(told: &ToldReading) {
     output::table(&table);
 }
 
-fn cells(reads: &Reads) -> [String; 4] {
+pub(super) fn cells(reads: &Reads) -> [String; 4] {
     let purposes = match &reads.purposes[..] {
         [] => "none agreed".into(),
         purposes => purposes.join(", "),

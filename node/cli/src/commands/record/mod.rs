@@ -4,6 +4,7 @@ mod approval;
 mod codes;
 mod delays;
 pub(crate) mod documents;
+mod erase;
 pub(crate) mod export;
 mod file;
 mod files;
@@ -11,6 +12,7 @@ mod find;
 mod history;
 mod holders;
 mod import;
+mod mentions;
 mod table;
 mod uploads;
 
@@ -189,6 +191,14 @@ pub enum RecordCommand {
         #[arg(long, value_name = "VERSION")]
         follows: Option<u32>,
     },
+    /// List every record and version at this node that mentions a person or a firm, with its holders and their reads, to
+    /// answer a request for access. Needs the role `supervisor` or `auditor`
+    Mentions(mentions::Mentions),
+    /// Erase the replaced versions of your record permanently, at your member and at all partners. The newest version
+    /// stays. Needs the role `supervisor`
+    EraseReplaced(erase::Replaced),
+    /// Erase your member's copies of another member's records permanently. Needs the role `supervisor`
+    EraseCopies(erase::Copies),
 }
 
 /// Does what was asked.
@@ -237,6 +247,9 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             let is_lost = client.is_lost(record_type, &found).await?;
             if document {
                 documents::note_terms(&found);
+                if let Some(marks) = documents::marks(&found, &found.json).strip_prefix(", ") {
+                    output::notice(format_args!("note: this version is {marks}"));
+                }
                 output::line(format_args!("{}", documents::of(&found, is_lost)?));
             } else if json && is_lost {
                 let mut marked = serde_json::to_value(&found)?;
@@ -288,7 +301,7 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
             if json {
                 output::json(&answer)
             } else {
-                holders::print(&answer.holders)
+                holders::print(&answer.holders, &answer.json["holders"])
             }
             Ok(())
         }
@@ -313,24 +326,10 @@ pub async fn run(command: RecordCommand, target: &TargetArgs, json: bool) -> any
                         .await?
                 }
             };
-            if json {
-                output::json(&filing);
-            }
-            match (&filing.transaction, &filing.proposal) {
-                (Some(transaction), _) => tx::check_final(transaction)?,
-                (None, Some(proposal)) if !json => {
-                    let proposal = output::short(proposal);
-                    output::line(format_args!(
-                        "This is a proposal. Another supervisor of your member approves it with:\n  \
-                         precinto record approve {kind} {proposal}"
-                    ));
-                }
-                (None, _) => {}
-            }
-            if !json && filing.transaction.is_some() {
-                output::line(format_args!("withdrawn: {id} ({reason})"));
-            }
-            Ok(())
+            erase::report(kind, &filing, json, &format!("withdrawn: {id} ({reason})"))
         }
+        RecordCommand::Mentions(mentions) => mentions.run(&client()?, json).await,
+        RecordCommand::EraseReplaced(erase) => erase.run(&client()?, json).await,
+        RecordCommand::EraseCopies(erase) => erase.run(&client()?, json).await,
     }
 }

@@ -51,6 +51,7 @@ impl Shared {
             own_missing: Notify::new(),
             recovery: watch::Sender::new(None),
             lost_files: std::sync::Mutex::default(),
+            replaced: Default::default(),
             wrong_files: 0.into(),
             started_ms: wall_clock_ms(),
             ids: IdStore::open(&vault, &config.vault_key, self.node.id)?,

@@ -315,7 +315,7 @@ impl<T: Tracker> Follower<T> {
             return Ok(true);
         };
         self.next_event = Position { height: news.last.height, index: news.last.index + 1 };
-        self.mark(news.details);
+        self.mark(news.affected);
         if news.agreements_changed {
             self.pass = Some(Pass::default());
         }

@@ -1,5 +1,6 @@
 //! What the ledger has of records and agreements, all in one state.
 
+mod erasures;
 mod grants;
 
 pub(in crate::node) use grants::{is_for_recognition, is_limited_by_authorization};
@@ -15,10 +16,7 @@ use precinto_core::{LedgerCell, StatePort};
 use precinto_execution::{Registry, StateView};
 use precinto_protocol::{
     aeo::{self, AUTHORIZATION, Authorization, NUMBER},
-    agreements::{
-        self, AGREEMENT, Agreement, DESTROYED, Destruction, READING, Reading, RecordRef,
-        reading::PERIOD_MS,
-    },
+    agreements::{self, AGREEMENT, Agreement, READING, Reading, RecordRef, reading::PERIOD_MS},
     cbor,
     governance::{Change, ProposalStatus, Subject},
     hash::Hash,
@@ -51,6 +49,8 @@ pub(in crate::node) struct Notarized {
     arrangements: OnceLock<Vec<aeo::Mra>>,
     /// The authorization that was found last. One decision on an operator's details needs it up to three times.
     last_authorization: Mutex<Option<Authorization>>,
+    /// Whether any member has ordered the erasure of received copies, once that was needed.
+    has_copy_orders: OnceLock<bool>,
 }
 
 impl Notarized {
@@ -66,6 +66,7 @@ impl Notarized {
             contracts: Mutex::default(),
             arrangements: OnceLock::new(),
             last_authorization: Mutex::default(),
+            has_copy_orders: OnceLock::new(),
         })
     }
 
@@ -294,16 +295,6 @@ impl Notarized {
         key: &StateKey,
     ) -> Result<Option<T>, NodeError> {
         read(self.state.get(key))?.map(|bytes| read(cbor::decode(&bytes))).transpose()
-    }
-
-    /// Who has declared that a record is destroyed. Nobody, if the network does not have the contract for it.
-    pub(in crate::node) fn destructions(
-        &self,
-        record: &RecordRef,
-    ) -> Result<Vec<Destruction>, NodeError> {
-        let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(Vec::new()) };
-        let RecordRef { owner, record_type, id } = record;
-        self.all(&key(contract, &[DESTROYED, owner.as_bytes(), &[*record_type as u8], &id.0]))
     }
 
     fn all<T: Encode<()> + for<'b> Decode<'b, ()>>(

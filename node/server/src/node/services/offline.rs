@@ -1,7 +1,7 @@
 //! Queries about records and tables, for tools that read a ledger outside a running node.
 
 use precinto_protocol::{
-    agreements::RecordRef,
+    agreements::{CopyState, RecordRef},
     hash::Hash,
     records::Version,
     tables::{COMMON, TableKind, TableVersion},
@@ -9,20 +9,23 @@ use precinto_protocol::{
 use precinto_records::{NOTARIZED, RecordType};
 use precinto_storage::LedgerView;
 
-use super::ledger_state::Notarized;
+use super::{
+    exchange::{Agreed, Subject},
+    ledger_state::Notarized,
+};
 
 /// One state of a ledger. Every method fails if the ledger cannot be read.
-pub struct OfflineLedger(Notarized);
+pub struct OfflineLedger(Agreed);
 
 impl OfflineLedger {
     /// Reads the state of `view`.
     pub fn new(view: LedgerView) -> anyhow::Result<OfflineLedger> {
-        Ok(OfflineLedger(Notarized::of(view)?))
+        Ok(OfflineLedger(Agreed { ledger: Notarized::of(view)?, agreements: Vec::new() }))
     }
 
     /// Returns the view.
     pub fn view(&self) -> LedgerView {
-        self.0.view().clone()
+        self.0.ledger.view().clone()
     }
 
     /// Passes the newest version of each of a member's records to `see`, one record type after the other.
@@ -33,7 +36,7 @@ impl OfflineLedger {
     ) -> anyhow::Result<()> {
         NOTARIZED.into_iter().try_for_each(|record_type| {
             let mut seen = Ok(());
-            self.0.each_after(record_type, Some(member), None, |version| {
+            self.0.ledger.each_after(record_type, Some(member), None, |version| {
                 seen = see(record_type, version.map(drop));
                 Ok(seen.is_ok())
             })?;
@@ -43,36 +46,36 @@ impl OfflineLedger {
 
     /// Returns the newest version of a record.
     pub fn newest(&self, record: &RecordRef) -> anyhow::Result<Option<Version<()>>> {
-        Ok(self.0.version(record)?.map(|it| it.map(drop)))
+        Ok(self.0.ledger.version(record)?.map(|it| it.map(drop)))
     }
 
-    /// Returns the first version of a record that has this commitment.
+    /// Returns the version that filed an own document, with the document's state; `None` if it was never notarized.
     pub fn version_with(
         &self,
         record: &RecordRef,
         commitment: &Hash,
-    ) -> anyhow::Result<Option<Version<()>>> {
-        let mut number = 1;
-        while let Some((version, _)) = self.0.numbered(record, number)? {
-            if version.commitment == *commitment {
-                return Ok(Some(version.map(drop)));
-            }
-            number += 1;
-        }
-        Ok(None)
+    ) -> anyhow::Result<Option<(Version<()>, CopyState)>> {
+        let (ledger, record_type) = (&self.0.ledger, record.record_type);
+        let Some(newest) = &ledger.version(record)? else { return Ok(None) };
+        let Some(version) = &ledger.version_with((record_type, newest), commitment)? else {
+            return Ok(None);
+        };
+        let state =
+            self.0.held(&record.owner, Subject { record_type, version, newest }, None)?.state;
+        Ok(Some((ledger.filing_of(record_type, version)?.map(drop), state)))
     }
 
     /// Returns the versions of own and common tables that a member has published and not withdrawn, the oldest first.
     pub fn published_by(&self, member: &str) -> anyhow::Result<Vec<(TableKind, TableVersion)>> {
         let mut published = Vec::new();
-        for table in [self.0.tables(COMMON)?, self.0.tables(member)?].concat() {
+        for table in [self.0.ledger.tables(COMMON)?, self.0.ledger.tables(member)?].concat() {
             let mut versions = Vec::new();
-            self.0.each_edition(&table.owner, &table.name, |version| {
+            self.0.ledger.each_edition(&table.owner, &table.name, |version| {
                 versions.push(version);
                 true
             })?;
             for version in versions {
-                if self.0.publisher(&version)? == member {
+                if self.0.ledger.publisher(&version)? == member {
                     published.push((table.kind, version));
                 }
             }

@@ -48,10 +48,7 @@ pub(in crate::node) trait Projection: Default + Send + Sync + 'static {
         agreed: &'a Agreed,
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        match version.withdrawn {
-            Some(_) => Ok(None),
-            None => exchange.basis(agreed, (Self::TYPE, version), None),
-        }
+        exchange.basis(agreed, (Self::TYPE, version), None)
     }
 
     /// Reads a document, on any thread. The document lacks the fields that the agreement withholds.

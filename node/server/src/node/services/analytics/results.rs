@@ -21,9 +21,6 @@ pub(super) fn training_basis<'a>(
     agreed: &'a Agreed,
     version: &Version<Facts>,
 ) -> Result<Option<Basis<'a>>, NodeError> {
-    if version.withdrawn.is_some() {
-        return Ok(None);
-    }
     exchange.basis(agreed, (RecordType::ControlResult, version), Some(Purpose::RiskModels))
 }
 

@@ -9,14 +9,14 @@ use std::collections::BTreeSet;
 use precinto_api::{NodeError, Reader, Sharing, codes};
 use precinto_exchange::Entry;
 use precinto_protocol::{
-    agreements::{Grant, Purpose, Reads, RecordRef, reading::Content},
+    agreements::{CopyState, Grant, Purpose, Reads, RecordRef, reading::Content},
     identity::Role,
-    records::{Version, WithdrawalReason},
+    records::Version,
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Agreed, Basis, Exchange, vault_error};
-use crate::node::{health::clock::wall_clock_ms, services::cursor::RecordKey};
+use super::{Agreed, Basis, Exchange, Subject, state::Held, vault_error};
+use crate::node::health::clock::wall_clock_ms;
 
 /// The terms of one read of a partner's copy.
 struct Terms<'a> {
@@ -38,31 +38,26 @@ pub(in crate::node) struct Access {
     pub entry: Entry,
     /// The terms of use; `None` for an own record.
     pub sharing: Option<Sharing>,
+    /// The state of the copy.
+    pub state: CopyState,
 }
 
 impl Exchange {
-    /// Decides on a read of a partner's copy that lacks the fields `lacking`; `None` refuses the read.
+    /// Decides on a read of a partner's copy that `grants` cover and that lacks the fields `lacking`; `None` refuses the read.
     fn terms<'a>(
         &self,
         agreed: &'a Agreed,
-        (record_type, version): (RecordType, &Version<Facts>),
+        Subject { record_type, version, newest }: Subject<'_>,
+        mut grants: Vec<Grant<'a>>,
         lacking: &[String],
         purpose: Option<Purpose>,
     ) -> Result<Option<Terms<'a>>, NodeError> {
-        let covering = |it: &Version<Facts>| {
-            agreed.ledger.grants(&agreed.agreements, &self.member, record_type, it)
-        };
-        let mut grants = covering(version)?;
         // An earlier version that is out of an agreement's scope must not show what the agreement withholds of the newest.
-        if grants.is_empty()
-            && let Some(newest) = agreed.version(&RecordKey::of(version).with(record_type))?
-        {
-            grants = covering(&newest)?;
+        if grants.is_empty() && version.number != newest.number {
+            grants = agreed.ledger.grants(&agreed.agreements, &self.member, record_type, newest)?;
         }
         let basis = Basis::among(&grants, purpose);
-        if (purpose.is_some() && basis.is_none())
-            || agreed.bars_copy(&self.member, version, lacking)?
-        {
+        if purpose.is_some() && basis.is_none() {
             return Ok(None);
         }
         // Either party can suspend or leave an agreement, which must not undo a narrowing.
@@ -84,32 +79,37 @@ impl Exchange {
     pub(in crate::node) fn access(
         &self,
         agreed: &Agreed,
-        record @ (_, version): (RecordType, &Version<Facts>),
+        subject @ Subject { record_type, version, .. }: Subject<'_>,
         mut entry: Entry,
         purpose: Option<Purpose>,
     ) -> Result<Option<Access>, NodeError> {
+        let Held { state, grants, mut ends_ms } =
+            agreed.held(&self.member, subject, Some(&entry))?;
+        let is_allowed = if purpose.is_some() { state.is_usable() } else { state.is_readable() };
         // Any member can notarize the commitment of another member's record.
-        if version.withdrawn == Some(WithdrawalReason::Rights) || entry.member != version.member {
+        if !is_allowed || entry.member != version.member {
             return Ok(None);
         }
         if version.member == self.member {
-            return Ok(Some(Access { entry, sharing: None }));
+            return Ok(Some(Access { entry, sharing: None, state }));
         }
         self.check_owner(&version.member)?;
-        let Some(terms) = self.terms(agreed, record, &entry.withheld, purpose)? else {
+        let Some(terms) = self.terms(agreed, subject, grants, &entry.withheld, purpose)? else {
             return Ok(None);
         };
         terms.basis.map_or(Ok(()), |it| it.restrict(&mut entry))?;
-        let ends = terms
-            .grants
-            .iter()
-            .filter_map(|it| Some(version.recorded_ms + it.agreement.terms.kept_ms()?));
+        // A current copy that ends is fetched again if another agreement shares the same fields for longer.
+        if let Some(own_ms) = ends_ms.filter(|_| state.is_usable()) {
+            let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
+            let mut periods = terms.grants.iter().map(|it| it.agreement.terms.kept_ms());
+            ends_ms = periods.try_fold(own_ms, |end, kept| Some(end.max(filed_ms + kept?)));
+        }
         let sharing = Sharing {
             agreements: terms.grants.iter().map(|it| it.agreement.id.clone()).collect(),
             purposes: terms.purposes().into_iter().map(Purpose::name).collect(),
-            keep_until_ms: ends.chain(entry.keep_until_ms).min(),
+            keep_until_ms: ends_ms,
         };
-        Ok(Some(Access { entry, sharing: Some(sharing) }))
+        Ok(Some(Access { entry, sharing: Some(sharing), state }))
     }
 
     /// Counts one read of each record for its owner's next access report. Refuses a file whose record is not shared for the
@@ -132,15 +132,18 @@ impl Exchange {
             if let Some(version) = agreed.version(&record)? {
                 let of = (record.record_type, &version);
                 let lacking = self.vault.withheld(&version.commitment).map_err(vault_error)?;
+                let grants = agreed.ledger.grants(&agreed.agreements, &self.member, of.0, of.1)?;
+                let terms =
+                    |purpose| self.terms(&agreed, of.into(), grants.clone(), &lacking, purpose);
                 if let (Content::Attachment, Some(purpose)) = (content, reader.purpose)
-                    && self.terms(&agreed, of, &lacking, reader.purpose)?.is_none()
+                    && terms(reader.purpose)?.is_none()
                 {
                     let message =
                         format!("no agreement in force shares record {} for {purpose}", record.id);
                     return Err(NodeError::new(codes::UNKNOWN_FILE, message));
                 }
                 if let Some(purpose) = reader.purpose
-                    && self.terms(&agreed, of, &lacking, reader.purpose)?.is_some()
+                    && terms(reader.purpose)?.is_some()
                     && (content == Content::Document
                         || self.shares_files_for(&agreed, of, purpose)?)
                 {
@@ -149,7 +152,7 @@ impl Exchange {
                     if reader.trains && roles.contains(&Role::Analyst) {
                         roles.clear();
                     }
-                } else if let Some(terms) = self.terms(&agreed, of, &lacking, None)? {
+                } else if let Some(terms) = terms(None)? {
                     purposes.extend(terms.purposes());
                 }
             }
@@ -168,7 +171,7 @@ impl Exchange {
     ) -> Result<bool, NodeError> {
         let Some(entry) = self.readable(&record.1.commitment)? else { return Ok(false) };
         let files = |purpose| {
-            self.access(agreed, record, entry.clone(), purpose)
+            self.access(agreed, record.into(), entry.clone(), purpose)
                 .map(|it| it.map(|it| it.entry.files))
         };
         Ok(files(Some(purpose))? == files(None)?)

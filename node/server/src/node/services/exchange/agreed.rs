@@ -2,9 +2,9 @@
 
 use precinto_api::NodeError;
 use precinto_core::LedgerCell;
-use precinto_exchange::Ledger;
+use precinto_exchange::{Entry, Ledger};
 use precinto_protocol::{
-    agreements::{Agreement, Grant, Obstacle, RecordRef},
+    agreements::{Agreement, CopyState, Grant, Obstacle, RecordRef},
     outcome::code::UNKNOWN_CONTRACT,
     records::Version,
 };
@@ -96,6 +96,20 @@ impl Ledger for Agreed {
         version: &Version<Facts>,
     ) -> anyhow::Result<Result<Grant<'_>, Obstacle>> {
         Ok(self.ledger.grant(&self.agreements, receiver, record_type, version)?)
+    }
+
+    fn state(
+        &self,
+        holder: &str,
+        newest: (RecordType, &Version<Facts>),
+        copy: Option<&Entry>,
+    ) -> anyhow::Result<CopyState> {
+        Ok(match copy {
+            Some(copy) => {
+                self.held_copy(holder, newest, copy)?.map_or(CopyState::Replaced, |it| it.1)
+            }
+            None => self.held(holder, newest.into(), None)?.state,
+        })
     }
 }
 

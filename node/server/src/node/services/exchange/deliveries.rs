@@ -14,7 +14,7 @@ use precinto_protocol::{
 };
 use precinto_records::{FILED, Facts, RecordType};
 
-use super::{Agreed, Exchange, holders::erased_ms, vault_error};
+use super::{Agreed, Exchange, holders::Erasures, vault_error};
 use crate::node::services::{
     cursor::RecordKey,
     follower::{Again, Schedule, Tracker},
@@ -95,23 +95,34 @@ impl Counters {
     ) -> Result<Option<u64>, NodeError> {
         let (key, is_own) = ((record_type, version.id), version.member == exchange.member);
         let grants = grants(exchange, agreed, record_type, version)?;
-        let is_erasable =
-            version.withdrawn == Some(WithdrawalReason::Rights) || record_type == RecordType::Aeo;
+        let record = RecordKey::of(version).with(record_type);
+        let is_erasable = is_own
+            && (record_type == RecordType::Aeo
+                || version.withdrawn.is_some()
+                || (version.number > 1 && agreed.ledger.replaced_order(&record)?.is_some()));
         let mut holders = Vec::new();
-        if is_own && (is_erasable || !grants.is_empty()) {
+        if is_erasable || (is_own && !grants.is_empty()) {
             holders = exchange.vault.holders(record_type, &version.id).map_err(vault_error)?;
         }
         if is_erasable && !holders.is_empty() {
-            let declared = agreed.ledger.destructions(&RecordKey::of(version).with(record_type))?;
-            holders.retain(|it| erased_ms(&declared, it).is_none());
+            let erasures = Erasures::of(&agreed.ledger, &record)?;
             for records in self.unerased.values_mut() {
                 records.remove(&key);
             }
-            // A node that refused its copy has stored nothing.
-            for holder in holders.iter().filter(|it| state(Some(it)) != State::Refused) {
-                if let Some(since_ms) = must_erase_since(agreed, version, holder)? {
+            for holder in std::mem::take(&mut holders) {
+                if erasures.whole_ms(&agreed.ledger, &holder)?.is_some() {
+                    continue;
+                }
+                let replaced = erasures.replaced(&holder).filter(|it| it.destroyed_ms.is_none());
+                // A node that refused its copy has stored nothing.
+                let whole_ms = match state(Some(&holder)) {
+                    State::Refused => None,
+                    _ => must_erase_since(agreed, version, &holder)?,
+                };
+                if let Some(since_ms) = whole_ms.or(replaced.map(|it| it.ordered_ms)) {
                     self.unerased.entry(holder.member.clone()).or_default().insert(key, since_ms);
                 }
+                holders.push(holder);
             }
         }
         let mut class = Vec::new();
@@ -166,10 +177,9 @@ fn grants<'a>(
     record_type: RecordType,
     version: &Version<Facts>,
 ) -> Result<Vec<(&'a str, Grant<'a>)>, NodeError> {
-    let sharing = agreed.agreements.iter().filter(|it| {
-        version.withdrawn.is_none()
-            && it.terms.shares.iter().any(|it| it.record_type == record_type)
-    });
+    let sharing = agreed.agreements.iter();
+    let sharing =
+        sharing.filter(|it| it.terms.shares.iter().any(|it| it.record_type == record_type));
     let is_receiver = |it: &&str| {
         *it != version.member && (version.member == exchange.member || *it == exchange.member)
     };
@@ -179,8 +189,9 @@ fn grants<'a>(
     receivers.dedup();
     let mut grants = Vec::new();
     for receiver in receivers {
-        let grant = agreed.ledger.grant(&agreed.agreements, receiver, record_type, version)?;
-        grants.extend(grant.ok().map(|grant| (receiver, grant)));
+        let held = agreed.held(receiver, (record_type, version).into(), None)?;
+        let grant = held.grants.into_iter().min_by_key(|it| it.share.withheld.len());
+        grants.extend(grant.filter(|_| held.state.is_usable()).map(|grant| (receiver, grant)));
     }
     Ok(grants)
 }

@@ -5,6 +5,7 @@
 //! own, and speaks for that one alone.
 //!
 //! A partner also erases an operator's details that lack a needed consent, and fetches them again if the consent returns.
+//! A partner's supervisor can order the erasure of that member's copies. [`replaced`](super::replaced) erases single versions.
 //!
 //! A node declares a destruction only after the vault has wiped the keys and search tokens from all of its files.
 //!
@@ -22,7 +23,7 @@ use precinto_protocol::{
 };
 use tokio::time::{Instant, sleep};
 
-use super::{Exchange, vault_error};
+use super::{Agreed, Exchange, vault_error};
 use crate::{
     node::{health::clock::wall_clock_ms, owner, services::ledger_state::Notarized},
     vault_copy,
@@ -156,11 +157,16 @@ impl Exchange {
         // What a crash has left of them.
         let records: Vec<RecordRef> = undeclared.iter().map(|(record, _)| record.clone()).collect();
         self.erase(&ledger, &records)?;
+        let (replaced, mut orders) = (self.replaced.undeclared(DECLARED_AT_ONCE), Vec::new());
+        if !replaced.is_empty() {
+            orders = self.follow_orders(&Agreed::newest(&self.ledger, &self.member)?, replaced)?;
+        }
         self.wipe()?;
         // The copy for a running backup may still have their keys.
         if vault_copy::exists(&self.vault) {
             return Ok(());
         }
+        orders.into_iter().for_each(|it| self.declare_replaced(it));
         for (record, before) in undeclared {
             let declared = self.declared_ms(&ledger, &record)?;
             if declared.is_some() && declared != before {

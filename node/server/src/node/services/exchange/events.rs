@@ -9,7 +9,7 @@ use precinto_api::NodeError;
 use precinto_core::EventRecord;
 use precinto_protocol::{
     aeo::{self, Transition},
-    agreements::{self, Destruction, RecordRef},
+    agreements::{self, RecordRef, erasure::erased_record},
     cbor,
     governance::{self, ProposalEvent, ProposalStatus},
     outcome::Event,
@@ -24,16 +24,14 @@ use crate::node::port::internal;
 /// Events of one read.
 const EVENTS: usize = 1000;
 
-/// Topic of a declaration of erasure.
-const DESTROYED: &str = "agreements.destroyed";
-
 /// The relevant content of a page of events.
 #[derive(Default)]
 pub(in crate::node) struct News {
     pub versions: Vec<(RecordType, Version<Facts>)>,
     pub agreements_changed: bool,
-    /// The follower's records of operators' details whose authorization was granted or changed.
-    pub details: Vec<RecordRef>,
+    /// Records with an order of erasure, and the follower's records of operators' details whose authorization was granted
+    /// or changed.
+    pub affected: Vec<RecordRef>,
     /// Records whose erasure a node has declared.
     pub destroyed: Vec<RecordRef>,
     /// Number of events that were read, relevant or not.
@@ -46,7 +44,10 @@ pub(in crate::node) struct News {
 
 impl News {
     fn is_empty(&self) -> bool {
-        self.versions.is_empty() && self.destroyed.is_empty() && !self.agreements_changed
+        self.versions.is_empty()
+            && self.destroyed.is_empty()
+            && self.affected.is_empty()
+            && !self.agreements_changed
     }
 }
 
@@ -108,7 +109,15 @@ fn changes_agreements(event: &Event) -> bool {
     }
     // An arrangement decides whether operators' details need consent.
     (event.contract == aeo::CONTRACT && event.topic.starts_with("aeo.mra-"))
-        || (event.contract == agreements::CONTRACT && event.topic != DESTROYED)
+        || (event.contract == agreements::CONTRACT && matches!(erasure(event), Ok(None)))
+}
+
+fn erasure(event: &Event) -> Result<Option<(RecordRef, bool)>, cbor::CborError> {
+    if event.contract == agreements::CONTRACT {
+        erased_record(&event.topic, &event.payload)
+    } else {
+        Ok(None)
+    }
 }
 
 fn read_page(
@@ -129,11 +138,12 @@ fn read_page(
             && event.contract == aeo::CONTRACT
             && let Ok(Transition { authorization, .. }) = cbor::decode(&event.payload)
         {
-            news.details.extend(details.of(&authorization.member, &authorization.number));
+            news.affected.extend(details.of(&authorization.member, &authorization.number));
         }
-        if event.contract == agreements::CONTRACT && event.topic == DESTROYED {
-            let declared = cbor::decode::<Destruction>(&event.payload);
-            news.destroyed.push(declared.map_err(|error| internal(&error.into()))?.record);
+        match erasure(&event).map_err(|error| internal(&error.into()))? {
+            Some((record, true)) => news.affected.push(record),
+            Some((record, false)) => news.destroyed.push(record),
+            None => {}
         }
         let record_type = NOTARIZED.into_iter().find(|it| contract(*it) == Some(&event.contract));
         if let Some(record_type) = record_type {

@@ -26,9 +26,7 @@ use super::{
     agreed::{Agreed, undecided},
     vault_error,
 };
-use crate::node::{
-    health::clock::wall_clock_ms, messages::PeerRequest, owner, services::ledger_state::Notarized,
-};
+use crate::node::{messages::PeerRequest, owner, services::ledger_state::Notarized};
 
 /// How long a node may take for a chunk.
 const CHUNK_WITHIN: Duration = Duration::from_secs(20);
@@ -256,29 +254,25 @@ impl Exchange {
     ) -> Result<Entry, NodeError> {
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
         let version = agreed.ledger.version(record)?;
-        let is_withdrawn = version.as_ref().is_some_and(|it| it.withdrawn.is_some());
-        let version = version.filter(|_| !is_withdrawn);
-        // The approver of an own record must see the files before the record is on the ledger.
-        let proposal = match record.owner == self.member {
-            true => self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?,
-            false => None,
-        };
-        let proposed = proposal.filter(|it| it.withdrawal.is_none() && !is_withdrawn);
-        let commitments = version.iter().map(|it| it.commitment);
         let mut entry = None;
-        for commitment in commitments.chain(proposed.map(|it| it.record.commitment)) {
-            entry = self.vault.get(&commitment).map_err(vault_error)?;
-            if let Some(version) = &version
-                && let Some(copy) = entry.take()
-            {
-                entry = self
-                    .access(&agreed, (record.record_type, version), copy, None)?
-                    .map(|it| it.entry);
-            }
-            entry = entry.filter(|it| it.files.contains(&file) && !it.is_over(wall_clock_ms()));
-            if entry.is_some() {
-                break;
-            }
+        if let Some(version) = &version
+            && let Some(copy) = self.vault.get(&version.commitment).map_err(vault_error)?
+        {
+            let access = self.access(&agreed, (record.record_type, version).into(), copy, None)?;
+            entry = access
+                .filter(|it| it.state.stands() && it.entry.files.contains(&file))
+                .map(|it| it.entry);
+        }
+        // The approver of an own record must see the files before the record is on the ledger.
+        if entry.is_none()
+            && record.owner == self.member
+            && version.is_none_or(|it| it.withdrawn.is_none())
+            && let Some(proposal) =
+                self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?
+            && proposal.files()
+        {
+            entry = self.vault.get(&proposal.record.commitment).map_err(vault_error)?;
+            entry = entry.filter(|it| it.files.contains(&file));
         }
         entry.ok_or_else(|| {
             let message = format!(

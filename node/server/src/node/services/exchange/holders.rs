@@ -1,15 +1,16 @@
 //! The nodes that received an own record, and whether they have erased it.
 
-use precinto_api::{Holder, NodeError, ReadBy};
+use precinto_api::{Holder, NodeError, ReadBy, ReplacedErasure};
 use precinto_exchange::{Answer, Release, Wanted};
 use precinto_protocol::{
-    agreements::{Destruction, RecordRef},
+    agreements::{Destruction, EraseReplaced, RecordRef},
     hash::Hash,
     records::RecordId,
 };
 use precinto_records::RecordType;
 
 use super::{Agreed, Exchange, vault_error};
+use crate::node::services::ledger_state::Notarized;
 
 /// How far this node's clock may be ahead of ledger time.
 const CLOCKS_DIFFER_MS: u64 = 30_000;
@@ -26,6 +27,48 @@ pub(super) fn erased_ms(destructions: &[Destruction], release: &Release) -> Opti
     destructions.iter().find(is_of_release).map(|it| it.declared_ms)
 }
 
+/// The declared erasures of an own record.
+pub(super) struct Erasures {
+    whole: Vec<Destruction>,
+    /// The order to erase the replaced versions, with the declarations that follow it.
+    replaced: Option<(EraseReplaced, Vec<Destruction>)>,
+}
+
+impl Erasures {
+    pub(super) fn of(ledger: &Notarized, record: &RecordRef) -> Result<Erasures, NodeError> {
+        let with_declared = |it| ledger.replaced_destructions(&it).map(|declared| (it, declared));
+        let replaced = ledger.replaced_order(record)?.map(with_declared).transpose()?;
+        Ok(Erasures { whole: ledger.destructions(record)?, replaced })
+    }
+
+    /// Returns the time since which a node holds no version, by its declaration.
+    pub(super) fn whole_ms(
+        &self,
+        ledger: &Notarized,
+        release: &Release,
+    ) -> Result<Option<u64>, NodeError> {
+        let whole_ms = erased_ms(&self.whole, release);
+        let Some((order, _)) = self.replaced.as_ref().filter(|_| whole_ms.is_none()) else {
+            return Ok(whole_ms);
+        };
+        // A node that never received the correction has nothing left.
+        let Some(newest) = ledger.version(&order.record)? else { return Ok(None) };
+        let last =
+            ledger.version_with((order.record.record_type, &newest), &release.record.commitment)?;
+        let is_erased = last.is_some_and(|it| it.number < order.before.min(newest.number));
+        Ok(self.replaced(release).and_then(|it| it.destroyed_ms).filter(|_| is_erased))
+    }
+
+    /// Returns the order to erase the replaced versions, with a node's declaration.
+    pub(super) fn replaced(&self, release: &Release) -> Option<ReplacedErasure> {
+        let (order, declared) = self.replaced.as_ref()?;
+        let own =
+            declared.iter().find(|it| (&it.holder, it.node) == (&release.member, release.node));
+        let destroyed_ms = own.map(|it| it.declared_ms).or(erased_ms(&self.whole, release));
+        Some(ReplacedErasure { before: order.before, ordered_ms: order.ordered_ms, destroyed_ms })
+    }
+}
+
 impl Exchange {
     /// To which nodes a record of this node's member was given, and whether they have destroyed it.
     pub(in crate::node) fn holders(
@@ -35,7 +78,7 @@ impl Exchange {
     ) -> Result<Vec<Holder>, NodeError> {
         let record = RecordRef { owner: self.member.clone(), record_type, id };
         let agreed = Agreed::newest(&self.ledger, &self.member)?;
-        let destructions = agreed.ledger.destructions(&record)?;
+        let erasures = Erasures::of(&agreed.ledger, &record)?;
         let read_by = |it: precinto_exchange::ReadBy| {
             let precinto_exchange::ReadBy { reads, until_ms, transaction } = it;
             ReadBy { reads, until_ms, transaction }
@@ -44,7 +87,8 @@ impl Exchange {
             let readers = self.vault.readers(record_type, &id, (&it.member, it.node));
             Ok(Holder {
                 readers: readers.map_err(vault_error)?.into_iter().map(read_by).collect(),
-                destroyed_ms: erased_ms(&destructions, &it),
+                destroyed_ms: erasures.whole_ms(&agreed.ledger, &it)?,
+                replaced: erasures.replaced(&it),
                 verified: it.is_verified(),
                 member: it.member,
                 node: it.node,
@@ -54,7 +98,7 @@ impl Exchange {
         };
         let mut releases = self.vault.holders(record_type, &id).map_err(vault_error)?;
         // A restored vault lacks the deliveries of copies that were erased before the restore.
-        for it in destructions.iter().filter(|it| it.holder != self.member) {
+        for it in erasures.whole.iter().filter(|it| it.holder != self.member) {
             if let Some(agreement) = agreed.signed_with(&it.holder, record_type)
                 && releases.iter().all(|filed| filed.node != it.node)
             {

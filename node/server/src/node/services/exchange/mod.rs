@@ -36,7 +36,9 @@ mod reading;
 mod recovery;
 mod references;
 mod removed;
+mod replaced;
 mod returning;
+mod state;
 mod status;
 mod tables;
 mod taker;
@@ -56,6 +58,8 @@ pub(in crate::node) use quota::Quotas;
 pub use references::Duplicates;
 pub(in crate::node) use references::Located;
 pub(in crate::node) use removed::MainChannel;
+pub(in crate::node) use replaced::UNDER_WAY_MS;
+pub(in crate::node) use state::Subject;
 pub(in crate::node) use status::Status;
 pub(in crate::node) use taker::take;
 pub(in crate::node) use usage::{Basis, usable_entry};
@@ -139,6 +143,8 @@ pub(in crate::node) struct Exchange {
     pub recovery: watch::Sender<Option<Recovery>>,
     /// Files of own records that no other node could return.
     pub lost_files: std::sync::Mutex<BTreeSet<(Wanted, Hash)>>,
+    /// The work for orders to erase replaced versions.
+    pub replaced: replaced::Replaced,
     /// Number of fetched files that were wrong. It selects the node that is asked first.
     pub wrong_files: AtomicUsize,
     /// Start of this run, Unix time in milliseconds.

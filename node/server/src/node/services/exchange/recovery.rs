@@ -13,12 +13,12 @@ use precinto_network::RequestLane;
 use precinto_protocol::{
     cbor,
     identity::{MemberId, NodeId},
-    records::{Version, WithdrawalReason},
+    records::Version,
 };
 use precinto_records::{Facts, NOTARIZED, RecordType};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{Agreed, Exchange, holders::erased_ms, opened, vault_error};
+use super::{Agreed, Exchange, Subject, holders::erased_ms, opened, vault_error};
 use crate::node::{
     health::clock::wall_clock_ms,
     messages::PeerRequest,
@@ -179,7 +179,7 @@ impl Exchange {
         let (agreed, mut records, mut size) =
             (Agreed::newest(&self.ledger, &self.member)?, Vec::new(), 0);
         agreed.ledger.each_after(record_type, Some(&self.member), after, |newest| {
-            let own = self.examine(&agreed.ledger, record_type, newest)?;
+            let own = self.examine(&agreed, record_type, newest)?;
             size += own.versions.len();
             records.push(own);
             Ok(size < MAX_WANTED)
@@ -195,10 +195,11 @@ impl Exchange {
 
     fn examine(
         &self,
-        ledger: &Notarized,
+        agreed: &Agreed,
         record_type: RecordType,
         newest: Version<Facts>,
     ) -> Result<Own, NodeError> {
+        let ledger = &agreed.ledger;
         let record = RecordKey::of(&newest).with(record_type);
         let mut releases = self.vault.holders(record_type, &newest.id).map_err(vault_error)?;
         releases.retain(|it| it.record.commitment == newest.commitment && it.answer.is_some());
@@ -207,16 +208,16 @@ impl Exchange {
             let declared = ledger.destructions(&record)?;
             releases.retain(|it| erased_ms(&declared, it).is_none());
         }
-        let is_erased = newest.withdrawn == Some(WithdrawalReason::Rights);
         let earlier = newest.number.saturating_sub(MAX_EARLIER).max(1)..newest.number;
-        let mut versions = vec![(newest, false)];
+        let mut versions = vec![(newest.clone(), false)];
         for number in earlier.rev() {
             versions.extend(ledger.numbered(&record, number)?.map(|(it, _)| (it, false)));
         }
         versions.dedup_by_key(|(it, _)| it.commitment);
         for (version, is_lacking) in &mut versions {
-            *is_lacking =
-                !is_erased && self.vault.lacks(&version.commitment).map_err(vault_error)?.is_none();
+            let subject = Subject { record_type, version, newest: &newest };
+            *is_lacking = self.vault.lacks(&version.commitment).map_err(vault_error)?.is_none()
+                && agreed.held(&self.member, subject, None)?.state.is_readable();
         }
         let known_holders = releases.iter().map(|it| it.node).collect();
         Ok(Own { record_type, versions, known_holders, is_at_sibling: false })
@@ -294,13 +295,14 @@ impl Exchange {
             self.vault.put(&entries).map_err(vault_error)?;
             tracing::info!(node, versions = entries.len(), "recovered own records");
             // An erasure that was ordered meanwhile has found nothing to erase.
-            let ledger = Notarized::newest(&self.ledger)?;
+            let agreed = Agreed::newest(&self.ledger, &self.member)?;
             for record in &touched {
-                if ledger
-                    .version(record)?
-                    .is_some_and(|it| it.withdrawn == Some(WithdrawalReason::Rights))
-                {
-                    self.erase(&ledger, std::slice::from_ref(record))?;
+                let Some(newest) = agreed.version(record)? else { continue };
+                let newest = (record.record_type, &newest);
+                if agreed.held(&self.member, newest.into(), None)?.state.is_readable() {
+                    self.erase_replaced(&agreed, newest)?;
+                } else {
+                    self.erase(&agreed.ledger, std::slice::from_ref(record))?;
                 }
             }
             self.arrived.send_replace(self.vault.newest_arrival());

@@ -214,7 +214,7 @@ impl Exchange {
             everything |= page.agreements_changed;
             events += page.count;
             news.extend(page.versions);
-            watched.due.extend(page.details.into_iter().map(|record| (0, record)));
+            watched.due.extend(page.affected.into_iter().map(|record| (0, record)));
             if !page.has_more {
                 break;
             }
@@ -222,7 +222,10 @@ impl Exchange {
         while watched.due.first().is_some_and(|(due_ms, _)| *due_ms <= wall_clock_ms())
             && let Some((_, record)) = watched.due.pop_first()
         {
-            news.extend(ledger.version(&record)?.map(|it| (record.record_type, it)));
+            // An order of erasure may name a type whose contract the network does not have.
+            if ledger.records_prefix(record.record_type)?.is_some() {
+                news.extend(ledger.version(&record)?.map(|it| (record.record_type, it)));
+            }
         }
         let is_busy = events >= BUSY_FROM;
         if !everything && news.is_empty() {
@@ -303,7 +306,7 @@ impl Exchange {
         self.review_loss(record_type, version);
         // Without a second node of this member, nobody can be asked for an own record.
         let is_own = version.member == self.member;
-        if is_own && version.withdrawn.is_none() && !lacking.contains_key(&self.member) {
+        if is_own && version.number == 1 && !lacking.contains_key(&self.member) {
             return Ok(());
         }
         let due = if record_type == RecordType::Aeo && !is_own {
@@ -311,6 +314,16 @@ impl Exchange {
         } else {
             self.clerk(agreed).due(record_type, version).map_err(undecided)?
         };
+        let record = || RecordKey::of(version).with(record_type);
+        if due != Due::Destroy {
+            match self.erase_replaced(agreed, (record_type, version)) {
+                Ok(is_over) => over.extend(is_over.then(record)),
+                // It is tried again; the others must not wait for it.
+                Err(error) => {
+                    tracing::error!(%error, record = %version.id, "failed to erase replaced versions");
+                }
+            }
+        }
         match due {
             Due::Nothing => {}
             // The owner may have another source for a lost record by now.
@@ -321,7 +334,7 @@ impl Exchange {
             }
             Due::Destroy => {
                 let Version { member: owner, id, .. } = version;
-                let record = RecordRef { owner: owner.clone(), record_type, id: *id };
+                let record = record();
                 match self.versions(&record) {
                     Ok(here) if here.is_empty() => {}
                     Ok(_) => over.push(record),

@@ -9,18 +9,23 @@ use precinto_protocol::{
     hash::Hash,
     records::Version,
 };
-use precinto_records::{Facts, Record, RecordType};
+use precinto_records::{Facts, NOTARIZED, Record, RecordType};
 use serde_json::Value;
 
 use super::{Agreed, Exchange, terms_of, vault_error};
-use crate::node::{health::clock::wall_clock_ms, port::internal};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    port::internal,
+    services::{cursor::RecordKey, ledger_state::Notarized},
+};
 
 /// Commitments of one source that are looked up together: 1 MiB.
 const COUNTED_AT_ONCE: usize = 32_768;
 
-/// The ground on which a record may be used: ownership (`None`), or an agreement in force.
+/// The ground on which a record may be used: ownership (`None`), or an agreement in force; and the end of the retention
+/// period under all agreements.
 #[derive(Clone, Copy)]
-pub(in crate::node) struct Basis<'a>(Option<Grant<'a>>);
+pub(in crate::node) struct Basis<'a>(Option<Grant<'a>>, Option<u64>);
 
 impl<'a> Basis<'a> {
     /// Selects the agreement that withholds least. For a purpose, one that shares clean results too goes first.
@@ -28,7 +33,7 @@ impl<'a> Basis<'a> {
         let serves = |it: &&Grant<'a>| {
             purpose.is_none_or(|wanted| it.agreement.terms.purposes.contains(&wanted))
         };
-        let bases = grants.iter().filter(serves).map(|grant| Basis(Some(*grant)));
+        let bases = grants.iter().filter(serves).map(|grant| Basis(Some(*grant), None));
         bases.min_by_key(|it| (purpose.is_some() && it.findings_only(), it.withheld().len()))
     }
 
@@ -49,7 +54,8 @@ impl<'a> Basis<'a> {
 
     /// Returns the end of the agreement's retention period for a version.
     pub(in crate::node) fn keep_until_ms(self, version: &Version<Facts>) -> Option<u64> {
-        Some(version.recorded_ms + self.0?.agreement.terms.kept_ms()?)
+        let own_ms = self.0?.agreement.terms.kept_ms().map(|it| version.recorded_ms + it);
+        own_ms.into_iter().chain(self.1).min()
     }
 
     /// Returns a copy's document without the withheld fields. The copy lacks the fields `lacking` already.
@@ -123,6 +129,11 @@ struct Presence {
 }
 
 impl Presence {
+    fn add(&mut self, commitment: Hash, vault: &Vault) -> Result<(), NodeError> {
+        self.uncounted.push(commitment);
+        if self.uncounted.len() == COUNTED_AT_ONCE { self.count(vault) } else { Ok(()) }
+    }
+
     fn count(&mut self, vault: &Vault) -> Result<(), NodeError> {
         let total = self.uncounted.len();
         let held = vault.count_held(std::mem::take(&mut self.uncounted)).map_err(vault_error)?;
@@ -133,19 +144,19 @@ impl Presence {
 }
 
 impl Exchange {
-    /// Returns the basis for using a version now, for one purpose or for any; `None` if there is none.
+    /// Returns the basis for using a record's newest version now, for one purpose or for any; `None` if there is none.
     pub(in crate::node) fn basis<'a>(
         &self,
         agreed: &'a Agreed,
         (record_type, version): (RecordType, &Version<Facts>),
         purpose: Option<Purpose>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
-        if version.member == self.member {
-            return Ok(Some(Basis(None)));
-        }
-        let grants =
-            agreed.ledger.grants(&agreed.agreements, &self.member, record_type, version)?;
-        Ok(Basis::among(&grants, purpose))
+        let held = agreed.held(&self.member, (record_type, version).into(), None)?;
+        Ok(match held.state.is_usable() {
+            false => None,
+            true if version.member == self.member => Some(Basis(None, None)),
+            true => Basis::among(&held.grants, purpose).map(|it| Basis(it.0, held.ends_ms)),
+        })
     }
 
     /// Returns what the vault has under a commitment. A damaged entry counts as missing, so that it
@@ -163,6 +174,23 @@ impl Exchange {
         Ok(self.readable(&version.commitment)?.filter(|it| it.member == version.member))
     }
 
+    /// Counts the records of one owner of which the vault has a version.
+    pub(in crate::node) fn count_copies(&self, owner: &str) -> Result<u64, NodeError> {
+        let (ledger, mut presence) = (Notarized::newest(&self.ledger)?, Presence::default());
+        for record_type in NOTARIZED {
+            ledger.each(record_type, owner, |version| {
+                if version.number > 1 {
+                    let held = self.versions(&RecordKey::of(&version).with(record_type))?;
+                    presence.held += u64::from(!held.is_empty());
+                    return Ok(());
+                }
+                presence.add(version.commitment, &self.vault)
+            })?;
+        }
+        presence.count(&self.vault)?;
+        Ok(presence.held)
+    }
+
     /// Counts the usable records of a type, and those among them that are not here yet.
     pub(in crate::node) fn coverage(
         &self,
@@ -174,20 +202,17 @@ impl Exchange {
         let mut groups: BTreeMap<Option<(String, Option<String>)>, Presence> = BTreeMap::new();
         let mut coverage = Coverage::default();
         agreed.ledger.each_after(record_type, None, None, |version| {
-            if version.withdrawn.is_some() {
+            let basis = self.basis(&agreed, (record_type, &version), purpose)?;
+            let state = || agreed.held(&self.member, (record_type, &version).into(), None);
+            if basis.is_none() && !state()?.state.stands() {
                 return Ok(true);
             }
-            let basis = self.basis(&agreed, (record_type, &version), purpose)?;
             if basis.is_some() && self.is_lost(record_type, &version) {
                 *coverage.lost.entry(version.member).or_default() += 1;
                 return Ok(true);
             }
             let source = basis.map(|it| (version.member.clone(), it.agreement()));
-            let group = groups.entry(source).or_default();
-            group.uncounted.push(version.commitment);
-            if group.uncounted.len() == COUNTED_AT_ONCE {
-                group.count(&self.vault)?;
-            }
+            groups.entry(source).or_default().add(version.commitment, &self.vault)?;
             Ok(true)
         })?;
         for (source, mut group) in groups {

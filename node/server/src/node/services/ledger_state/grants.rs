@@ -1,16 +1,16 @@
 //! Which agreements cover a record now, and the rule of consent. The owner's node and the partner's node both decide here.
 //!
-//! If an arrangement between two members needs consent, an agreement that names the purpose `mutual-recognition` covers only
-//! the details of holders who consent. Details without an authorization have no consent.
+//! An agreement that names the purpose `mutual-recognition` covers only the details of holders who consent, unless the two
+//! members have an arrangement that needs no consent. Details without an authorization have no consent.
 
 use precinto_api::NodeError;
 use precinto_execution::StateView;
 use precinto_protocol::{
     aeo::{
-        self, AsOf, Authorization, Mra,
+        self, AsOf, Authorization, Date, Mra,
         standing::{Recorded, standing},
     },
-    agreements::{Agreement, Asked, Grant, Obstacle, Purpose, covering, granted},
+    agreements::{Agreement, Asked, Grant, Obstacle, Purpose, covering, granted, retention_end},
     cbor,
     records::Version,
     state::RecordLogEntry,
@@ -63,6 +63,22 @@ impl Notarized {
         Ok(grants)
     }
 
+    /// Returns the end of the retention period that the agreements give another member's copy of a version. The period
+    /// begins when the document is filed, so that a withdrawal does not prolong it.
+    pub(in crate::node) fn retention_end(
+        &self,
+        agreements: &[Agreement],
+        receiver: &str,
+        record_type: RecordType,
+        version: &Version<Facts>,
+    ) -> Result<Option<u64>, NodeError> {
+        if agreements.iter().all(|it| it.terms.keep_days.is_none()) {
+            return Ok(None);
+        }
+        let rule = |it: &Asked<'_>| retention_end(agreements, it, wall_clock_ms());
+        self.decide(agreements, receiver, record_type, &self.filing_of(record_type, version)?, rule)
+    }
+
     /// Returns the time since which an operator's details lack a consent that sharing them with `receiver` needs. A suspended
     /// or ended agreement counts too, because the receiver still has its copies.
     pub(in crate::node) fn lacks_consent_since(
@@ -72,18 +88,19 @@ impl Notarized {
         version: &Version<Facts>,
     ) -> Result<Option<u64>, NodeError> {
         let pair = [version.member.as_str(), receiver];
-        let binds = |it: &Agreement| {
-            let has_signed = |member| it.party(member).is_some_and(|it| it.signed_ms.is_some());
-            is_for_recognition(it) && pair.into_iter().all(has_signed)
-        };
-        let is_partners = matches!(version.facts, Facts::Details(_)) && version.member != receiver;
-        if !is_partners || !agreements.iter().any(binds) {
+        if !matches!(version.facts, Facts::Details(_)) || version.member == receiver {
             return Ok(None);
         }
-        let now_ms = wall_clock_ms();
+        let bound_ms = |it: &Agreement| {
+            let [one, other] = pair.map(|member| it.party(member)?.signed_ms);
+            Some(one?.max(other?))
+        };
+        let bound = agreements.iter().filter(|it| is_for_recognition(it)).filter_map(bound_ms);
+        let (Some(bound_ms), now_ms) = (bound.min(), wall_clock_ms()) else { return Ok(None) };
         let Some(needed_ms) = needs_consent_since(self.arrangements()?, pair, now_ms) else {
             return Ok(None);
         };
+        let needed_ms = needed_ms.max(bound_ms);
         Ok(match self.current(version)?.authorization {
             Some(it) if it.terms.consent => None,
             Some(it) => Some(needed_ms.max(it.terms_ms.min(now_ms))),
@@ -91,7 +108,7 @@ impl Notarized {
         })
     }
 
-    /// Returns the next time at which an amendment or the end of an arrangement changes the grants of an operator's details
+    /// Returns the next time at which an amendment or a departure from an arrangement changes the grants of an operator's details
     /// without an event.
     pub(in crate::node) fn next_change_ms(
         &self,
@@ -99,7 +116,16 @@ impl Notarized {
     ) -> Result<Option<u64>, NodeError> {
         let now_ms = wall_clock_ms();
         let departures = self.arrangements()?.iter().flat_map(|it| &it.departures);
-        let ends = departures.map(|it| it.effective_ms).filter(|it| *it > now_ms);
+        // Arrangements also begin and end at midnight.
+        let midnight = Date::of_ms(now_ms).end_ms();
+        let has_turn = |it: &Mra| {
+            let starts = it.terms.activations.iter().map(|it| it.from).chain([it.terms.valid_from]);
+            let mut turns =
+                starts.map(Date::start_ms).chain(it.terms.valid_until.map(Date::end_ms));
+            turns.any(|it| it == midnight)
+        };
+        let turn = self.arrangements()?.iter().any(has_turn).then_some(midnight);
+        let ends = departures.map(|it| it.effective_ms).filter(|it| *it > now_ms).chain(turn);
         Ok(ends.chain(self.current(version)?.next_ms).min())
     }
 
@@ -172,19 +198,70 @@ pub(in crate::node) fn is_limited_by_authorization(Agreement { terms, .. }: &Agr
     terms.shares.iter().any(|it| !it.aeo_types.is_empty() || !it.aeo_roles.is_empty())
 }
 
-/// Returns the time at which two members had both accepted an arrangement that needs consent. The end of an arrangement must
-/// not disclose the holders who refused, so an ended arrangement counts unless the two have another one that has not ended.
-fn needs_consent_since(arrangements: &[Mra], pair: [&str; 2], now_ms: u64) -> Option<u64> {
-    let accepted_ms = |mra: &Mra| {
+/// Returns the time since which sharing between two members needs consent; `None` while they have an arrangement in force
+/// that needs no consent, and no unended one that needs it.
+fn needs_consent_since(arrangements: &[Mra], mut pair: [&str; 2], now_ms: u64) -> Option<u64> {
+    pair.sort_unstable();
+    let (mut required_ms, mut is_waived, mut waived_until_ms) = (None::<u64>, false, 0);
+    for mra in arrangements {
         let [one, other] = pair.map(|member| mra.acceptances.iter().find(|it| it.member == member));
-        Some(one?.accepted_ms.max(other?.accepted_ms))
-    };
-    let has_ended = |mra: &Mra| {
+        let Some(accepted_ms) = one.zip(other).map(|it| it.0.accepted_ms.max(it.1.accepted_ms))
+        else {
+            continue;
+        };
+        let activation = mra.terms.activations.iter().find(|it| [&*it.a, &*it.b] == pair);
+        let first_day =
+            activation.map_or(mra.terms.valid_from, |it| it.from.max(mra.terms.valid_from));
         let departures = mra.departures.iter().filter(|it| pair.contains(&it.member.as_str()));
-        let last_ms = mra.terms.valid_until.map(|it| it.end_ms());
-        departures.map(|it| it.effective_ms).chain(last_ms).any(|it| it <= now_ms)
-    };
-    let all_ended = arrangements.iter().filter(|it| accepted_ms(it).is_some()).all(has_ended);
-    let counts = |it: &&Mra| it.terms.needs_consent && (all_ended || !has_ended(it));
-    arrangements.iter().filter(counts).filter_map(accepted_ms).min()
+        let ends =
+            departures.map(|it| it.effective_ms).chain(mra.terms.valid_until.map(Date::end_ms));
+        match (ends.min().filter(|it| *it <= now_ms), mra.terms.needs_consent) {
+            (None, true) => {
+                required_ms = Some(required_ms.map_or(accepted_ms, |it| it.min(accepted_ms)))
+            }
+            (None, false) => is_waived |= first_day.start_ms() <= now_ms,
+            (Some(ended_ms), false) => waived_until_ms = waived_until_ms.max(ended_ms),
+            (Some(_), true) => {}
+        }
+    }
+    if is_waived { required_ms } else { Some(waived_until_ms) }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::aeo::{MraTerms, mra::Acceptance};
+
+    use super::*;
+
+    #[test]
+    fn only_an_arrangement_in_force_that_needs_no_consent_waives_it() {
+        let arrangement = |needs_consent, parties: &[&str]| Mra {
+            id: "south".into(),
+            terms: MraTerms {
+                parties: vec!["br".into(), "uy".into()],
+                types: Vec::new(),
+                roles: Vec::new(),
+                needs_consent,
+                valid_from: Date(10),
+                valid_until: Some(Date(20)),
+                activations: Vec::new(),
+                text: None,
+            },
+            proposed_by: "uy".into(),
+            acceptances: parties
+                .iter()
+                .map(|it| Acceptance { member: (*it).into(), accepted_ms: 5 })
+                .collect(),
+            departures: Vec::new(),
+        };
+        let since = |all: &[Mra], day| needs_consent_since(all, ["uy", "br"], Date(day).start_ms());
+        let both = [arrangement(false, &["br", "uy"]), arrangement(true, &["br", "uy"])];
+        assert_eq!(since(&[], 15), Some(0));
+        assert_eq!(since(&[arrangement(false, &["uy"])], 15), Some(0), "not accepted");
+        assert_eq!(
+            [9, 10, 20, 21].map(|day| since(&both[..1], day)),
+            [Some(0), None, None, Some(Date(20).end_ms())]
+        );
+        assert_eq!(since(&both, 15), Some(5));
+    }
 }

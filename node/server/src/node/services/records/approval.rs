@@ -21,15 +21,14 @@ use tokio::runtime::Handle;
 use super::{
     Parts,
     comparing::check_follows,
-    contract_of,
+    contract_of, erasing,
     filing::{Draft, Step, check_standing, proposal},
     internal,
 };
-use crate::node::{health::clock::wall_clock_ms, services::ledger_state::Notarized};
-
-/// For how long what was approved may still reach the ledger: its transaction expires after five minutes of ledger time, from which
-/// this node's clock may differ.
-const UNDER_WAY_MS: u64 = 6 * 60 * 1000;
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{exchange::UNDER_WAY_MS, ledger_state::Notarized},
+};
 
 impl Parts {
     /// A withdrawal, or the proposal of one.
@@ -123,7 +122,7 @@ impl Parts {
             it.approved_ms.is_some_and(|at_ms| wall_clock_ms() < at_ms + UNDER_WAY_MS)
         };
         let Some(waiting) = waiting.filter(lately) else { return Ok(()) };
-        if self.is_done(ledger, &waiting.record, waiting.withdrawal)? {
+        if self.is_done(ledger, &waiting)? {
             return Ok(());
         }
         let message = "the proposal is already approved, and its transaction may be pending";
@@ -140,7 +139,7 @@ impl Parts {
     ) -> Result<(), NodeError> {
         let waiting = self.proposal(record_type, id)?;
         match waiting.filter(|it| it.by.pseudonym != officer.pseudonym) {
-            Some(it) if !self.is_done(ledger, &it.record, it.withdrawal)? => {
+            Some(it) if !self.is_done(ledger, &it)? => {
                 let message = format!("another person's change of record {id} awaits approval");
                 let hint = "Ask a supervisor to approve or decline that change, then save again.";
                 Err(NodeError {
@@ -175,16 +174,24 @@ impl Parts {
         let last = proposals.last().filter(|_| proposals.len() == limit);
         let next = last.map(|it| it.record.id);
         let mut pending = Vec::new();
-        for Proposal { record, withdrawal, by, proposed_ms, .. } in proposals {
+        for proposal in proposals {
+            let Proposal { record, withdrawal, by, proposed_ms, erases_before, .. } = proposal;
             let document = self.exchange.readable(&record.commitment)?.map(|entry| entry.text);
-            let lost = withdrawal.is_none() && document.is_none();
-            if lost || self.is_done(&ledger, &record, withdrawal)? {
+            let lost = proposal.files() && document.is_none();
+            if lost || self.is_done(&ledger, &proposal)? {
                 let forgotten = vault.forget_proposal(record_type, &record.id);
                 forgotten.map_err(|error| internal(&error.into()))?;
                 continue;
             }
             let proposed = Proposed { id: record.id, commitment: record.commitment };
-            pending.push(Pending { proposed, withdrawal, by, proposed_ms, document });
+            pending.push(Pending {
+                proposed,
+                withdrawal,
+                erases_replaced: erases_before.is_some(),
+                by,
+                proposed_ms,
+                document,
+            });
         }
         Ok(PendingPage { pending, next })
     }
@@ -193,9 +200,9 @@ impl Parts {
     fn is_done(
         &self,
         ledger: &Notarized,
-        &Wanted { record_type, id, commitment }: &Wanted,
-        withdrawal: Option<WithdrawalReason>,
+        &Proposal { record, withdrawal, erases_before, .. }: &Proposal,
     ) -> Result<bool, NodeError> {
+        let Wanted { record_type, id, commitment } = record;
         let record = self.own(record_type, id);
         let Some((newest, _)) = ledger.record(&record)? else { return Ok(false) };
         // Nothing more becomes of what was taken back.
@@ -205,14 +212,10 @@ impl Parts {
         if withdrawal.is_some() {
             return Ok(newest.withdrawn == withdrawal);
         }
-        // From the newest on: who looks at what waits does so soon.
-        for number in (1..=newest.number).rev() {
-            let version = ledger.numbered(&record, number)?;
-            if version.is_some_and(|(version, _)| version.commitment == commitment) {
-                return Ok(true);
-            }
+        if let Some(before) = erases_before {
+            return Ok(ledger.replaced_order(&record)?.is_some_and(|it| it.before >= before));
         }
-        Ok(false)
+        Ok(ledger.version_with((record_type, &newest), &commitment)?.is_some())
     }
 
     /// What the approval of a proposal leads to, on behalf of the person who made it.
@@ -234,7 +237,9 @@ impl Parts {
         let present = self.ledger()?.record(&own)?.map(|(version, _)| version);
         let number = present.as_ref().map(|present| present.number);
         self.check_unchanged(&proposal, present.as_ref())?;
-        let call = if let Some(reason) = withdrawal {
+        let call = if let Some(before) = proposal.erases_before {
+            erasing::order(own, before, approved_by)
+        } else if let Some(reason) = withdrawal {
             let withdrawal = Withdraw { id: record.id, reason, approved_by };
             self.withdrawal_call(record_type, withdrawal, proposal.follows.and(number))?
         } else {
@@ -250,7 +255,7 @@ impl Parts {
         };
         let approved = Proposal { approved_ms: Some(wall_clock_ms()), ..proposal };
         self.exchange.vault.propose(&[approved]).map_err(|error| internal(&error.into()))?;
-        let version = number.unwrap_or(0) + 1;
+        let version = number.unwrap_or(0) + u32::from(proposal.erases_before.is_none());
         Ok((by, Draft { id: record.id, version, step: Step::Call(call) }))
     }
 
@@ -284,6 +289,6 @@ impl Parts {
     }
 }
 
-fn unknown_record(id: RecordId) -> NodeError {
+pub(super) fn unknown_record(id: RecordId) -> NodeError {
     NodeError::new(codes::UNKNOWN_RECORD, format!("this member has no record {id} of this type"))
 }

@@ -234,6 +234,9 @@ impl Parts {
         }
         let entry = self.entry_of(record, id, &submitted.document)?;
         let filed = Wanted { record_type, id, commitment: entry.commitment };
+        if present.is_some() {
+            self.exchange.replaced.spare(filed.commitment, newest);
+        }
         news.entries.push(entry);
         let step = if needs_approval {
             news.proposals.push(proposal(filed, None, officer, Some(newest)));
@@ -266,8 +269,7 @@ impl Parts {
         newest: u32,
         submitted: &Submission,
     ) -> Result<Option<Hash>, NodeError> {
-        let is_current =
-            |it: &Proposal| it.withdrawal.is_none() && it.follows.is_none_or(|it| it == newest);
+        let is_current = |it: &Proposal| it.files() && it.follows.is_none_or(|it| it == newest);
         let waiting = self.proposal(own.record_type, &own.id)?.filter(is_current);
         let Some(Proposal { record, .. }) = waiting else { return Ok(None) };
         let stored = self.stored(&record.commitment)?;
@@ -328,7 +330,15 @@ pub(super) fn proposal(
     by: OnBehalf,
     follows: Option<u32>,
 ) -> Proposal {
-    Proposal { record, withdrawal, by, proposed_ms: wall_clock_ms(), approved_ms: None, follows }
+    Proposal {
+        record,
+        withdrawal,
+        by,
+        proposed_ms: wall_clock_ms(),
+        approved_ms: None,
+        follows,
+        erases_before: None,
+    }
 }
 
 /// That a record was not withdrawn.

@@ -5,15 +5,15 @@ use std::{panic::resume_unwind, thread};
 use precinto_api::{ChangedSince, KeptRecord, NodeError, RecordQuestion, RecordsFound, codes};
 use precinto_exchange::{Entry, MAX_FOUND, Opening, Place, Search};
 use precinto_protocol::{
-    agreements::{Purpose, RecordRef},
-    records::{Version, WithdrawalReason},
+    agreements::{CopyState, Purpose, RecordRef},
+    records::Version,
 };
 use precinto_records::{Facts, RecordType, Terms};
 
 use super::Parts;
 use crate::node::services::{
     cursor::{RecordKey, bad_cursor},
-    exchange::{Access, Agreed, terms_of, usable_entry, vault_error},
+    exchange::{Access, Agreed, Subject, terms_of, usable_entry, vault_error},
     ledger_state::Standing,
 };
 
@@ -35,6 +35,8 @@ struct Page<'a> {
     wanted: Terms,
     record_type: RecordType,
     purpose: Option<Purpose>,
+    /// Whether a search lists withdrawn records. Changes always do.
+    withdrawn: bool,
     records: Vec<KeptRecord>,
     excluded: u64,
 }
@@ -54,6 +56,7 @@ impl Parts {
             purpose,
             changed_since,
             oldest_first,
+            withdrawn,
         } = question;
         if terms.needs_current_index() && !self.exchange.vault.is_indexed().map_err(vault_error)? {
             let message = "this node is still indexing the records that an earlier release stored, \
@@ -69,8 +72,17 @@ impl Parts {
         let limit = limit.min(MAX_FOUND);
         let search = Search { kind, terms, from_ms, until_ms, after: None, limit, oldest_first };
         let (records, excluded) = (Vec::new(), 0);
-        let mut page =
-            Page { parts: self, agreed, search, wanted, record_type, purpose, records, excluded };
+        let mut page = Page {
+            parts: self,
+            agreed,
+            search,
+            wanted,
+            record_type,
+            purpose,
+            withdrawn,
+            records,
+            excluded,
+        };
         let next = match changed_since {
             None => page.search(after.as_deref())?,
             Some(since) => page.changes(since, after.as_deref())?,
@@ -82,21 +94,28 @@ impl Parts {
     /// Joins a version with what may be read of its document.
     pub(super) fn kept(
         &self,
-        record_type: RecordType,
+        agreed: &Agreed,
+        (record_type, newest): (RecordType, &Version<Facts>),
         (version, transaction): Standing,
         access: Option<Access>,
-    ) -> KeptRecord {
+    ) -> Result<KeptRecord, NodeError> {
+        let subject = Subject { record_type, version: &version, newest };
+        let state = match &access {
+            Some(access) => access.state,
+            None => agreed.held(&self.exchange.member, subject, None)?.state,
+        };
         let (entry, sharing) = access.map(|it| (it.entry, it.sharing)).unzip();
         let is_part =
             |it: &Entry| matches!(it.opening, Opening::Part(_)) || !it.withheld.is_empty();
-        KeptRecord {
+        Ok(KeptRecord {
+            state,
             sharing: sharing.flatten(),
             partial: entry.as_ref().is_some_and(is_part),
             lost: entry.is_none() && self.exchange.is_lost(record_type, &version),
             document: entry.map(|entry| entry.text),
             version,
             transaction,
-        }
+        })
     }
 }
 
@@ -110,7 +129,9 @@ impl Page<'_> {
             let (places, next) = vault.places_of_any(&search, &lookups).map_err(vault_error)?;
             let [first, second] = in_halves(&places, |half| self.newest_at(half));
             for (standing, entry) in first?.into_iter().chain(second?) {
-                self.add(standing, Some(entry))?;
+                if self.withdrawn || standing.0.withdrawn.is_none() {
+                    self.add(standing, Some(entry))?;
+                }
             }
             search.after = next;
             search.limit = self.room();
@@ -205,7 +226,7 @@ impl Page<'_> {
         let entry = exchange.readable(&version.commitment)?;
         let is_covered =
             exchange.basis(&self.agreed, (self.record_type, version), self.purpose)?.is_some();
-        if entry.is_none() && is_covered && version.withdrawn.is_none() {
+        if entry.is_none() && is_covered {
             // The document is on its way, and is listed when it arrives.
             return Ok(());
         }
@@ -227,15 +248,23 @@ impl Page<'_> {
 
     /// Whether an earlier version of a record may have been returned for this search.
     fn did_fit(&self, version: &Version<Facts>) -> Result<bool, NodeError> {
-        if version.withdrawn == Some(WithdrawalReason::Rights) {
-            // Only the owner is still known of an erased record.
-            let mut owners = self.search.terms.iter().filter_map(|it| it.strip_prefix("member:"));
-            return Ok(owners.all(|owner| owner == version.member));
-        }
         if version.number == 1 {
             return Ok(false);
         }
-        let exchange = &self.parts.exchange;
+        let (exchange, newest) = (&self.parts.exchange, (self.record_type, version));
+        let is_erased =
+            self.agreed.held(&exchange.member, newest.into(), None)?.state == CopyState::Erased;
+        if is_erased
+            || self
+                .agreed
+                .ledger
+                .replaced_order(&RecordKey::of(version).with(self.record_type))?
+                .is_some()
+        {
+            // Only the owner is still known of an erased version.
+            let mut owners = self.search.terms.iter().filter_map(|it| it.strip_prefix("member:"));
+            return Ok(owners.all(|owner| owner == version.member));
+        }
         let held = exchange.vault.versions(&self.search.kind, &version.member, &version.id);
         for commitment in held.map_err(vault_error)? {
             if self.matching(version, exchange.readable(&commitment)?, None)?.is_some() {
@@ -255,7 +284,7 @@ impl Page<'_> {
         let Some(entry) = entry else { return Ok(None) };
         let access = self.parts.exchange.access(
             &self.agreed,
-            (self.record_type, version),
+            (self.record_type, version).into(),
             entry,
             purpose,
         )?;
@@ -269,7 +298,8 @@ impl Page<'_> {
         if has_document && access.is_none() {
             self.excluded += u64::from(self.matching(&standing.0, copy, None)?.is_some());
         } else {
-            self.records.push(self.parts.kept(self.record_type, standing, access));
+            let newest = (self.record_type, &standing.0.clone());
+            self.records.push(self.parts.kept(&self.agreed, newest, standing, access)?);
         }
         Ok(())
     }

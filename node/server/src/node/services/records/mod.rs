@@ -5,8 +5,10 @@
 
 mod approval;
 mod comparing;
+mod erasing;
 mod filing;
 mod finding;
+mod mentions;
 mod publishing;
 mod table_reading;
 pub(in crate::node) mod tables;
@@ -19,28 +21,29 @@ use std::{
 use futures::{StreamExt, stream};
 use precinto_api::{
     BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
-    KeptRecord, LabelTable, NodeError, NodePort, OfficerCall, Opened, PendingPage, PortFuture,
-    Proposed, Reader, RecordQuestion, RecordsFound, RecordsPort, Submission, TableReceivers, Told,
-    Unfiled, Upload, codes,
+    KeptRecord, LabelTable, Mentions, NodeError, NodePort, OfficerCall, Opened, PendingPage,
+    PortFuture, Proposed, Reader, RecordQuestion, RecordsFound, RecordsPort, Submission,
+    TableReceivers, Told, Unfiled, Upload, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_import::tables::{Contents, Correlation};
 use precinto_protocol::{
-    agreements::{Purpose, RecordRef, reading::Content},
+    agreements::{EraseCopies, Purpose, RecordRef, reading::Content},
     commitment::{self, Disclosure, Secret},
     hash::Hash,
-    records::{RecordId, WithdrawalReason},
+    records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
     tables::{Publish, TableVersion},
     transaction::TransactionId,
 };
-use precinto_records::{Checker, RecordType, Terms};
+use precinto_records::{Checker, Facts, RecordType, Terms};
+use precinto_register::Mention;
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
 use self::filing::{Draft, Filer, Step};
 use super::{
-    exchange::{Agreed, Exchange},
+    exchange::{Access, Agreed, Exchange, Subject},
     ledger_state::{Notarized, Standing, contract_of},
 };
 use crate::{
@@ -53,6 +56,9 @@ use crate::{
 
 /// Approved proposals that are sent at once: each may be another person's, so that each is signed by itself.
 const APPROVED_AT_ONCE: usize = 16;
+
+/// A record's newest version, one of its versions, and what may be read of that one.
+type Shown = (Version<Facts>, Standing, Option<Access>);
 
 /// Keeps the records of one member. Cheap to clone.
 #[derive(Clone)]
@@ -260,13 +266,40 @@ impl RecordsPort for Keeper {
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>> {
         Box::pin(self.read(move |parts| {
             parts.exchange.check_owner(&record.owner)?;
-            let Some((standing, entry)) = parts.version(&record, version)? else { return Ok(None) };
             let agreed = Agreed::newest(&parts.exchange.ledger, &parts.exchange.member)?;
-            let access = entry.map(|it| {
-                parts.exchange.access(&agreed, (record.record_type, &standing.0), it, None)
-            });
-            Ok(Some(parts.kept(record.record_type, standing, access.transpose()?.flatten())))
+            let Some((newest, standing, access)) = parts.version(&agreed, &record, version)? else {
+                return Ok(None);
+            };
+            parts.kept(&agreed, (record.record_type, &newest), standing, access).map(Some)
         }))
+    }
+
+    fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions> {
+        Box::pin(self.read(move |parts| parts.mentions(&query, &from)))
+    }
+
+    fn erase_replaced(
+        &self,
+        officer: OnBehalf,
+        record_type: RecordType,
+        id: RecordId,
+        follows: Option<u32>,
+    ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
+        Box::pin(async move {
+            let draft = self.blocking(move |parts| {
+                parts.erase_replaced(officer, parts.own(record_type, id), follows)
+            });
+            let drafts = vec![draft.await.map_err(Unfiled::Refused)];
+            self.send(officer, drafts).await.pop().expect("one answer for each")
+        })
+    }
+
+    fn count_copies(&self, owner: String) -> PortFuture<'_, u64> {
+        Box::pin(self.blocking(move |parts| parts.exchange.count_copies(&owner)))
+    }
+
+    fn copies_erasure(&self, order: EraseCopies) -> PortFuture<'_, OfficerCall> {
+        Box::pin(self.blocking(move |parts| parts.copies_erasure(&order)))
     }
 
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>> {
@@ -336,6 +369,7 @@ impl RecordsPort for Keeper {
                 purpose: None,
                 changed_since: None,
                 oldest_first: false,
+                withdrawn: false,
             };
             let record_type = RecordType::ReferenceTable;
             for KeptRecord { version, .. } in self.find(record_type, question).await?.records {
@@ -495,32 +529,34 @@ impl Parts {
         RecordRef { owner: self.node.member(), record_type, id }
     }
 
-    /// A version of a record, the newest if none is named, with what the vault has of it.
+    /// Returns a record's newest version, and the version with a number, by default the newest, with what may be read of it.
     fn version(
         &self,
+        agreed: &Agreed,
         record: &RecordRef,
         number: Option<u32>,
-    ) -> Result<Option<(Standing, Option<Entry>)>, NodeError> {
-        let ledger = self.ledger()?;
-        let Some(newest) = ledger.record(record)? else { return Ok(None) };
-        // Of what was taken back, the old versions are on their way out, too.
-        let taken_back = newest.0.withdrawn == Some(WithdrawalReason::Rights);
+    ) -> Result<Option<Shown>, NodeError> {
+        let Some(newest) = agreed.ledger.record(record)? else { return Ok(None) };
         let standing = match number {
-            None => Some(newest),
-            Some(number) => ledger.numbered(record, number)?,
+            None => Some(newest.clone()),
+            Some(number) => agreed.ledger.numbered(record, number)?,
         };
         let Some(standing) = standing else { return Ok(None) };
-        let entry =
-            if taken_back { None } else { self.exchange.readable(&standing.0.commitment)? };
-        Ok(Some((standing, entry.filter(|it| it.member == record.owner))))
+        let subject =
+            Subject { record_type: record.record_type, version: &standing.0, newest: &newest.0 };
+        let entry = self.exchange.readable(&standing.0.commitment)?;
+        let access = entry.map(|it| self.exchange.access(agreed, subject, it, None));
+        let access = access.transpose()?.flatten();
+        Ok(Some((newest.0, standing, access)))
     }
 
     fn opening(&self, record: &RecordRef, version: Option<u32>) -> Result<Opened, NodeError> {
-        match self.version(record, version)? {
-            Some((
-                (version, _),
-                Some(Entry { schema, text, opening: Opening::Secret(secret), .. }),
-            )) => Ok(Opened { version: version.number, schema, document: text, secret }),
+        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let found = self.version(&agreed, record, version)?;
+        match found.and_then(|(_, (version, _), access)| Some((version, access?.entry))) {
+            Some((version, Entry { schema, text, opening: Opening::Secret(secret), .. })) => {
+                Ok(Opened { version: version.number, schema, document: text, secret })
+            }
             _ => {
                 let message = format!(
                     "this node does not have the document of its member's record {}",

@@ -1,0 +1,184 @@
+//! The status of the record exchange: deliveries, holders, access reports and outstanding erasures.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    agreements::{Reading, Reads, ToldList},
+    identity::{MemberId, NodeId},
+    transaction::TransactionId,
+};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+/// Counts of the records exchanged between this node's member and a partner. Each time is the ledger
+/// time at which the oldest of the counted records was recorded, Unix time in milliseconds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct Deliveries {
+    /// Number of records delivered to the partner and verified by the partner.
+    pub given: u64,
+    /// Number of records pending delivery: the partner may receive them, but has not acknowledged them.
+    pub owed: u64,
+    /// Recorded time of the oldest record that is pending delivery.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub owed_since_ms: Option<u64>,
+    /// Number of `owed` records that this node has sent, with no reply since.
+    pub sent: u64,
+    /// Number of `owed` records that the partner refused as not matching the notarized records.
+    pub refused: u64,
+    /// Number of the partner's records that this node holds.
+    pub held: u64,
+    /// Number of missing records: the partner's records that this node may receive but does not hold.
+    pub lacking: u64,
+    /// Recorded time of the oldest missing record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lacking_since_ms: Option<u64>,
+}
+
+/// Status of the record exchange with all other members.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ExchangeStatus {
+    /// One entry for each partner, sorted by member.
+    pub partners: Vec<Partner>,
+    /// One entry for each partner that has yet to erase a record.
+    pub erasures: Vec<OutstandingErasures>,
+    /// One entry for each owner that has lost a record.
+    pub lost: Vec<LostRecords>,
+    /// The own records with a file that is lost, or was never attached.
+    pub lost_files: Option<LostRecords>,
+    /// The progress of an unfinished recovery.
+    pub recovery: Option<Recovery>,
+}
+
+/// The records of one owner whose newest version, or a file of it, no node can deliver. A loss ends when
+/// the owner supplies the content again, or withdraws the record.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct LostRecords {
+    /// Id of the member that owns the records.
+    pub member: String,
+    /// Number of records.
+    pub count: u64,
+    /// Up to 20 of the records.
+    pub records: Vec<LostRecord>,
+}
+
+/// A lost record.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct LostRecord {
+    /// Record type.
+    #[serde(rename = "type")]
+    pub record_type: &'static str,
+    /// Id of the record.
+    pub id: String,
+}
+
+/// The progress of a node that queries other nodes for copies of its member's records, as it does
+/// after each start. Until that has ended, the holders and outstanding erasures may be incomplete.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+#[schema(as = RecordRecovery)]
+pub struct Recovery {
+    /// Number of own records that were still missing after the last pass; 0 during the first pass.
+    pub missing: u64,
+    /// The nodes that may hold copies, and did not reply in the last pass.
+    pub awaited: Vec<u64>,
+}
+
+/// The records that this node delivered to a partner, that were then withdrawn for the reason `rights`,
+/// lost a needed consent or got an order to erase their replaced versions, and whose erasure a node of the partner has not declared.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct OutstandingErasures {
+    /// Id of the partner member.
+    pub member: String,
+    /// Number of records.
+    pub count: u64,
+    /// Up to 20 of the records.
+    pub records: Vec<UnerasedRecord>,
+}
+
+/// A record whose erasure is outstanding.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct UnerasedRecord {
+    /// Record type.
+    #[serde(rename = "type")]
+    pub record_type: &'static str,
+    /// Id of the record.
+    pub id: String,
+    /// Time of the withdrawal of the record or the consent, or of the order, Unix time in milliseconds.
+    pub since_ms: u64,
+}
+
+/// Status of the record exchange with one member, under the agreements now in force.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, ToSchema)]
+pub struct Partner {
+    /// Id of the partner member.
+    #[schema(value_type = String)]
+    pub member: MemberId,
+    /// Totals for all agreements.
+    pub total: Deliveries,
+    /// Counts by agreement id, for each agreement that covers records. A record that several agreements
+    /// cover is counted under the agreement that withholds the least.
+    pub agreements: BTreeMap<String, Deliveries>,
+    /// Time up to which all of the partner's nodes have delivered their access reports (who read this
+    /// member's records), Unix time in milliseconds. Absent if one of these nodes has not reported yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub told_ms: Option<u64>,
+    /// Number of periods for which a node of the partner notarized an access report, but did not
+    /// deliver the report or delivered a different one.
+    pub untold: u64,
+}
+
+/// A node of another member that a record was given to.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Holder {
+    /// The member.
+    pub member: MemberId,
+    /// Its node: each has a copy of its own.
+    pub node: NodeId,
+    /// The agreement.
+    pub agreement: String,
+    /// When it was given, milliseconds since 1970.
+    pub given_ms: u64,
+    /// Whether the member has said that it is the notarized one.
+    pub verified: bool,
+    /// When it declared on the ledger that it has destroyed the record.
+    pub destroyed_ms: Option<u64>,
+    /// The order to erase the record's replaced versions, if there is one.
+    pub replaced: Option<ReplacedErasure>,
+    /// Who read it there, as the node has notarized and told, the newest first.
+    pub readers: Vec<ReadBy>,
+}
+
+/// The owner's order to erase a record's replaced versions, at one holder. Times are Unix time in milliseconds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct ReplacedErasure {
+    /// Number of the first version that stays.
+    pub before: u32,
+    /// Time of the order.
+    pub ordered_ms: u64,
+    /// Time at which the node declared the erasure; absent until then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub destroyed_ms: Option<u64>,
+}
+
+/// Reads of a record at another member's node.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ReadBy {
+    /// Who read, for what and how often.
+    pub reads: Reads,
+    /// End of the period after which this was told, ledger time in milliseconds since 1970.
+    pub until_ms: u64,
+    /// The transaction that notarized it.
+    pub transaction: TransactionId,
+}
+
+/// What another member's node has told of its reading in a period.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Told {
+    /// Whose node it is.
+    pub member: MemberId,
+    /// What it has notarized.
+    pub reading: Reading,
+    /// What was read of this member's records, as it was told.
+    pub list: ToldList,
+    /// The same, readable.
+    pub reads: Vec<Reads>,
+}

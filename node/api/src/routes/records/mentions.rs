@@ -1,0 +1,167 @@
+//! The documents that mention a person or a firm, for a request for access, correction or erasure.
+
+use std::sync::Arc;
+
+use axum::{Json, extract::State};
+use precinto_protocol::{agreements::reading::Content, hash::Hash, identity::Role};
+use precinto_records::Terms;
+use precinto_register::Mention;
+use serde::{Deserialize, Serialize};
+use serde_json::{json, value::RawValue};
+use utoipa::{IntoParams, ToSchema};
+
+use super::finding::{read, read_identifiers};
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    codes,
+    error::ApiError,
+    http::extract::ApiQuery,
+    ports::{
+        reader::Reader,
+        records::{Mentioning, RecordsPort, Sharing},
+    },
+    routes::exchange::HolderAnswer,
+};
+
+const MAX_TEXT_CHARS: usize = 200;
+
+/// The person or firm. A document matches if it has all words of `text`, or any identifier.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct MentionParams {
+    /// Up to 64 operators, separated by commas, each as a scheme and an identifier, such as `duns 271828182`.
+    identifier: Option<String>,
+    /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and punctuation are ignored.
+    text: Option<String>,
+    /// Pagination cursor: `next` from the previous page. Omit for the first page.
+    cursor: Option<String>,
+}
+
+/// A page of documents, in no particular order.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct MentionsAnswer {
+    /// The documents.
+    mentions: Vec<MentionAnswer>,
+    /// Number of damaged documents that this page could not examine. If it is not 0, the result may be incomplete.
+    damaged: u64,
+    /// Value of `cursor` for the next page; absent on the last page. A page may be empty although more results follow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+}
+
+/// A stored document that mentions the person or firm.
+#[derive(Serialize, ToSchema)]
+struct MentionAnswer {
+    /// Record type.
+    #[serde(rename = "type")]
+    record_type: &'static str,
+    /// Id of the member that owns the record.
+    member: String,
+    /// Id of the record.
+    id: String,
+    /// `current`, `uncovered`, `withdrawn` or `replaced`, as for a record; `draft` for an own document that awaits approval
+    /// or never reached the ledger.
+    #[schema(example = "replaced")]
+    state: &'static str,
+    /// Number of the version that filed the document; absent for a draft.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    version: Option<u32>,
+    /// Time at which the ledger recorded that version, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recorded_ms: Option<u64>,
+    /// Number of the record's newest version; absent if the ledger does not have the record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    newest_version: Option<u32>,
+    /// Reason for which the record was withdrawn, if it was.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withdrawn: Option<&'static str>,
+    /// JSON pointers of the fields that match.
+    places: Vec<String>,
+    /// The document, without the fields that an agreement withholds.
+    #[schema(value_type = Object)]
+    record: Box<RawValue>,
+    /// Terms of use of a partner's record; absent for own records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sharing: Option<Sharing>,
+    /// For an own record: the nodes that received any of its versions, with their reads. Only the owner knows the holders of
+    /// a partner's record.
+    holders: Vec<HolderAnswer>,
+}
+
+impl TryFrom<Mentioning> for MentionAnswer {
+    type Error = ApiError;
+
+    fn try_from(found: Mentioning) -> Result<MentionAnswer, ApiError> {
+        let Mentioning { record, newest, notarized, document, places, holders } = found;
+        let unreadable = |error| {
+            ApiError::new(codes::INTERNAL, format!("failed to parse record {}: {error}", record.id))
+        };
+        Ok(MentionAnswer {
+            record: RawValue::from_string(document).map_err(unreadable)?,
+            record_type: record.record_type.name(),
+            id: record.id.to_string(),
+            member: record.owner,
+            state: notarized.as_ref().map_or("draft", |it| it.1.name()),
+            version: notarized.as_ref().map(|it| it.0.number),
+            recorded_ms: notarized.as_ref().map(|it| it.0.recorded_ms),
+            newest_version: newest.as_ref().map(|it| it.number),
+            withdrawn: newest.and_then(|it| Some(it.withdrawn?.name())),
+            places,
+            sharing: notarized.and_then(|it| it.2),
+            holders: holders.into_iter().map(Into::into).collect(),
+        })
+    }
+}
+
+/// Lists every document at this node that mentions a person or a firm, in any field.
+///
+/// The search covers all record types, replaced versions, withdrawn records and drafts. It reads the whole vault, about a
+/// second for each page. Partners' documents are reported to their owners as reads. Requires the role `supervisor` or
+/// `auditor`.
+#[utoipa::path(
+    get, path = "/v1/mentions", operation_id = "list_mentions", tag = "records", params(MentionParams),
+    responses((status = 200, description = "One page of results", body = MentionsAnswer)),
+)]
+pub(crate) async fn list(
+    State(keeper): State<Arc<dyn RecordsPort>>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<MentionParams>,
+) -> Result<Json<MentionsAnswer>, ApiError> {
+    if !caller.roles().contains(&Role::Auditor) {
+        caller.require(Role::Supervisor)?;
+    }
+    let text = params.text.unwrap_or_default();
+    if text.chars().count() > MAX_TEXT_CHARS {
+        return Err(ApiError::parameter(
+            "text",
+            format!("must have at most {MAX_TEXT_CHARS} characters"),
+        ));
+    }
+    let operators = read_identifiers(params.identifier.as_deref(), &mut Terms::default())?;
+    if params.identifier.is_some() && operators.is_empty() {
+        return Err(ApiError::parameter(
+            "identifier",
+            "must name operators; pass a consignment's number as `text`",
+        ));
+    }
+    let query = Mention::new(&text, &operators).ok_or_else(|| {
+        ApiError::parameter("text", "must have a word, unless `identifier` is present")
+    })?;
+    let from = params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| read("cursor", it))?;
+    let page = keeper.mentions(query, from).await?;
+    let mut records: Vec<_> = page.found.iter().map(|it| it.record.clone()).collect();
+    records.sort();
+    records.dedup();
+    // The query names a person, so the trail has what was found instead.
+    let ids: Vec<_> = records.iter().map(|it| it.id.to_string()).collect();
+    reading.record(json!({ "records": ids }), None, page.found.len())?;
+    keeper.note_reads(Reader::of(&caller), Content::Document, records).await?;
+    let mentions = page.found.into_iter().map(TryInto::try_into).collect::<Result<_, _>>()?;
+    Ok(Json(MentionsAnswer {
+        mentions,
+        damaged: page.damaged,
+        next: page.next.map(|it| it.to_hex()),
+    }))
+}

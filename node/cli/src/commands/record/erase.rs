@@ -1,0 +1,97 @@
+//! `record erase-replaced` and `record erase-copies`.
+
+use clap::{ArgGroup, Args};
+use precinto_client::{Client, types::Filing};
+use precinto_records::{FILED, NOTARIZED, RecordType};
+
+use crate::{
+    WAIT,
+    commands::tx,
+    named::Named,
+    output::{
+        self,
+        received::{Receive, Received},
+    },
+};
+
+/// `record erase-replaced`.
+#[derive(Debug, Args)]
+pub struct Replaced {
+    /// Type of the record
+    #[arg(value_parser = Named(&NOTARIZED, RecordType::name))]
+    record_type: RecordType,
+    /// Id of the record
+    id: String,
+    /// Erase only if this version is still the newest
+    #[arg(long, value_name = "VERSION")]
+    follows: Option<u32>,
+}
+
+/// `record erase-copies`.
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("what").args(["record_type", "all"]).required(true))]
+pub struct Copies {
+    /// Type of one record
+    #[arg(value_parser = Named(&FILED, RecordType::name), requires = "id")]
+    record_type: Option<RecordType>,
+    /// Id of that record, which your member never receives again
+    id: Option<String>,
+    /// Id of the member or former member that owns the records
+    #[arg(long)]
+    member: String,
+    /// Erase all of that member's records. Every agreement with the member must have ended
+    #[arg(long)]
+    all: bool,
+}
+
+/// Prints the result of a change that may need four-eyes approval. `done` describes its success.
+pub(super) fn report(
+    kind: &str,
+    filing: &Received<Filing>,
+    json: bool,
+    done: &str,
+) -> anyhow::Result<()> {
+    if json {
+        output::json(filing);
+    }
+    filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
+    match (&filing.transaction, &filing.proposal) {
+        _ if json => {}
+        (None, Some(proposal)) => output::line(format_args!(
+            "This is a proposal. Another supervisor of your member approves it with:\n  precinto record approve {kind} {}",
+            output::short(proposal)
+        )),
+        _ => output::line(format_args!("{done}")),
+    }
+    Ok(())
+}
+
+impl Replaced {
+    pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let (kind, id) = (self.record_type.name(), self.id);
+        let filing =
+            client.erase_replaced_versions(kind, &id, self.follows, Some(WAIT)).received().await?;
+        let done = format!(
+            "The erasure of the replaced versions is ordered. To see which partners have declared it, run:\n  \
+             precinto record holders {kind} {id}"
+        );
+        report(kind, &filing, json, &done)
+    }
+}
+
+impl Copies {
+    pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let record = self.record_type.map(RecordType::name).zip(self.id.as_deref());
+        let answer = client.erase_copies(&self.member, record, Some(WAIT)).received().await?;
+        if json {
+            return tx::report(&answer, json);
+        }
+        tx::check_final(&answer)?;
+        let what = record.map_or("all records".into(), |(_, id)| format!("record {id}"));
+        output::line(format_args!(
+            "Your member's nodes no longer show {what} of {}. They now erase their copies, and declare that on the ledger",
+            self.member
+        ));
+        Ok(())
+    }
+}

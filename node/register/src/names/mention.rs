@@ -1,0 +1,114 @@
+//! Whether a document mentions a person or a firm in any of its fields.
+
+use precinto_protocol::aeo::Scheme;
+use precinto_records::equivalent_identifier;
+use serde_json::Value;
+
+use super::spelling::{fold, is_searched_within};
+
+/// A shorter identifier would be a part of many unrelated numbers.
+const MIN_IDENTIFIER_CHARS: usize = 6;
+
+/// The words of a name, and identifiers. A document mentions them if it has all words, or any identifier.
+#[derive(Clone, Debug)]
+pub struct Mention {
+    words: Vec<String>,
+    identifiers: Vec<String>,
+}
+
+impl Mention {
+    /// Creates the query from a text and normalized identifiers; `None` if it has neither a word nor an identifier.
+    pub fn new(text: &str, operators: &[(Scheme, String)]) -> Option<Mention> {
+        let words: Vec<String> = fold(text).split_whitespace().map(String::from).collect();
+        let equivalents = operators.iter().filter_map(|it| equivalent_identifier(it.0, &it.1));
+        let all = operators.iter().cloned().chain(equivalents);
+        let identifiers: Vec<String> = all.map(|it| fold(&it.1).replace(' ', "")).collect();
+        (!words.is_empty() || !identifiers.is_empty()).then_some(Mention { words, identifiers })
+    }
+
+    /// Returns the JSON pointers of the fields that match; none if the document does not mention the query.
+    pub fn places(&self, document: &Value) -> Vec<String> {
+        let (mut of_words, mut places) = (Vec::new(), Vec::new());
+        let mut found = vec![false; self.words.len()];
+        each_text(document, &mut String::new(), &mut |pointer, text| {
+            let (text, mut has_word) = (fold(text), false);
+            for (word, is_found) in self.words.iter().zip(&mut found) {
+                let is_here = match word.starts_with(is_searched_within) {
+                    true => text.contains(word),
+                    false => text.split(' ').any(|it| it == word),
+                };
+                *is_found |= is_here;
+                has_word |= is_here;
+            }
+            if self.identifiers.iter().any(|it| has_identifier(&text, it)) {
+                places.push(pointer.to_owned());
+            } else if has_word {
+                of_words.push(pointer.to_owned());
+            }
+        });
+        if found.iter().all(|it| *it) {
+            places.extend(of_words);
+        }
+        places
+    }
+}
+
+/// Whether a folded text has an identifier, with any punctuation, and not as a part of a longer number.
+fn has_identifier(text: &str, identifier: &str) -> bool {
+    let joined = text.replace(' ', "");
+    if identifier.len() < MIN_IDENTIFIER_CHARS || !joined.contains(identifier) {
+        return joined == identifier;
+    }
+    let is_break = |at: usize| {
+        let mut ends = text.split(' ').scan(0, |end, word| {
+            *end += word.len();
+            Some(*end)
+        });
+        let is_digit = |at: usize| joined.as_bytes().get(at).is_some_and(u8::is_ascii_digit);
+        at == 0 || !(is_digit(at - 1) && is_digit(at)) || ends.any(|it| it == at)
+    };
+    joined.match_indices(identifier).any(|(at, it)| is_break(at) && is_break(at + it.len()))
+}
+
+fn each_text(value: &Value, pointer: &mut String, see: &mut impl FnMut(&str, &str)) {
+    let mut enter = |name: &str, value: &Value| {
+        let length = pointer.len();
+        pointer.extend(["/", name]);
+        each_text(value, pointer, see);
+        pointer.truncate(length);
+    };
+    match value {
+        Value::Object(fields) => fields.iter().for_each(|(name, it)| enter(name, it)),
+        Value::Array(all) => all.iter().enumerate().for_each(|(at, it)| enter(&at.to_string(), it)),
+        Value::String(text) => see(pointer, text),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_name_or_an_identifier_is_found_in_any_field_and_spelling() {
+        let document = json!({
+            "operators": [{ "name": "Ana MÜLLER", "value": "UY214033020011" }, { "name": "深圳市华强公司" }],
+            "transport": { "plate": "SAB 1234" },
+            "remarks": "Bananas of DUNS 27-182-8182 12 boxes, seal 93141592650",
+        });
+        let places = |text: &str, operators: &[(Scheme, &str)]| {
+            let operators: Vec<_> = operators.iter().map(|it| (it.0, it.1.to_owned())).collect();
+            Mention::new(text, &operators).unwrap().places(&document).join(" ")
+        };
+        assert_eq!(places("muller, ana", &[]), "/operators/0/name");
+        assert_eq!(places("华强", &[]), "/operators/1/name");
+        assert_eq!(places("sab-1234", &[]), "/transport/plate");
+        assert_eq!(places("Ana Meier", &[]), "");
+        assert_eq!(places("Meier", &[(Scheme::UyRut, "214033020011")]), "/operators/0/value");
+        assert_eq!(places("", &[(Scheme::Duns, "271828182")]), "/remarks");
+        assert_eq!(places("", &[(Scheme::Duns, "314159265")]), "");
+        assert!(Mention::new(" - ", &[]).is_none());
+    }
+}

@@ -1,0 +1,156 @@
+//! Erases the replaced versions of a record, at its owner's order or at the end of their retention period.
+//!
+//! The owner's nodes and the nodes of every member that ever had an agreement for the record's type declare that they have
+//! followed an order, whether or not they held such a version. A node therefore stores nothing about an order: after a
+//! restart or a restore, its first pass over the ledger erases and declares what is left.
+
+use std::{
+    collections::{BTreeSet, VecDeque},
+    sync::{Mutex, MutexGuard, PoisonError},
+};
+
+use precinto_api::NodeError;
+use precinto_protocol::{
+    agreements::{self, EraseReplaced, RecordRef, ReplacedDestroyed},
+    cbor,
+    hash::Hash,
+    records::Version,
+};
+use precinto_records::{Facts, RecordType};
+
+use super::{Agreed, Exchange, Subject, vault_error};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{cursor::RecordKey, ledger_state::Notarized},
+};
+
+/// Time in which a signed call may still reach the ledger: it expires after five minutes of ledger time, from which this
+/// node's clock may differ.
+pub(in crate::node) const UNDER_WAY_MS: u64 = 6 * 60 * 1000;
+
+/// A stored correction that may not be on the ledger yet.
+struct Correction {
+    commitment: Hash,
+    /// Number of the version that it replaces.
+    follows: u32,
+    drafted_ms: u64,
+}
+
+/// What the erasure of replaced versions keeps in memory.
+#[derive(Default)]
+pub(in crate::node) struct Replaced {
+    /// The corrections of the last [`UNDER_WAY_MS`], the oldest first. An erasure spares them.
+    corrections: Mutex<VecDeque<Correction>>,
+    /// Records whose order this node has followed, but not declared.
+    undeclared: Mutex<BTreeSet<RecordRef>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Replaced {
+    /// Notes a correction, before the vault stores its document.
+    pub(in crate::node) fn spare(&self, commitment: Hash, follows: u32) {
+        let (mut all, drafted_ms) = (lock(&self.corrections), wall_clock_ms());
+        while all.pop_front_if(|it| it.drafted_ms + UNDER_WAY_MS < drafted_ms).is_some() {}
+        all.push_back(Correction { commitment, follows, drafted_ms });
+    }
+
+    /// Returns up to `limit` records whose declaration is outstanding.
+    pub(super) fn undeclared(&self, limit: usize) -> Vec<RecordRef> {
+        lock(&self.undeclared).iter().take(limit).cloned().collect()
+    }
+}
+
+impl Exchange {
+    /// Erases the replaced versions of a record that this node may no longer hold. Returns true, and erases nothing, if all
+    /// copies have expired: the caller then erases and declares the whole record.
+    pub(super) fn erase_replaced(
+        &self,
+        agreed: &Agreed,
+        (record_type, newest): (RecordType, &Version<Facts>),
+    ) -> Result<bool, NodeError> {
+        if newest.number == 1 {
+            return Ok(false);
+        }
+        let (record, is_own) =
+            (RecordKey::of(newest).with(record_type), newest.member == self.member);
+        let order = agreed.ledger.replaced_order(&record)?;
+        let may_expire = !is_own && agreed.agreements.iter().any(|it| it.terms.keep_days.is_some());
+        if order.is_none() && !may_expire {
+            return Ok(false);
+        }
+        let (held, mut due) = (self.versions(&record)?, Vec::new());
+        for commitment in held.iter().filter(|it| **it != newest.commitment) {
+            let is_due = match agreed.ledger.version_with((record_type, newest), commitment)? {
+                Some(version) => {
+                    let subject = Subject { record_type, version: &version, newest };
+                    !agreed.held(&self.member, subject, None)?.state.is_readable()
+                }
+                None => is_own && self.is_left_over(&record, commitment)?,
+            };
+            due.extend(is_due.then_some(*commitment));
+        }
+        if order.is_none() && !held.is_empty() && due.len() == held.len() {
+            return Ok(true);
+        }
+        if !due.is_empty() {
+            self.vault.destroy_all(&due).map_err(vault_error)?;
+            tracing::info!(owner = record.owner, record = %record.id, "erased replaced versions of a record");
+        }
+        if let Some(order) = order
+            && (is_own || agreed.signed_with(&record.owner, record_type).is_some())
+            && !self.has_declared(&agreed.ledger, &order)?
+        {
+            lock(&self.replaced.undeclared).insert(record);
+        }
+        Ok(false)
+    }
+
+    /// Whether an own document can never become a version, such as the second copy of a filing that was sent twice.
+    fn is_left_over(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
+        let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;
+        let follows = lock(&self.replaced.corrections)
+            .iter()
+            .find(|it| {
+                it.commitment == *commitment && wall_clock_ms() <= it.drafted_ms + UNDER_WAY_MS
+            })
+            .map(|it| it.follows);
+        // Read last: a document that is neither proposed nor under way any longer may just have been notarized.
+        let ledger = Notarized::newest(&self.ledger)?;
+        let Some(newest) = ledger.version(record)? else { return Ok(false) };
+        Ok(proposal.is_none_or(|it| it.record.commitment != *commitment)
+            && follows.is_none_or(|it| it < newest.number)
+            && ledger.version_with((record.record_type, &newest), commitment)?.is_none())
+    }
+
+    fn has_declared(&self, ledger: &Notarized, order: &EraseReplaced) -> Result<bool, NodeError> {
+        let declared = ledger.replaced_destructions(order)?;
+        Ok(declared.iter().any(|it| it.holder == self.member && it.node == self.node))
+    }
+
+    /// Follows the orders that some records have in one state of the ledger. Returns those whose declaration is outstanding.
+    pub(super) fn follow_orders(
+        &self,
+        agreed: &Agreed,
+        records: Vec<RecordRef>,
+    ) -> Result<Vec<EraseReplaced>, NodeError> {
+        let mut orders = Vec::new();
+        for record in records {
+            let order = agreed.ledger.replaced_order(&record)?;
+            let Some((order, newest)) = order.zip(agreed.version(&record)?) else { continue };
+            lock(&self.replaced.undeclared).remove(&record);
+            // Notes the record again, unless its declaration is on the ledger.
+            self.erase_replaced(agreed, (record.record_type, &newest))?;
+            orders.extend((!self.has_declared(&agreed.ledger, &order)?).then_some(order));
+        }
+        Ok(orders)
+    }
+
+    /// Declares that this node has followed an order. The vault must be wiped before.
+    pub(super) fn declare_replaced(&self, order: EraseReplaced) {
+        let args = cbor::encode(&ReplacedDestroyed::new(order, self.member.clone(), self.node));
+        self.calls.submit(agreements::CONTRACT, ReplacedDestroyed::METHOD, args);
+    }
+}

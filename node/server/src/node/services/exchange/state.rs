@@ -1,0 +1,106 @@
+//! The one function that gives the state of a copy. Display, search, counts, training, delivery, recovery and erasure all
+//! follow from that [`CopyState`].
+
+use precinto_api::NodeError;
+use precinto_exchange::Entry;
+use precinto_protocol::{
+    agreements::{Agreement, CopyFacts, CopyState, Grant},
+    records::Version,
+};
+use precinto_records::{Facts, RecordType};
+
+use super::Agreed;
+use crate::node::{health::clock::wall_clock_ms, services::cursor::RecordKey};
+
+/// One version of a record, with the record's newest version.
+#[derive(Clone, Copy)]
+pub(in crate::node) struct Subject<'a> {
+    pub record_type: RecordType,
+    pub version: &'a Version<Facts>,
+    pub newest: &'a Version<Facts>,
+}
+
+impl<'a> From<(RecordType, &'a Version<Facts>)> for Subject<'a> {
+    /// Refers to the newest version.
+    fn from((record_type, newest): (RecordType, &'a Version<Facts>)) -> Self {
+        Subject { record_type, version: newest, newest }
+    }
+}
+
+/// The state of a copy, with its terms.
+pub(in crate::node) struct Held<'a> {
+    pub state: CopyState,
+    /// The agreements in force that cover the version; none for an own record.
+    pub grants: Vec<Grant<'a>>,
+    /// End of the retention period, Unix time in milliseconds.
+    pub ends_ms: Option<u64>,
+}
+
+impl Agreed {
+    /// Returns the state of a member's `copy` of a version; without a copy, the state that a new one would have.
+    pub(in crate::node) fn held(
+        &self,
+        holder: &str,
+        Subject { record_type, version, newest }: Subject<'_>,
+        copy: Option<&Entry>,
+    ) -> Result<Held<'_>, NodeError> {
+        let (ledger, mut facts) = (&self.ledger, CopyFacts::default());
+        facts.withdrawn = newest.withdrawn;
+        facts.is_replaced = version.commitment != newest.commitment;
+        if facts.is_replaced {
+            let order = ledger.replaced_order(&RecordKey::of(newest).with(record_type))?;
+            facts.is_barred = order.is_some_and(|it| version.number < it.before);
+        }
+        if newest.member == holder {
+            facts.is_covered = true;
+            return Ok(Held { state: facts.state(), grants: Vec::new(), ends_ms: None });
+        }
+        let grants = ledger.grants(&self.agreements, holder, record_type, version)?;
+        facts.is_covered = !grants.is_empty();
+        facts.is_barred |= self.has_given_up(holder, record_type, version)?
+            || match copy {
+                Some(copy) => self.bars_copy(holder, version, &copy.withheld)?,
+                None if facts.is_covered => false,
+                None => self.bars_copy(holder, version, &[])?,
+            };
+        let agreed_ms = ledger.retention_end(&self.agreements, holder, record_type, version)?;
+        let ends_ms = agreed_ms.into_iter().chain(copy.and_then(|it| it.keep_until_ms)).min();
+        facts.is_expired = ends_ms.is_some_and(|it| it <= wall_clock_ms());
+        Ok(Held { state: facts.state(), grants, ends_ms })
+    }
+
+    /// Returns the version and the state of a stored document; `None` if the record has no version with that document.
+    pub(in crate::node) fn held_copy(
+        &self,
+        holder: &str,
+        (record_type, newest): (RecordType, &Version<Facts>),
+        copy: &Entry,
+    ) -> Result<Option<(Version<Facts>, CopyState)>, NodeError> {
+        let version = self.ledger.version_with((record_type, newest), &copy.commitment)?;
+        let Some(version) = version else { return Ok(None) };
+        let subject = Subject { record_type, version: &version, newest };
+        let state = self.held(holder, subject, Some(copy))?.state;
+        Ok(Some((version, state)))
+    }
+
+    /// Whether a member has ordered the erasure of its copies of a partner's record.
+    fn has_given_up(
+        &self,
+        holder: &str,
+        record_type: RecordType,
+        Version { member: owner, id, .. }: &Version<Facts>,
+    ) -> Result<bool, NodeError> {
+        if self.ledger.copies_ordered_ms(holder, owner, Some((record_type, *id)))?.is_some() {
+            return Ok(true);
+        }
+        let Some(ordered_ms) = self.ledger.copies_ordered_ms(holder, owner, None)? else {
+            return Ok(false);
+        };
+        let is_later = |it: &Agreement| {
+            let [one, other] = [holder, owner].map(|member| it.party(member)?.signed_ms);
+            it.terms.shares.iter().any(|it| it.record_type == record_type)
+                && one.zip(other).is_some_and(|(one, other)| one.max(other) > ordered_ms)
+        };
+        Ok(!self.agreements.iter().any(is_later))
+    }
+}

@@ -1,0 +1,124 @@
+//! Orders and declarations of erasure, and the versions to which they apply.
+
+use precinto_api::{NodeError, codes};
+use precinto_execution::{Registry, StateView};
+use precinto_protocol::{
+    agreements::{
+        self, COPIES, DESTROYED, Destruction, EraseCopies, EraseReplaced, REPLACED,
+        REPLACED_DESTROYED, RecordRef, ReplacedDestroyed,
+    },
+    hash::Hash,
+    records::{RecordId, Version},
+    state::StateKey,
+};
+use precinto_records::{Facts, RecordType};
+
+use super::{Notarized, RecordKey, key, read};
+
+impl Notarized {
+    /// Refuses a method that the channel's module of `agreements` does not have.
+    pub(in crate::node) fn check_erasure(&self, method: &str) -> Result<(), NodeError> {
+        self.contract(agreements::CONTRACT)?;
+        let contract = read(Registry::new(&self.state).contract(agreements::CONTRACT))?;
+        if contract.is_some_and(|it| it.policies.iter().any(|it| it.method == method)) {
+            return Ok(());
+        }
+        let message = format!(
+            "this channel's contract `agreements` has no method `{method}`, so it can erase only whole records, \
+             by their withdrawal"
+        );
+        Err(NodeError::new(codes::CONTRACT_OUTDATED, message))
+    }
+
+    /// Returns the declarations that a whole record is erased.
+    pub(in crate::node) fn destructions(
+        &self,
+        record: &RecordRef,
+    ) -> Result<Vec<Destruction>, NodeError> {
+        self.erasure_key(DESTROYED, record)?.map_or(Ok(Vec::new()), |it| self.all(&it))
+    }
+
+    /// Returns the owner's last order to erase a record's replaced versions.
+    pub(in crate::node) fn replaced_order(
+        &self,
+        record: &RecordRef,
+    ) -> Result<Option<EraseReplaced>, NodeError> {
+        self.erasure_key(REPLACED, record)?.map_or(Ok(None), |it| self.value(&it))
+    }
+
+    /// Returns the declarations of the nodes that have followed an order.
+    pub(in crate::node) fn replaced_destructions(
+        &self,
+        order: &EraseReplaced,
+    ) -> Result<Vec<Destruction>, NodeError> {
+        let prefix = self.erasure_key(REPLACED_DESTROYED, &order.record)?;
+        let all: Vec<ReplacedDestroyed> = prefix.map_or(Ok(Vec::new()), |it| self.all(&it))?;
+        Ok(all
+            .into_iter()
+            .filter(|it| it.before >= order.before)
+            .map(|it| it.declaration)
+            .collect())
+    }
+
+    /// Returns the time of a member's last order to erase its copies of one record, or of all records of an owner.
+    pub(in crate::node) fn copies_ordered_ms(
+        &self,
+        holder: &str,
+        owner: &str,
+        record: Option<(RecordType, RecordId)>,
+    ) -> Result<Option<u64>, NodeError> {
+        let Some(contract) = self.contract_id(agreements::CONTRACT)? else { return Ok(None) };
+        if self.has_copy_orders.get().is_none() {
+            let first = read(self.state.scan(&key(contract, &[COPIES]), None, 1))?;
+            self.has_copy_orders.get_or_init(|| !first.is_empty());
+        }
+        if self.has_copy_orders.get() == Some(&false) {
+            return Ok(None);
+        }
+        let last = EraseCopies::component(record);
+        let key = key(contract, &[COPIES, holder.as_bytes(), owner.as_bytes(), &last]);
+        Ok(self.value::<EraseCopies>(&key)?.map(|it| it.ordered_ms))
+    }
+
+    /// Returns the version that filed the document of `version`. A withdrawal or an agreement with annotations repeats
+    /// the commitment of the version before it.
+    pub(in crate::node) fn filing_of(
+        &self,
+        record_type: RecordType,
+        version: &Version<Facts>,
+    ) -> Result<Version<Facts>, NodeError> {
+        let (record, mut first) = (RecordKey::of(version).with(record_type), version.clone());
+        while first.number > 1
+            && let Some((before, _)) = self.numbered(&record, first.number - 1)?
+            && before.commitment == version.commitment
+        {
+            first = before;
+        }
+        Ok(first)
+    }
+
+    /// Returns the last version of a record that has a commitment; `None` if the document was never notarized.
+    pub(in crate::node) fn version_with(
+        &self,
+        (record_type, newest): (RecordType, &Version<Facts>),
+        commitment: &Hash,
+    ) -> Result<Option<Version<Facts>>, NodeError> {
+        if newest.commitment == *commitment {
+            return Ok(Some(newest.clone()));
+        }
+        let record = RecordKey::of(newest).with(record_type);
+        for number in (1..newest.number).rev() {
+            let version = self.numbered(&record, number)?.map(|it| it.0);
+            if version.as_ref().is_some_and(|it| it.commitment == *commitment) {
+                return Ok(version);
+            }
+        }
+        Ok(None)
+    }
+
+    fn erasure_key(&self, kind: &[u8], record: &RecordRef) -> Result<Option<StateKey>, NodeError> {
+        let RecordRef { owner, record_type, id } = record;
+        let components = [kind, owner.as_bytes(), &[*record_type as u8], &id.0];
+        Ok(self.contract_id(agreements::CONTRACT)?.map(|it| key(it, &components)))
+    }
+}

@@ -1,0 +1,106 @@
+//! Orders of erasure that leave a record on the ledger: of its replaced versions, and of this member's copies.
+
+use precinto_api::{NodeError, OfficerCall, codes};
+use precinto_exchange::{Proposal, Wanted};
+use precinto_protocol::{
+    agreements::{self, Agreement, EraseCopies, EraseReplaced, Obstacle, RecordRef},
+    cbor,
+    statement::OnBehalf,
+};
+
+use super::{
+    Parts,
+    approval::unknown_record,
+    comparing::check_follows,
+    filing::{Draft, Step, check_standing, proposal},
+};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::exchange::{Agreed, vault_error},
+};
+
+/// Returns the call that orders the erasure of the versions before a number.
+pub(super) fn order(record: RecordRef, before: u32, approved_by: Option<[u8; 16]>) -> OfficerCall {
+    let args = cbor::encode(&EraseReplaced::new(record, before, approved_by));
+    OfficerCall {
+        contract: agreements::CONTRACT.into(),
+        method: EraseReplaced::METHOD.into(),
+        args,
+    }
+}
+
+impl Parts {
+    /// Drafts the erasure of an own record's replaced versions, or proposes it to a second person.
+    pub(super) fn erase_replaced(
+        &self,
+        officer: OnBehalf,
+        record: RecordRef,
+        follows: Option<u32>,
+    ) -> Result<Draft, NodeError> {
+        let RecordRef { record_type, id, .. } = record;
+        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let ledger = &agreed.ledger;
+        let newest = ledger.version(&record)?.ok_or_else(|| unknown_record(id))?;
+        if !agreed.held(&record.owner, (record_type, &newest).into(), None)?.state.is_readable() {
+            check_standing(&newest)?;
+        }
+        check_follows(follows, newest.number)?;
+        let before = ledger.filing_of(record_type, &newest)?.number;
+        if before == 1 {
+            let message = format!("record {id} was never corrected, so it has no replaced version");
+            return Err(NodeError::new(codes::NOTHING_REPLACED, message));
+        }
+        ledger.check_erasure(EraseReplaced::METHOD)?;
+        let step = if ledger.replaced_order(&record)?.is_some_and(|it| it.before >= before) {
+            Step::Nothing
+        } else if self.approval.contains(&record_type) {
+            let _deciding = self.deciding();
+            self.check_undecided(ledger, record_type, &id)?;
+            self.check_replaceable(ledger, record_type, &id, officer)?;
+            // Not the newest commitment, which would also name a proposed withdrawal.
+            let last = ledger.numbered(&record, before - 1)?.ok_or_else(|| unknown_record(id))?;
+            let erased = Wanted { record_type, id, commitment: last.0.commitment };
+            let proposal =
+                Proposal { erases_before: Some(before), ..proposal(erased, None, officer, None) };
+            self.exchange.vault.propose(&[proposal]).map_err(vault_error)?;
+            Step::Approval(erased.commitment)
+        } else {
+            Step::Call(order(record, before, None))
+        };
+        Ok(Draft { id, version: newest.number, step })
+    }
+
+    /// Checks an order to erase this member's copies, and returns its call.
+    pub(super) fn copies_erasure(&self, order: &EraseCopies) -> Result<OfficerCall, NodeError> {
+        let (member, owner) = (&self.exchange.member, &order.owner);
+        let agreed = Agreed::newest(&self.exchange.ledger, member)?;
+        if let Some((record_type, id)) = order.record {
+            if agreed.version(&RecordRef { owner: owner.clone(), record_type, id })?.is_none() {
+                let message = format!("{owner} has no record {id} of this type");
+                return Err(NodeError::new(codes::UNKNOWN_RECORD, message));
+            }
+        } else if let Some(it) =
+            agreed.agreements.iter().find(|it| self.may_deliver(&agreed, it, owner))
+        {
+            let message = format!(
+                "the agreement {} with {owner} has not ended, and would deliver further records",
+                it.id
+            );
+            return Err(NodeError::new(codes::AGREEMENT_IN_FORCE, message));
+        }
+        agreed.ledger.check_erasure(EraseCopies::METHOD)?;
+        let (contract, method) = (agreements::CONTRACT.into(), EraseCopies::METHOD.into());
+        Ok(OfficerCall { contract, method, args: cbor::encode(order) })
+    }
+
+    /// Whether an agreement that both members have signed can still come into force between them.
+    fn may_deliver(&self, agreed: &Agreed, agreement: &Agreement, owner: &str) -> bool {
+        let state = |it: &Agreement| it.is_in_force(&self.exchange.member, owner, wall_clock_ms());
+        let has_begun =
+            |it| matches!(state(it), Ok(()) | Err(Obstacle::Suspended | Obstacle::Ended));
+        let mut successors =
+            agreed.agreements.iter().filter(|it| it.terms.replaces.as_ref() == Some(&agreement.id));
+        matches!(state(agreement), Ok(()) | Err(Obstacle::Suspended | Obstacle::NotYetValid))
+            && !successors.any(has_begun)
+    }
+}

@@ -1,0 +1,87 @@
+//! Finds every stored document that mentions a person or a firm. The index has only some fields of a document, so this
+//! search reads the whole vault.
+
+use std::time::{Duration, Instant};
+
+use precinto_api::{Mentioning, Mentions, NodeError};
+use precinto_exchange::{Entry, VaultError};
+use precinto_protocol::{agreements::RecordRef, hash::Hash};
+use precinto_register::Mention;
+
+use super::Parts;
+use crate::node::services::exchange::{Agreed, Subject, vault_error};
+
+/// Time after which a page ends.
+const PAGE_TIME: Duration = Duration::from_secs(1);
+
+/// Documents of one page.
+const MAX_FOUND: usize = 100;
+
+/// Size of the documents after which a page ends, in bytes.
+const MAX_PAGE_BYTES: usize = 4 * 1024 * 1024;
+
+fn places(query: &Mention, entry: &Entry) -> Vec<String> {
+    serde_json::from_str(&entry.text).map(|it| query.places(&it)).unwrap_or_default()
+}
+
+impl Parts {
+    /// Examines the documents from a commitment on.
+    pub(super) fn mentions(&self, query: &Mention, from: &Hash) -> Result<Mentions, NodeError> {
+        // The vault first: the ledger that is read afterwards has every partner's version in it.
+        let commitments = self.exchange.vault.commitments_from(from);
+        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let (mut page, mut bytes, began) = (Mentions::default(), 0, Instant::now());
+        for (examined, commitment) in commitments.enumerate() {
+            let commitment = commitment.map_err(vault_error)?;
+            if page.found.len() == MAX_FOUND
+                || bytes > MAX_PAGE_BYTES
+                || (examined > 0 && began.elapsed() > PAGE_TIME)
+            {
+                page.next = Some(commitment);
+                break;
+            }
+            match self.exchange.vault.get(&commitment) {
+                Ok(Some(entry)) if !places(query, &entry).is_empty() => {
+                    bytes += entry.text.len();
+                    page.found.extend(self.mentioning(&agreed, query, entry)?);
+                }
+                Ok(_) => {}
+                Err(VaultError::Damaged(_)) => page.damaged += 1,
+                Err(error) => return Err(vault_error(error)),
+            }
+        }
+        Ok(page)
+    }
+
+    /// Describes a document, if the part that may be read has the mention.
+    fn mentioning(
+        &self,
+        agreed: &Agreed,
+        query: &Mention,
+        mut entry: Entry,
+    ) -> Result<Option<Mentioning>, NodeError> {
+        let Ok(record_type) = entry.kind.parse() else { return Ok(None) };
+        let record = RecordRef { owner: entry.member.clone(), record_type, id: entry.id };
+        let (newest, mut notarized) = (agreed.version(&record)?, None);
+        if let Some(newest) = &newest {
+            let version = agreed.ledger.version_with((record_type, newest), &entry.commitment)?;
+            let subject =
+                Subject { record_type, version: version.as_ref().unwrap_or(newest), newest };
+            let Some(access) = self.exchange.access(agreed, subject, entry, None)? else {
+                return Ok(None);
+            };
+            entry = access.entry;
+            let filing = version.map(|it| agreed.ledger.filing_of(record_type, &it)).transpose()?;
+            notarized = filing.map(|it| (it, access.state, access.sharing));
+        }
+        let (places, is_own) = (places(query, &entry), record.owner == self.exchange.member);
+        if places.is_empty() || (notarized.is_none() && !is_own) {
+            return Ok(None);
+        }
+        let holders = match notarized.is_some() && is_own {
+            true => self.exchange.holders(record_type, record.id)?,
+            false => Vec::new(),
+        };
+        Ok(Some(Mentioning { record, newest, notarized, document: entry.text, places, holders }))
+    }
+}

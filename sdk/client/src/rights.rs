@@ -1,0 +1,63 @@
+//! A person's request for access or erasure.
+
+use std::time::Duration;
+
+use serde_json::json;
+
+use crate::{
+    client::Client,
+    error::ClientError,
+    types::{Filing, Mentions, TransactionAnswer},
+};
+
+impl Client {
+    /// Returns a page of the documents that have all words of `text`, or one of the operators in `identifier`. Needs the
+    /// role `supervisor` or `auditor`.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn mentions(
+        &self,
+        text: Option<&str>,
+        identifier: Option<&str>,
+        cursor: Option<&str>,
+    ) -> Result<Mentions, ClientError> {
+        self.get(
+            &["v1", "mentions"],
+            &[("text", text), ("identifier", identifier), ("cursor", cursor)],
+        )
+        .await
+    }
+
+    /// Erases the replaced versions of an own record at every holder. Needs the role `supervisor`.
+    ///
+    /// # Errors
+    /// `nothing-replaced`, `contract-outdated`; `not-newest` if `follows` is not the newest version.
+    pub async fn erase_replaced_versions(
+        &self,
+        record_type: &str,
+        id: &str,
+        follows: Option<u32>,
+        wait: Option<Duration>,
+    ) -> Result<Filing, ClientError> {
+        let path = ["v1", "records", record_type, id, "erase-replaced"];
+        self.post(&path, wait, &json!({ "follows": follows })).await
+    }
+
+    /// Erases the member's copies of another member's records: of one `record`, by type and id, or else of all. Needs the
+    /// role `supervisor`.
+    ///
+    /// # Errors
+    /// `unknown-record`, `agreement-in-force`, `contract-outdated`.
+    pub async fn erase_copies(
+        &self,
+        owner: &str,
+        record: Option<(&str, &str)>,
+        wait: Option<Duration>,
+    ) -> Result<TransactionAnswer, ClientError> {
+        let (record_type, id) = record.unzip();
+        let body =
+            json!({ "member": owner, "type": record_type, "id": id, "all": record.is_none() });
+        self.post(&["v1", "copies", "erase"], wait, &body).await
+    }
+}
