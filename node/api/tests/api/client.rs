@@ -31,7 +31,7 @@ const WAIT: Option<Duration> = Some(Duration::from_secs(1));
 const PATIENCE: Duration = Duration::from_secs(10);
 
 pub(crate) struct Server {
-    address: SocketAddr,
+    pub(crate) address: SocketAddr,
     stop: Arc<Notify>,
     running: JoinHandle<()>,
 }

@@ -1,18 +1,26 @@
 //! The list of problems, and the answers of a node that is cut off.
 
-use std::{env, fmt::Write, fs, path::PathBuf};
+use std::{env, fmt::Write, fs, os::unix::fs::PermissionsExt, path::PathBuf, process::Command};
 
-use axum::{body::Body, http::Method};
+use axum::{
+    body::Body,
+    extract::Request,
+    http::{Method, header::AUTHORIZATION},
+    middleware::map_request,
+};
 use precinto_api::{
     CutOff,
-    problems::{Code, Severity},
+    problems::{Code, Kind, Severity},
 };
 use precinto_protocol::{
     governance::START_SIGNING, limits::NEWEST_VERSION, registry::MethodPolicy,
 };
 use serde_json::{Value, json};
 
-use crate::support::{AUDITOR, Api, OFFICER, api, request};
+use crate::{
+    client::Server,
+    support::{AUDITOR, Api, OFFICER, api, request},
+};
 
 const OUTAGE: CutOff =
     CutOff { since_ms: 1_800_000_000_000, now_ms: 1_800_000_090_000, stale: false };
@@ -35,6 +43,33 @@ async fn listed(api: &Api) -> (Vec<String>, bool) {
         .filter_map(|it| it.strip_prefix("precinto_problems{code=\"")?.split('"').next());
     assert_eq!(Vec::from_iter(raised), codes);
     (codes, api.get("/readyz").await.status == 200)
+}
+
+/// Serves the API on loopback to the CLI. Its token files are hexadecimal, which the tokens of these tests are not.
+async fn serve_to_cli(api: &mut Api) -> Server {
+    let token = api.directory.path().join("token");
+    fs::write(&token, "ab".repeat(32)).unwrap();
+    fs::set_permissions(token, fs::Permissions::from_mode(0o600)).unwrap();
+    api.router = api.router.clone().layer(map_request(async |mut request: Request| {
+        request.headers_mut().insert(AUTHORIZATION, format!("Bearer {AUDITOR}").parse().unwrap());
+        request
+    }));
+    Server::start(api, "127.0.0.1:0").await
+}
+
+/// Runs the binary of `make build`, and returns its exit code and its standard output.
+fn status(api: &Api, server: &Server, options: &[&str]) -> (i32, String) {
+    let binary = env::current_exe().unwrap().ancestors().nth(2).unwrap().join("precinto");
+    let output = Command::new(binary)
+        .env_clear()
+        .args(["--url", &format!("http://{}", server.address), "--token-file"])
+        .arg(api.directory.path().join("token"))
+        .arg("status")
+        .args(options)
+        .output()
+        .expect("failed to start precinto: run `make build`");
+    assert!(!output.stdout.is_empty(), "{output:?}");
+    (output.status.code().unwrap(), String::from_utf8(output.stdout).unwrap())
 }
 
 /// Raises or ends a problem at its source.
@@ -63,9 +98,10 @@ fn set(api: &Api, code: Code, is_present: bool) {
     }
 }
 
-#[tokio::test]
-async fn each_problem_appears_in_the_list_the_metrics_and_the_readiness_and_ends() {
-    let api = api();
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn each_problem_appears_in_status_the_list_the_metrics_and_the_readiness_and_ends() {
+    let mut api = api();
+    let server = serve_to_cli(&mut api).await;
     set(&api, Code::UpgradeUnfinished, true);
     let detail = api.get("/v1/problems").await.json()["problems"][0]["detail"].clone();
     assert_eq!(
@@ -78,8 +114,27 @@ async fn each_problem_appears_in_the_list_the_metrics_and_the_readiness_and_ends
     for &code in Code::ALL {
         set(&api, code, true);
         assert_eq!(listed(&api).await, (vec![code.kind().name.to_owned()], !code.stops_service()));
+        let problem = api.get("/v1/problems").await.json()["problems"][0].take();
+        let (detail, Kind { name, action, .. }) =
+            (problem["detail"].as_str().unwrap(), code.kind());
+        let (exit, text) = status(&api, &server, &["--check"]);
+        let lines = format!(": {detail} [{name}]\n  {action}\n");
+        assert!(
+            exit == 5 && text.contains(&lines) && !text.contains("No problems"),
+            "{exit}: {text}"
+        );
+        // Without --check, a problem is no failure.
+        let (exit, text) = status(&api, &server, &["--json"]);
+        let printed = serde_json::from_str::<Value>(&text).unwrap()["problems"].take();
+        assert_eq!((exit, printed.as_array().unwrap().len()), (0, 1), "{text}");
+        for (field, value) in problem.as_object().unwrap() {
+            assert_eq!(&printed[0][field], value, "{name}: {field}");
+        }
+
         set(&api, code, false);
         assert_eq!(listed(&api).await, (Vec::new(), true), "{code:?}");
+        let (exit, text) = status(&api, &server, &["--check"]);
+        assert!(exit == 0 && text.contains("No problems"), "{name}: {exit}: {text}");
     }
 }
 
