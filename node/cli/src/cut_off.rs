@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// The column or field that an export gains.
-pub(crate) const COLUMN: &str = "node_cut_off_since";
+pub(crate) const COLUMN: &str = precinto_import::CUT_OFF_COLUMN;
 
 /// The last mark of a response to this command.
 static SEEN: Mutex<Option<CutOff>> = Mutex::new(None);
@@ -33,15 +33,18 @@ fn seen() -> Option<CutOff> {
     *SEEN.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Awaits calls of a client, and records the marks of their responses. A spawned task needs its own call.
+pub(crate) fn observed<F: Future>(calls: F) -> impl Future<Output = F::Output> {
+    on_cut_off(|it| *SEEN.lock().unwrap_or_else(PoisonError::into_inner) = Some(it), calls)
+}
+
 /// Runs a command, and warns after its output if the node was cut off.
 pub(crate) async fn watching(
     has_max_age: bool,
     command: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<()> {
     HAS_MAX_AGE.store(has_max_age, Ordering::Relaxed);
-    let result =
-        on_cut_off(|it| *SEEN.lock().unwrap_or_else(PoisonError::into_inner) = Some(it), command)
-            .await;
+    let result = observed(command).await;
     let has_result = result.as_ref().err().is_none_or(|it| it.is::<Negative>());
     if let Some(notice) = notice().filter(|_| has_result && !IS_PRINTED.load(Ordering::Relaxed)) {
         output::notice(format_args!("warning: {notice}, so the result may lack later changes"));

@@ -18,6 +18,9 @@ use crate::{
     steps::{Class, Steps},
 };
 
+/// Heading of the column that the exports of a node that is cut off gain. Every import ignores the column.
+pub const CUT_OFF_COLUMN: &str = "node_cut_off_since";
+
 /// Problems with columns that one message lists.
 const MAX_LISTED: usize = 20;
 
@@ -138,7 +141,7 @@ impl Mapping {
         }
         let (mapped, mut unread) = (fields.len(), Vec::new());
         for (at, heading) in head.headings.iter().enumerate() {
-            if used.contains(&at) || self.ignores(&head.headings, at) {
+            if used.contains(&at) || self.ignores(&head.headings, at) || heading == CUT_OFF_COLUMN {
                 continue;
             }
             // The mapping takes precedence over a column that happens to have a field's name.

@@ -39,7 +39,7 @@ mod template;
 
 mod zeros;
 
-pub use binding::{Binding, BoundField};
+pub use binding::{Binding, BoundField, CUT_OFF_COLUMN};
 pub use draft::labels::country;
 pub use mapping::{Decision, Mapping, Rule, Source};
 pub use precinto_tabular::{Error, Remedy};

@@ -66,6 +66,14 @@ async fn share(network: &Network, channel: &str) {
     .await;
 }
 
+/// Returns Peru's own findings as JSON Lines.
+fn own_findings(network: &Network) -> String {
+    let command = "--at 3 record find control-result --export --member pe-sunat";
+    let output = run(network, &command.split(' ').collect::<Vec<_>>());
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
 fn reference() -> String {
     serde_json::from_str::<Value>(FINDING).unwrap()["reference"].as_str().unwrap().into()
 }
@@ -115,6 +123,10 @@ async fn a_node_that_is_cut_off_keeps_answering_on_time_and_says_so() {
     expect(&network, 3, &format!("aeo certify aeo ANDES PE-1 {TERMS}"), 3, "node 1 of uy-dna");
     expect(&network, 3, "--json record find control-result --member uy-dna", 0, &reference());
     expect(&network, 3, "aeo export --member uy-dna", 0, ",node_cut_off_since");
+    expect(&network, 3, "record find control-result", 0, "NOT CONFIRMED");
+    expect(&network, 3, "--json record find control-result", 0, "\"node_cut_off_since\"");
+    expect(&network, 3, "record find control-result --export -o @own.csv", 0, "");
+    fs::write(network.root().join("own.jsonl"), own_findings(&network)).unwrap();
     for is_restarted in [false, true] {
         if is_restarted {
             network.kill(3);
@@ -151,6 +163,18 @@ async fn a_node_that_is_cut_off_keeps_answering_on_time_and_says_so() {
     }
     network.ready(&VOTERS).await;
     expect(&network, 3, "aeo check --entry UY-2 --check", 0, "");
+    assert!(!own_findings(&network).contains("cut_off"));
+    for file in ["own.csv", "own.jsonl"] {
+        let exported = fs::read_to_string(network.root().join(file)).unwrap();
+        assert!(exported.contains("node_cut_off_since"), "{exported}");
+        expect(
+            &network,
+            3,
+            &format!("--json record import control-result @{file}"),
+            0,
+            "\"unchanged\": 1",
+        );
+    }
     expect(&network, 3, "node backup ~/nodes/3 --into @ --check", 0, "read every record back");
     until(&network, 3, "status --check", 0, "No problems").await;
 }

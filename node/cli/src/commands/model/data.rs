@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use crate::{
     coverage::Needed,
+    cut_off,
     exit::Failure,
     output::{self, loading::CONTROL_RESULTS, progress::Progress},
 };
@@ -36,7 +37,7 @@ async fn each(
 ) -> anyhow::Result<()> {
     let fetch = |cursor| {
         let (client, query) = (client.clone(), ResultsQuery { cursor, ..query.clone() });
-        tokio::spawn(async move { client.training_results(&query).await })
+        tokio::spawn(cut_off::observed(async move { client.training_results(&query).await }))
     };
     let mut next = Some(fetch(None));
     while let Some(page) = next {

@@ -20,6 +20,7 @@ use serde_json::{Value, value::RawValue};
 use super::table::RecordTable;
 use crate::{
     coverage::Needed,
+    cut_off,
     named::Named,
     output::{
         self, Table,
@@ -145,7 +146,7 @@ impl Find {
         let request = |cursor: Option<String>, room: usize| {
             let (client, query) = (client.clone(), query.clone());
             let wanted = Some(PAGE.min(u32::try_from(room).unwrap_or(PAGE)));
-            tokio::spawn(async move {
+            tokio::spawn(cut_off::observed(async move {
                 client
                     .find_records_with(
                         kind,
@@ -156,7 +157,7 @@ impl Find {
                     )
                     .received()
                     .await
-            })
+            }))
         };
         let mut requested = Some(request(None, limit));
         while let Some(response) = requested.take() {
@@ -199,6 +200,7 @@ impl Find {
             let rest = if is_complete { "" } else { "; increase --limit to see more" };
             let noun = if count == 1 { "record" } else { "records" };
             output::line(format_args!("{count} {noun}{rest}"));
+            cut_off::print();
         }
         Ok(())
     }
@@ -215,12 +217,15 @@ async fn row(client: &Client, record: &KeptRecord, with_receipt: bool) -> anyhow
         record: &'a KeptRecord,
         #[serde(skip_serializing_if = "Option::is_none")]
         receipt: Option<String>,
+        /// Not added by `cut_off::marked`, which would respell the document.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        node_cut_off_since: Option<String>,
     }
     let receipt = match with_receipt {
         true => Some(hex::encode(client.receipt(record.transaction.parse()?).await?)),
         false => None,
     };
-    Ok(serde_json::to_string(&Row { record, receipt })?)
+    Ok(serde_json::to_string(&Row { record, receipt, node_cut_off_since: cut_off::since() })?)
 }
 
 fn table(found: &[KeptRecord]) -> Table {
