@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Unpack
 
+from precinto._outage import marks_outage
 from precinto.aeo_forms import (
     Amendment,
     BatchMode,
@@ -161,12 +162,14 @@ class Aeo:
             # The cursor carries conditions and times.
             query = {**{name: query.get(name) for name in _OF_EVERY_PAGE}, "cursor": page.next}
 
+    @marks_outage
     def frame(self, **question: Unpack[ListQuestion]) -> pd.DataFrame:
         """The list as a data frame, one row per authorization (needs `precinto[pandas]`)."""
         from precinto.frames import authorizations_frame  # noqa: PLC0415, pandas is optional
 
         return authorizations_frame(self.list(**question))
 
+    @marks_outage
     def history_frame(self, member: str, number: str, *, known: When | None = None) -> pd.DataFrame:
         """The history of a number as a data frame, one row per transition."""
         from precinto.frames import history_frame  # noqa: PLC0415, pandas is optional

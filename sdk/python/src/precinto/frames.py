@@ -12,6 +12,7 @@ from typing import Any
 
 import pandas as pd
 
+from precinto._outage import Outage
 from precinto.aeo_types import (
     Action,
     AeoStatus,
@@ -108,7 +109,7 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
         )
 
     frame = _frame(list(map(values, checked.rows)), _CHECKED)
-    return frame.assign(node_cut_off_since=checked.cut_off.since) if checked.cut_off else frame
+    return Outage(checked.cut_off.since if checked.cut_off else None).mark(frame)
 
 
 def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.DataFrame:

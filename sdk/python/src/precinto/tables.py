@@ -15,6 +15,7 @@ from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from precinto._outage import marks_outage
 from precinto.aeo_forms import When, to_form, to_parameter
 from precinto.correlation import Correlation
 from precinto.decode import read, unexpected
@@ -182,6 +183,7 @@ class Tables:
                 columns, codes = tuple(page["columns"]), tuple(page["code_columns"])
                 return TableRows(columns=columns, code_columns=codes, rows=rows, remarks=frozenset(remarks))
 
+    @marks_outage
     def frame(
         self,
         owner: str,

@@ -17,6 +17,7 @@ from urllib.parse import quote
 
 import httpx
 
+from precinto._outage import observe
 from precinto.decode import from_ms, problem_error, unexpected
 from precinto.errors import CutOffWarning, PrecintoError, Retry
 
@@ -192,6 +193,8 @@ class Transport:
         if since and not response.is_server_error:
             start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
             message = f"the node is cut off from the network since {start}; results may lack later changes"
+            # A mark that cannot be read must not pass for the absence of one.
+            observe(from_ms(int(since) if since.isdecimal() else 0))
             warnings.warn(message, CutOffWarning, stacklevel=1)
         if not response.is_success:
             raise _refusal(response)

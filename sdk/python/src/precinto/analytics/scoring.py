@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Unpack
 
+from precinto._outage import marks_outage
 from precinto.analytics.loading import when_loaded
 from precinto.analytics.models import Models
 from precinto.analytics.training import Training
@@ -83,6 +84,7 @@ class Analytics:
                 options["model"] = entry["model"]
                 yield read(InvalidDeclaration, entry) if "faults" in entry else read(Score, entry)
 
+    @marks_outage
     def frame(
         self,
         declarations: Iterable[Declaration],

@@ -11,6 +11,7 @@ from functools import cache
 from typing import Any
 
 from precinto import Client
+from precinto._outage import watching
 from precinto.annotations.shapes import plain
 from precinto.library import directory
 from precinto.library.consignments import split_by_consignment
@@ -51,7 +52,8 @@ def build(client: Client, asked: Namespace) -> Summary:
         default_wait = 0 if asked.allow_incomplete else ARRIVAL_WAIT
         wait_for_arrival(lambda: _missing(client), default_wait if asked.wait is None else asked.wait)
         listed = datetime.now(UTC)
-        entries = _list(client, selection, summary)
+        with watching() as outage:
+            entries = _list(client, selection, summary)
         split_by_consignment(entries, asked.validation)
         directory.remove_labels(root)
         _update_images(client, asked, entries, summary)
@@ -62,7 +64,7 @@ def build(client: Client, asked: Namespace) -> Summary:
                 root=root, entries=entries, classes=table.classes, spool=spool, boxes=asked.boxes
             )
             (writer.coco if asked.format == "coco" else writer.yolo)()
-            write_manifest(root, _header(asked, member, listed, table, entries), entries)
+            write_manifest(root, _header(asked, member, listed, table, entries) | outage.fields(), entries)
             summary.written = True
     return summary
 

@@ -11,6 +11,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
+from precinto._outage import marks_outage
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
 from precinto.records.arrival import (
@@ -324,6 +325,7 @@ class ControlResults(Records[ControlResult]):
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport, "control-result", ControlResult)
 
+    @marks_outage
     def frame(
         self,
         *,

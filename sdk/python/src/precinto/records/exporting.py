@@ -10,6 +10,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from precinto import Client
+from precinto._outage import watching
 from precinto.records.arrival import lost_for_good, still_to_come
 from precinto.records.exports import write_export
 from precinto.records.manifest import MANIFEST, Manifest
@@ -40,9 +41,10 @@ def export(client: Client, asked: Namespace) -> int:
         agreements = _agreements(client, asked)
         if before := load_state(asked.state, scope):
             question["changed_since"] = _continue_from(before, agreements, notes)
-    listing = results.collect(
-        withdrawn=asked.withdrawn, wait=asked.wait, allow_incomplete=asked.allow_incomplete, **question
-    )
+    with watching() as outage:
+        listing = results.collect(
+            withdrawn=asked.withdrawn, wait=asked.wait, allow_incomplete=asked.allow_incomplete, **question
+        )
     if asked.records:
         documents = [it.document for it in listing.records if it.document and not it.withdrawn]
         frame = records_frame(documents)
@@ -64,7 +66,7 @@ def export(client: Client, asked: Namespace) -> int:
             state = PullState(scope=scope, agreements=agreements, resume=listing.resume)
             files.enter_context(staged(asked.state)).write_text(state.to_json(), encoding="utf-8")
         table = files.enter_context(staged(asked.file))
-        write_export(frame, table)
+        write_export(outage.mark(frame), table)
         if manifest:
             ids = ((it.member, it.id) for it in listing.records)
             count = write_proofs(results, ids, asked.file, manifest=manifest, mode_of=table)

@@ -7,6 +7,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from precinto import _outage
 from precinto.records import columns
 from precinto.records.staging import staged
 from precinto.records.tables import EXPORT_COLUMN, TableError, harmless, headed, is_number_field, read_cells
@@ -69,7 +70,7 @@ def read_export(path: str | Path) -> pd.DataFrame:
     """
     import pandas as pd  # noqa: PLC0415, pandas is optional
 
-    known = columns.kinds(lines=True)
+    known = {**columns.kinds(lines=True), _outage.COLUMN: columns.TIME}
     names, numbered = exported_cells(Path(path))
     kinds = {name: known.get(name, columns.TEXT) for name in names}
     rows = []
