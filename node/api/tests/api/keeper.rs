@@ -380,6 +380,7 @@ impl RecordsPort for FakeKeeper {
             given_ms: TIME_MS,
             verified: true,
             destroyed_ms: None,
+            replaced: None,
             readers: Vec::new(),
         };
         Box::pin(async { Ok(vec![holder]) })

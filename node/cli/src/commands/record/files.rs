@@ -14,10 +14,9 @@ use serde::Deserialize;
 use sha2::{Digest, Sha256};
 
 use super::documents;
-use crate::output::received::Receive;
 use crate::{
     exit::Failure,
-    output::{self, progress::Progress},
+    output::{self, progress::Progress, received::Receive},
 };
 
 /// Sends a file to the node, from where it was interrupted. `quiet`: without showing how far it is.
