@@ -1,6 +1,7 @@
 """Requests to a running node, built from the OpenAPI document that the node serves."""
 
 import json
+import re
 from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import dataclass
@@ -10,13 +11,9 @@ from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
 HASH = "ab" * 32
-TYPES = ["aeo", "control-result", "document", "model", "reference-data", "reference-table"]
-# Inputs on which the required role depends.
-VARIANTS = {
-    "type": TYPES,
-    "kind": ["authorizations", "table", *(it for it in TYPES if it != "model")],
-    "change": ["sign", "suspend", "resume", "leave"],
-}
+# Path parameters that name one thing. Every other one is a choice, on which the required role may depend.
+NAMES = {"chunk", "document", "hash", "height", "id", "identifier", "member", "name", "number", "owner"}
+NAMES |= {"scheme", "sha256", "token"}
 # Well-formed values that name nothing, so a permitted write fails after its role check.
 VALUES = {"scheme": "uy-rut", "identifier": "214033020011", "member": "uy-dna", "owner": "uy-dna"}
 VALUES |= {"sha256": HASH, "hash": HASH, "document": HASH}
@@ -77,6 +74,14 @@ class Node:
         fields = {it: self.minimal(schema["properties"][it], it) for it in schema.get("required", [])}
         return plain.get(schema.get("type"), fields)
 
+    def choices(self, request: Request, name: str) -> list[str]:
+        """Returns the values of a path parameter, as the route lists them when it refuses another one."""
+        for account in sorted(self.tokens):
+            detail = self.send(account, request.method, request.target(), request.body)[1].get("detail", "")
+            if listed := re.fullmatch(f"{name}: .* one of (.+)", detail):
+                return sorted(listed[1].split(", "))
+        raise AssertionError(f"{request.route} lists no values of {name}; if it is no choice, add it to NAMES")
+
     def requests(self) -> Iterator[Request]:
         """Yields a request for every operation, and for each of its variants."""
         for route, item in self.document["paths"].items():
@@ -89,8 +94,6 @@ class Node:
                 form = content.get("application/json")
                 body = self.minimal(form["schema"]) if form else b"probe" if content else None
                 variants = [("", values, body)]
-                for name in (it for it in VARIANTS if f"{{{it}}}" in route):
-                    variants = [(f"`{it}`", values | {name: it}, body) for it in VARIANTS[name]]
                 match operation["operationId"]:
                     case "publish_table" | "withdraw_table":
                         variants = [("own table", values, body), ("common table", values, body | {"common": True})]
@@ -110,13 +113,18 @@ class Node:
                     case "check_declarations":
                         body["declarations"] = [{}]
                     case "preview_import":
-                        variants.append(("`entries`", {"kind": "entries"}, body | {"file": "cHJvYmU="}))
+                        body["file"] = "cHJvYmU="
                     case "plan_authorizations":
                         terms = {"types": ["AEOC"], "roles": ["exporter"], "valid_from": "2026-01-01"}
                         body["rows"] = [{"line": 1, "number": "probe", "operator": HASH, **terms}]
-                    case "import_template":
-                        variants = [("", {"kind": "authorizations"}, body)]
                     case "decline_record":
                         body.update(id=HASH[:32], proposal=HASH)
+                for name in sorted(set(re.findall("{(.+?)}", route)) - NAMES):
+                    choices = self.choices(Request(method.upper(), route, operation, "", values, body), name)
+                    variants = [
+                        (f"{label} `{it}`".lstrip(), others | {name: it}, form)
+                        for label, others, form in variants
+                        for it in choices
+                    ]
                 for variant in variants:
                     yield Request(method.upper(), route, operation, *variant)

@@ -2,6 +2,7 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { api, ApiError, ok, queries, type Schemas } from "../api/client";
+import { useSession } from "../api/session";
 import { useFormat, useLanguage, useText } from "../text";
 import { Export } from "../ui/Export";
 import { announce, ErrorNote, Note } from "../ui/feedback";
@@ -36,6 +37,8 @@ interface Props {
 
 export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement {
   const [t, format, { locale }] = [useText("mappings"), useFormat(), useLanguage()];
+  // Supervisors and auditors may score declarations, but may change no mapping of these kinds.
+  const mayChange = useSession().can("officer", "inspector", "analyst");
   const [queryKey, params] = [["mappings", kind], { path: { kind } }];
   const query = useQuery({ queryKey, queryFn: () => ok(api.GET("/v1/mappings/{kind}", { params })), gcTime: 0 });
   const all = query.data?.mappings.toSorted((a, b) => a.name.localeCompare(b.name, locale)) ?? [];
@@ -107,8 +110,8 @@ export function SavedMappings({ kind, mapping, onChange }: Props): ReactElement 
           />
         )}
         {chosen && <Button onClick={() => use.mutate(chosen)}>{t("use")}</Button>}
-        {chosen && <Button onClick={() => open(chosen)}>{t("delete")}</Button>}
-        <Button onClick={() => open("save")}>{t("saveAs")}</Button>
+        {chosen && mayChange && <Button onClick={() => open(chosen)}>{t("delete")}</Button>}
+        {mayChange && <Button onClick={() => open("save")}>{t("saveAs")}</Button>}
       </Row>
       {chosen && <small>{origin(chosen)}</small>}
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}

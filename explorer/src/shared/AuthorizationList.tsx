@@ -7,7 +7,7 @@ import { isoDay, useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Day, Issuer, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
-import { Eligible, identifierText, OperatorLink, Standing } from "./operators";
+import { Eligible, identifierText, OperatorLink, Standing, useStandingText } from "./operators";
 
 type Query = NonNullable<operations["list_register"]["parameters"]["query"]>;
 type Row = Schemas["RegisterRow"];
@@ -25,7 +25,7 @@ interface Props {
 
 export function AuthorizationList({ filters, empty, sort = "name", action }: Props): ReactElement {
   const [t, members, { member }] = [useText("operators", "company", "common"), useMembers(), useSession()];
-  const check = useText("listCheck", "operators");
+  const [check, standingText] = [useText("listCheck", "operators"), useStandingText()];
   const [isIndexing, setIndexing] = useState(false);
   const isOwn = filters.member === member;
   return (
@@ -58,7 +58,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
           {
             title: t("status"),
             sort: "standing",
-            text: (it) => [t.code("standing", it.standing), members.left(it.member)].filter(Boolean).join(". "),
+            text: (it) => [standingText(it), members.left(it.member)].filter(Boolean).join(". "),
             cell: (it) => (
               <Standing standing={it.standing} isRefused={!it.eligible && it.reason !== "own-authorization"} />
             ),

@@ -28,6 +28,13 @@ export function toneOf(standing: string): Tone {
   return standing === "not-yet-valid" ? "neutral" : "ended";
 }
 
+/** Returns the status for an export, where a former member's suspension must not be lost. */
+export function useStandingText(): (of: Authorization) => string {
+  const t = useText("operators");
+  return ({ standing, own_standing: own }) =>
+    t.code("standing", standing) + (own ? `. ${t("ownStanding", { status: t.code("standing", own) })}` : "");
+}
+
 /** With `isRefused`, the operator gets no benefits, and a valid authorization does not look like a green light. */
 export function Standing({ standing, isRefused }: { standing: string; isRefused?: boolean }): ReactElement {
   return (

@@ -4,7 +4,8 @@ use precinto_client::{Client, ClientError, types::FormerMember};
 
 use crate::{exit::Failure, output, suggest};
 
-async fn former(client: &Client) -> Result<Vec<FormerMember>, ClientError> {
+/// Returns the members that were removed.
+pub async fn former(client: &Client) -> Result<Vec<FormerMember>, ClientError> {
     match client.governance().await {
         // A node of the first release has no governance, so no member was removed.
         Err(error) if error.code() == Some(precinto_api::codes::UNKNOWN_PATH) => Ok(Vec::new()),

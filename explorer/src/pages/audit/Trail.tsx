@@ -24,6 +24,8 @@ const ACTS = Object.entries({
   newToken: /\/tokens$/,
   endToken: /\/tokens\//,
   newAccount: /\/users$/,
+  saveMapping: /\/mappings\/\{kind\}$/,
+  deleteMapping: /\/mappings\/.*\/delete$/,
   eligibility: /\/(benefit|eligibility)$/,
   proposals: /\/pending$/,
   decline: /\/decline$/,

@@ -79,7 +79,7 @@ pub(crate) async fn reads(
     search(state, &caller, reading, params, Kind::Read).await
 }
 
-/// Lists the audit trail entries for logins, logouts and account changes at this node.
+/// Lists the audit trail entries for logins, logouts, and changes of accounts and saved mappings at this node.
 ///
 /// Requires the role `auditor`.
 #[utoipa::path(

@@ -1,7 +1,7 @@
 //! Import mappings that the accounts of a node share. They never leave the node, except in its backups.
 //!
 //! Each kind of import has one file. A mapping's constants can be personal data, so names and mappings appear only in
-//! request and response bodies.
+//! request and response bodies. The audit trail names a mapping by its kind and version.
 
 use std::{
     fs::DirBuilder,
@@ -10,17 +10,21 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, http::request::Parts};
 use precinto_import::Mapping;
 use precinto_tabular::Format;
 use serde::{Deserialize, Serialize};
-use serde_json::value::RawValue;
+use serde_json::{Value, json, value::RawValue};
 use tokio::task::spawn_blocking;
 use utoipa::{IntoParams, ToSchema};
 
-use super::imports::check_importer;
+use super::imports::{check_importer, check_worker};
 use crate::{
-    access::auth::Caller,
+    access::{
+        audit::{Act, Kind},
+        auth::Caller,
+        reading::act,
+    },
     clock::now_ms,
     codes,
     error::{ApiError, Cause},
@@ -113,6 +117,9 @@ pub(crate) async fn list(
 ///
 /// The request fails with `not-newest` unless `follows` is the name's present version, or is absent for a new name.
 /// A kind has up to 50 mappings. Only a preview checks the mapping's fields and columns.
+///
+/// Requires a role whose job the import is: `analyst`, `officer` or `inspector` for `declarations`, `officer` or
+/// `inspector` for `entries`, and otherwise the role of the import. The audit trail records the change.
 #[utoipa::path(
     post, path = "/v1/mappings/{kind}", operation_id = "save_mapping", tag = "imports", params(KindParam),
     request_body = SaveMappingForm,
@@ -122,19 +129,21 @@ pub(crate) async fn save(
     State(state): State<AppState>,
     caller: Caller,
     ApiPath(KindParam { kind }): ApiPath<KindParam>,
+    parts: Parts,
     ApiJson(form): ApiJson<SaveMappingForm>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
-    check_importer(&kind, &caller)?;
+    check_worker(&kind, &caller)?;
     let name = read_name(&form.name)?;
     check_mapping(form.mapping.get())?;
     let new = (form.mapping, caller.name().to_owned());
-    let follows = form.follows;
-    respond(move || state.mappings.replace(&kind, name, follows, Some(new))).await
+    let (follows, record) = (form.follows, recorder(&state, &parts, &caller));
+    respond(move || state.mappings.replace(&kind, name, follows, Some(new), record)).await
 }
 
 /// Deletes a saved mapping.
 ///
-/// The request fails with `not-newest` unless `follows` is the mapping's present version.
+/// The request fails with `not-newest` unless `follows` is the mapping's present version. Requires the same role as
+/// saving. The audit trail records the change.
 #[utoipa::path(
     post, path = "/v1/mappings/{kind}/delete", operation_id = "delete_mapping", tag = "imports", params(KindParam),
     request_body = DeleteMappingForm,
@@ -144,11 +153,23 @@ pub(crate) async fn delete(
     State(state): State<AppState>,
     caller: Caller,
     ApiPath(KindParam { kind }): ApiPath<KindParam>,
+    parts: Parts,
     ApiJson(form): ApiJson<DeleteMappingForm>,
 ) -> Result<Json<MappingsAnswer>, ApiError> {
-    check_importer(&kind, &caller)?;
+    check_worker(&kind, &caller)?;
     let (name, follows) = (read_name(&form.name)?, form.follows);
-    respond(move || state.mappings.replace(&kind, name, Some(follows), None)).await
+    let record = recorder(&state, &parts, &caller);
+    respond(move || state.mappings.replace(&kind, name, Some(follows), None, record)).await
+}
+
+/// Returns the function that writes the request's line into the audit trail.
+fn recorder(
+    state: &AppState,
+    parts: &Parts,
+    caller: &Caller,
+) -> impl FnOnce(Value) -> Result<(), ApiError> + use<> {
+    let (trail, act) = (state.trail.clone(), act(parts, caller, Kind::Account));
+    move |asked| Ok(trail.record(Act { asked, ..act })?)
 }
 
 async fn respond(
@@ -195,7 +216,8 @@ struct Stored {
     mappings: Vec<SavedMapping>,
 }
 
-/// The saved mappings of one channel. A `kind` becomes a file name, so [`check_importer`] must have accepted it.
+/// The saved mappings of one channel. A `kind` becomes a file name, so [`check_importer`] or
+/// [`check_worker`] must have accepted it.
 pub(crate) struct Mappings {
     directory: PathBuf,
     /// Held from reading a file to replacing it.
@@ -216,13 +238,15 @@ impl Mappings {
         Ok(json_file::read(&path).map_err(|it| json_file::failure(&path, &it))?.unwrap_or_default())
     }
 
-    /// Replaces the version `follows` of a name with a mapping and its author, or with nothing.
+    /// Replaces the version `follows` of a name with a mapping and its author, or with nothing. The change is stored
+    /// only after `record` has accepted its description.
     fn replace(
         &self,
         kind: &str,
         name: String,
         follows: Option<u64>,
         new: Option<(Box<RawValue>, String)>,
+        record: impl FnOnce(Value) -> Result<(), ApiError>,
     ) -> Result<Stored, ApiError> {
         let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
         let mut stored = self.read(kind)?;
@@ -235,6 +259,10 @@ impl Mappings {
             let hint = "List the mappings again, and name the present version in `follows`, or choose another name.";
             return Err(ApiError::new("not-newest", detail).with_hint(hint));
         }
+        let mut change = json!({ "kind": kind });
+        if let Some(it) = present {
+            change["replaces"] = json!({ "version": it.version, "saved_by": it.saved_by });
+        }
         stored.mappings.retain(|it| it.name != name);
         if let Some((mapping, saved_by)) = new {
             if stored.mappings.len() >= MAX_MAPPINGS {
@@ -243,10 +271,12 @@ impl Mappings {
                 return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
             }
             stored.version += 1;
+            change["version"] = stored.version.into();
             let (version, saved_ms) = (stored.version, now_ms());
             stored.mappings.push(SavedMapping { name, version, mapping, saved_by, saved_ms });
             stored.mappings.sort_by(|one, other| one.name.cmp(&other.name));
         }
+        record(change)?;
         let path = self.path(kind);
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
         let written = created.and_then(|()| json_file::write(&path, &stored));

@@ -144,3 +144,18 @@ async fn a_former_members_authorization_is_not_listed_as_valid() {
         }
     }
 }
+
+#[tokio::test]
+async fn a_former_members_authorization_keeps_its_own_status() {
+    let api = api();
+    let mut both = vec![authorization("UY-1", "2028-12-31"), authorization("VE-1", "2028-12-31")];
+    both[1].authorization.member = "ve-seniat".into();
+    both.iter_mut().for_each(|it| (it.standing, it.since_ms) = (Standing::Suspended, 7));
+    page(&api, both, &[]);
+    let found = &api.get(PATH).await.json()["authorizations"];
+    let statuses = [0, 1].map(|at| {
+        ["standing", "since_ms", "own_standing", "own_since_ms"].map(|it| &found[at][it])
+    });
+    let expected = json!([["suspended", 7, null, null], ["issuer-left", 1, "suspended", 7]]);
+    assert_eq!(json!(statuses), expected);
+}

@@ -3,7 +3,10 @@
 use axum::http::{Method, StatusCode};
 use serde_json::{Value, json};
 
-use crate::support::{AUDITOR, Answer, Api, OFFICER, SUPERVISOR, again, api};
+use crate::{
+    audit::trail,
+    support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, again, api},
+};
 
 /// Officers and supervisors import tables.
 const PATH: &str = "/v1/mappings/table";
@@ -39,6 +42,21 @@ async fn a_mapping_is_stored_as_it_was_sent_for_those_who_may_import() {
 }
 
 #[tokio::test]
+async fn roles_that_only_read_change_no_mapping() {
+    let api = api();
+    for path in ["/v1/mappings/declarations", "/v1/mappings/entries"] {
+        let saved = api.post(path, json!({ "name": NAME, "mapping": {} })).await.json();
+        for token in [AUDITOR, SUPERVISOR, ADMIN] {
+            let form = json!({ "name": NAME, "mapping": {}, "follows": 1 });
+            api.post_as(token, path, form).await.problem(403, "role-required");
+            let form = json!({ "name": NAME, "follows": 1 });
+            api.post_as(token, &format!("{path}/delete"), form).await.problem(403, "role-required");
+        }
+        assert_eq!(api.get(path).await.json(), saved);
+    }
+}
+
+#[tokio::test]
 async fn colleagues_do_not_overwrite_each_other() {
     let api = api();
     assert_eq!(save(&api, OFFICER, NAME, None).await.json()["mappings"][0]["version"], 1);
@@ -53,6 +71,19 @@ async fn colleagues_do_not_overwrite_each_other() {
     save(&api, SUPERVISOR, NAME, Some(2)).await.problem(409, "not-newest");
     // The name returns, but not with a version that a colleague may still hold.
     assert_eq!(save(&api, OFFICER, NAME, None).await.json()["mappings"][0]["version"], 3);
+
+    let lines = trail(&api, "accounts", "account=olga", 3).await;
+    let lines: Vec<_> = lines.iter().map(|it| [&it["route"], &it["asked"]]).collect();
+    let other = &trail(&api, "accounts", "", 4).await[1];
+    let replaces = json!({ "version": 2, "saved_by": "susi" });
+    let expected = json!([
+        ["POST /v1/mappings/{kind}", { "kind": "table", "version": 1 }],
+        ["POST /v1/mappings/{kind}/delete", { "kind": "table", "replaces": replaces }],
+        ["POST /v1/mappings/{kind}", { "kind": "table", "version": 3 }],
+    ]);
+    assert_eq!(json!(lines), expected);
+    let replaces = json!({ "version": 1, "saved_by": "olga" });
+    assert_eq!(other["asked"], json!({ "kind": "table", "version": 2, "replaces": replaces }));
 }
 
 #[tokio::test]

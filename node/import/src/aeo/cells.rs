@@ -8,12 +8,13 @@ use precinto_protocol::{
         normalize_number, parse_types,
     },
     hash::Hash,
+    proof::ISSUER_LEFT,
 };
 use precinto_records::{first_invisible, parse_time};
 use precinto_tabular::{Cell, Misread, Remedy, fold};
 
 use super::{
-    columns::{Columns, OPERATOR, suggestion},
+    columns::{Columns, OPERATOR, OWN_STATUS_COLUMNS, STATUS_COLUMNS, suggestion},
     details::{Address, plain},
     labels,
     remarks::{marks_name, marks_number},
@@ -187,22 +188,33 @@ impl<'a> Fields<'a> {
         }
     }
 
+    /// Returns the fields with the row's status and its date. A former member's row has its own status in other fields.
+    fn status_fields(&self) -> [&'static str; 2] {
+        if self.get(OWN_STATUS_COLUMNS[0]).is_some() { OWN_STATUS_COLUMNS } else { STATUS_COLUMNS }
+    }
+
     fn status(&mut self) -> Option<Status> {
-        let (column, text) = (self.heading("status")?, self.get("status").map_or("", Cell::text));
+        let [field, _] = self.status_fields();
+        let (column, text) = (self.heading(field)?, self.get(field).map_or("", Cell::text));
         if text.is_empty() && self.checker.columns.is_json {
             return None;
         }
         let Some(listed) = Listed::read(text) else {
             let hint = "write valid, suspended, expired or revoked, or ignore the column if it is not a status";
             let misread = Misread::new("is not a known status", hint).coded("unknown-value");
-            return self.wrong_part("status", text, misread.with(Remedy::new("ignore", &[column])));
+            return self.wrong_part(field, text, misread.with(Remedy::new("ignore", &[column])));
         };
+        let shown = self.get("status").map(Cell::text).filter(|it| *it != text);
+        if shown.is_some_and(|it| it != ISSUER_LEFT && Listed::read(it) != Some(listed)) {
+            let hint = "write the same status in status and own_status";
+            return self.wrong("status", "contradiction", "differs from own_status", hint);
+        }
         Some(Status { column: column.into(), text: text.into(), listed })
     }
 
     /// Reads the date of the status. An unreadable one does not make the row invalid.
     fn since(&self) -> Since {
-        let Some(cell) = self.get("status_since") else { return Since::Unstated };
+        let Some(cell) = self.get(self.status_fields()[1]) else { return Since::Unstated };
         let spelling = &self.checker.columns.binding.spelling;
         let time = cell.text().contains(':').then(|| spelling.time(cell).ok()).flatten();
         let second = time.and_then(|it| parse_time(&it.to_ascii_uppercase())).map(Since::Second);

@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use precinto_protocol::proof::ISSUER_LEFT;
 use precinto_records::nearest;
-use precinto_tabular::{Format, Head, Remedy, Row, fold};
+use precinto_tabular::{Cell, Format, Head, Remedy, Row, fold};
 
 use super::{
     labels, status,
@@ -34,12 +35,15 @@ pub const STATUS_COLUMNS: [&str; 2] = ["status", "status_since"];
 /// Columns with which an export ends.
 pub const DETAIL_COLUMNS: [&str; 3] = ["name", "city", "country"];
 
+/// Columns that the export of a former member adds: the status that `issuer-left` replaces, and its time.
+pub const OWN_STATUS_COLUMNS: [&str; 2] = ["own_status", "own_status_since"];
+
 /// Number of [`COLUMNS`] and [`OPERATOR`].
 pub const WIDTH: usize = COLUMNS.len() + 1;
 
 /// Every field with its other headings in English, Spanish, Portuguese and French, folded. "Número" is absent
 /// because it often counts the rows.
-const FIELDS: [(&str, &str); 16] = [
+const FIELDS: [(&str, &str); 18] = [
     ("scheme", "identifierscheme esquema tipodeidentificador typedidentifiant"),
     ("identifier", "identificador identifiant"),
     (
@@ -71,6 +75,8 @@ const FIELDS: [(&str, &str); 16] = [
     ("status", ""),
     ("status_since", "statusdate fechadeestado fechadelestado datadasituacao datedustatut"),
     (OPERATOR, ""),
+    (OWN_STATUS_COLUMNS[0], ""),
+    (OWN_STATUS_COLUMNS[1], ""),
 ];
 
 /// Headings that match a field only if no other column suggests that they mean something else.
@@ -94,9 +100,10 @@ const NAME_RIVALS: Rivals = Rivals {
 pub(super) const NUMBER_RIVALS: Rivals =
     Rivals { field: "number", vague: "number", others: "cert authori autori licen aeo oea" };
 
-/// Returns the fields of a list, and whether each is required.
+/// Returns the fields that a person may assign to columns, and whether each is required.
 pub fn fields() -> Vec<(String, bool)> {
-    FIELDS.iter().map(|(name, _)| ((*name).to_owned(), COLUMNS.contains(name))).collect()
+    let offered = FIELDS.iter().filter(|it| !OWN_STATUS_COLUMNS.contains(&it.0));
+    offered.map(|(name, _)| ((*name).to_owned(), COLUMNS.contains(name))).collect()
 }
 
 /// Returns the field that a heading names. The entries of a JSON array are the fields `types/0`, `types/1` and so on.
@@ -161,7 +168,7 @@ fn class(field: &str) -> Class {
         "number" => Class::Key,
         "name" => Class::Name,
         "valid_from" | "valid_until" => Class::Date,
-        "city" | "country" | "status_since" => Class::Unchecked,
+        "city" | "country" | "status_since" | "own_status_since" => Class::Unchecked,
         _ => Class::Choice,
     }
 }
@@ -284,6 +291,21 @@ impl Columns {
         };
         let errors: Vec<_> = self.binding.unread.iter().filter(is_unknown).map(error).collect();
         if errors.is_empty() { Ok(()) } else { Err(errors) }
+    }
+
+    /// Refuses a former member's row without its own status, which may be a suspension. No mapping can supply what the
+    /// file lacks, so a cell counts even if it is ignored or translated.
+    pub(super) fn check_former(&self, row: &Row, cells: &[Cell]) -> Result<(), Vec<RowError>> {
+        let [own, _] = OWN_STATUS_COLUMNS;
+        if row.cells.iter().all(|it| it.text() != ISSUER_LEFT)
+            || self.places(own).any(|at| !cells[at].is_empty())
+        {
+            return Ok(());
+        }
+        let hint = "export the list again with precinto 0.4 or later, which adds the column own_status, and keep that column";
+        let reason = "does not say whether the authorization is suspended";
+        let error = RowError::of_row(self.binding.place(row), reason, hint).coded("no-own-status");
+        Err(vec![RowError { field: "status".into(), value: ISSUER_LEFT.into(), ..error }])
     }
 
     /// Examines the unread cells of a row that would be a valid authorization.

@@ -98,8 +98,10 @@ impl List {
             let number = own
                 .first()
                 .and_then(|_| columns.binding.cell(&row, columns.places("number").next()?).ok());
-            let cells =
-                columns.binding.cells(&row).and_then(|it| columns.check_keys(&row).map(|()| it));
+            let cells = columns.binding.cells(&row).and_then(|cells| {
+                columns.check_keys(&row)?;
+                columns.check_former(&row, &cells).map(|()| cells)
+            });
             match cells.and_then(|cells| checker.check(place, &cells)) {
                 Ok(checked) => {
                     // A remark may explain the status that the row states.

@@ -39,7 +39,8 @@ fn is_understood(field: &str, text: &str) -> Option<bool> {
         "scheme" => Scheme::ALL.iter().any(|it| fold(it.name()) == fold(text)),
         "types" => is_set(text, |it| parse_types(&fold(it).to_uppercase()).is_some()),
         "roles" => is_set(text, is_role),
-        "status" => Listed::read(text).is_some(),
+        // A draft must not offer to translate a status that may hide a suspension.
+        "status" => Listed::read(text).is_some() || text == precinto_protocol::proof::ISSUER_LEFT,
         "consent" | "publish" => spelling(None).boolean(&Cell::Text(text.into())).is_ok(),
         _ => return None,
     })

@@ -77,6 +77,24 @@ fn every_spelling_of_a_row_gives_the_same_values() {
 }
 
 #[test]
+fn a_former_members_row_has_its_own_status_or_is_refused() {
+    let ignoring: Mapping = serde_json::from_value(json!({ "ignore": ["status"] })).unwrap();
+    let headings = ",status,status_since,own_status,own_status_since";
+    let new = csv(headings, &format!("{GOOD},issuer-left,2026-06-01,suspended,2026-03-02"));
+    let old = csv(",status", &format!("{GOOD},issuer-left"));
+    for mapping in [Mapping::default(), ignoring] {
+        let row = read_with(&new, &mapping).unwrap().rows.remove(0);
+        assert_eq!(row.status.unwrap().listed, Listed::Suspended);
+        assert_eq!(row.since, Since::Day(Date::parse("2026-03-02").unwrap()));
+        let List { rows, errors, .. } = read_with(&old, &mapping).unwrap();
+        assert_eq!((rows.len(), &*errors[0].code), (0, "no-own-status"));
+        assert!(errors[0].remedy.is_none());
+    }
+    let edited = read(&new.replace("issuer-left", "valid")).unwrap();
+    assert_eq!(edited.errors[0].code, "contradiction");
+}
+
+#[test]
 fn the_order_of_day_and_month_is_never_guessed() {
     let text = csv("", &GOOD.replace("2026-01-01", "04/05/2026"));
     assert_eq!(read(&text).unwrap().errors[0].remedy.as_ref().unwrap().option, "days");

@@ -86,6 +86,7 @@ _CHECKED = {
     "effective": _TIME,
     "known": _TIME,
     "evidence": _TEXT,
+    "own_standing": _STANDING["standing"],
 }
 
 
@@ -106,6 +107,7 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
             *((it.member, it.number, it.operator, it.name) if it else (None,) * 4),
             *((it.standing.value, it.since, it.valid_until) if it else (None,) * 3),
             *(checked.effective, checked.known, "+".join(row.evidence)),
+            it.own_standing.value if it and it.own_standing else None,
         )
 
     frame = _frame(list(map(values, checked.rows)), _CHECKED)

@@ -93,6 +93,8 @@ class AuthorizationRow(OperatorHit):
     roles: tuple[Role, ...]
     valid_from: date
     valid_until: date | None
+    own_standing: Standing | None = None
+    """With `issuer-left`: the status by the issuer's own decisions."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -1,7 +1,7 @@
 /** The results of a checked list: the answer and the rows first, then their export and proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
-import { type Authorization, identifierText, OperatorLink, Standing } from "../../../shared/operators";
+import { type Authorization, identifierText, OperatorLink, Standing, useStandingText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
 import { Export } from "../../../ui/Export";
@@ -102,10 +102,11 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
     mutationFn: () => changeWatchList({ add: operators }),
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
+  const standingText = useStandingText();
   function cells(): Cell[][] {
     const [day, time] = [isoDay(effective_ms), new Date(checked.cut_off?.now_ms ?? known_ms).toISOString()];
     const named = (it: Authorization): string =>
-      [it.name, it.member, it.number, t.code("standing", it.standing)].filter(Boolean).join(", ");
+      [it.name, it.member, it.number, standingText(it)].filter(Boolean).join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
     const own = ownHeadings().map((title, at): Column => [title, (it) => it.cells[at]]);
     const columns: Column[] = [
@@ -120,7 +121,7 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
       [t("identifier"), ({ authorization: it }) => it?.identifier && identifierText(it.identifier)],
       [t("issuer"), (it) => it.authorization?.member],
       [t("number"), (it) => it.authorization?.number],
-      [t("status"), ({ authorization: it }) => it && t.code("standing", it.standing)],
+      [t("status"), ({ authorization: it }) => it && standingText(it)],
       [t("others"), (it) => it.others.map(named).join("; ")],
       [t("columnsRead"), () => columnsRead],
       [t("role"), () => (question.role ? t.code("role", question.role) : t("any"))],

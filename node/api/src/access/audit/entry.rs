@@ -29,7 +29,7 @@ const HASH_MEMBER_BYTES: usize = HASH_MEMBER.len() + 64 + "\"}".len();
 pub enum Kind {
     /// Somebody read records.
     Read,
-    /// Somebody logged in or out, or changed accounts.
+    /// Somebody logged in or out, or changed accounts or saved mappings.
     Account,
 }
 

@@ -4,7 +4,7 @@ use precinto_protocol::{
     aeo::{self, Alias, Authorization, Mra, PendingAction, Person, Standing, Terms, Transition},
     cbor,
     outcome::Event,
-    proof::Removals,
+    proof::{ISSUER_LEFT, Removals},
 };
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -120,6 +120,27 @@ impl From<aeo::PublicIdentifier> for IdentifierAnswer {
     }
 }
 
+/// The status that `issuer-left` replaces.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct OwnStanding {
+    /// Only with the status `issuer-left`: the status by the issuer's own decisions, `not-yet-valid`, `valid` or
+    /// `suspended`. The authorization is not in force, whatever this value.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    own_standing: Option<&'static str>,
+    /// Time since which the authorization had `own_standing`, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    own_since_ms: Option<u64>,
+}
+
+impl OwnStanding {
+    /// Returns what the status `shown` hides of an authorization.
+    pub(in crate::routes) fn behind(shown: &str, of: &aeo::StandingAuthorization) -> OwnStanding {
+        let own = (shown == ISSUER_LEFT).then_some((of.standing.name(), of.since_ms));
+        let (own_standing, own_since_ms) = own.unzip();
+        OwnStanding { own_standing, own_since_ms }
+    }
+}
+
 /// An authorization with its status at the effective time.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct StandingAnswer {
@@ -137,6 +158,8 @@ pub(crate) struct StandingAnswer {
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
+    #[serde(flatten)]
+    own: OwnStanding,
     /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
     /// caller may read.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -152,6 +175,7 @@ impl StandingAnswer {
         let (status, since_ms) = removals.authorization(&standing, as_of.times());
         StandingAnswer {
             issuer_left_ms: removals.removed_ms(&standing.authorization.member, as_of.known_ms),
+            own: OwnStanding::behind(status, &standing),
             authorization: standing.authorization.into(),
             standing: status.into(),
             in_force: status == Standing::Valid.name(),

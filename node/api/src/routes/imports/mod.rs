@@ -146,23 +146,40 @@ impl Kind {
 
     /// Refuses a caller who may not make this import.
     fn check_role(self, caller: &Caller) -> Result<(), ApiError> {
-        let roles: &[Role] = match self {
+        match self {
+            Kind::Declarations => check_reader(caller, RecordType::ControlResult),
+            // Reading a file reveals nothing of the node.
+            Kind::Entries => Ok(()),
+            _ => require_any(caller, self.workers()),
+        }
+    }
+
+    /// Returns the roles whose job this import is.
+    fn workers(self) -> &'static [Role] {
+        match self {
             Kind::Authorizations => &[Role::Officer],
             Kind::Records(record_type) => authors(record_type),
-            Kind::Declarations => return check_reader(caller, RecordType::ControlResult),
-            // Reading a file reveals nothing of the node.
-            Kind::Entries => return Ok(()),
+            Kind::Declarations => &[Role::Analyst, Role::Officer, Role::Inspector],
+            Kind::Entries => &[Role::Officer, Role::Inspector],
             // Supervisors publish the tables that are common to all members.
             Kind::Table => &[Role::Officer, Role::Supervisor],
-        };
-        let role = roles.iter().find(|role| caller.roles().contains(role));
-        caller.require(*role.unwrap_or(&roles[0]))
+        }
     }
+}
+
+fn require_any(caller: &Caller, roles: &[Role]) -> Result<(), ApiError> {
+    let role = roles.iter().find(|role| caller.roles().contains(role));
+    caller.require(*role.unwrap_or(&roles[0]))
 }
 
 /// Refuses an unknown kind of import, and a caller who may not make this import.
 pub(super) fn check_importer(kind: &str, caller: &Caller) -> Result<(), ApiError> {
     Kind::read(kind)?.check_role(caller)
+}
+
+/// Refuses an unknown kind of import, and a caller whose job this import is not.
+pub(super) fn check_worker(kind: &str, caller: &Caller) -> Result<(), ApiError> {
+    require_any(caller, Kind::read(kind)?.workers())
 }
 
 /// The right to run one preview.

@@ -10,7 +10,9 @@ use precinto_register::{Checked, Flaw};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::routes::aeo::{IdentifierAnswer, eligibility::ArrangementEligibility, names::Names};
+use crate::routes::aeo::{
+    IdentifierAnswer, OwnStanding, eligibility::ArrangementEligibility, names::Names,
+};
 
 /// Authorizations that one line of the audit trail names.
 const MAX_AUDITED: usize = 100;
@@ -28,6 +30,8 @@ pub(crate) struct AuthorizationRow {
     standing: &'static str,
     /// Time since which the authorization had this status, Unix time in milliseconds.
     since_ms: u64,
+    #[serde(flatten)]
+    own: OwnStanding,
     /// AEO types.
     types: Vec<&'static str>,
     /// Supply chain roles.
@@ -113,12 +117,14 @@ pub(super) struct Rows {
 impl Rows {
     pub(super) fn authorization(&self, standing: StandingAuthorization) -> AuthorizationRow {
         let (status, since_ms) = self.removals.authorization(&standing, self.as_of);
+        let own = OwnStanding::behind(status, &standing);
         let it = standing.authorization;
         let details = self.names.get(&it.member, &it.number);
         AuthorizationRow {
             operator: it.operator.to_hex(),
             standing: status,
             since_ms,
+            own,
             types: it.terms.types.iter().map(|it| it.name()).collect(),
             roles: it.terms.roles.iter().map(|it| it.name()).collect(),
             valid_from: it.valid_from.to_string(),

@@ -14,9 +14,11 @@ use precinto_client::{
 };
 use precinto_import::{
     Error,
-    aeo::{COLUMNS, DETAIL_COLUMNS, Holder, OPERATOR, STATUS_COLUMNS, WIDTH, wco},
+    aeo::{
+        COLUMNS, DETAIL_COLUMNS, Holder, OPERATOR, OWN_STATUS_COLUMNS, STATUS_COLUMNS, WIDTH, wco,
+    },
 };
-use precinto_protocol::aeo::Scheme;
+use precinto_protocol::{aeo::Scheme, proof::ISSUER_LEFT};
 
 use self::{
     holders::{Exported, Holders},
@@ -26,10 +28,11 @@ use super::list::Pages;
 use crate::{
     cut_off,
     exit::Failure,
-    members::known_member,
+    members::{former, known_member},
     output::{
         self,
         progress::Progress,
+        received::Received,
         table_writer::{Destination, TableWriter, is_xlsx},
     },
 };
@@ -108,6 +111,8 @@ impl Export {
         }
         let holders = self.holders(client, &member, member == node.member).await?;
         let source = Source { client, member: &member, holders };
+        let has_left = former(client).await?.iter().any(|it| it.id == member);
+        let own = |it: &Exported| has_left.then(|| own_status(&it.standing)).into_iter().flatten();
         let xlsx = self.format == Some(Format::Xlsx);
         let (destination, mut out) = Destination::open(self.output.as_deref(), xlsx)?;
         let mut result = serde_json::json!({});
@@ -115,14 +120,21 @@ impl Export {
             result = self.write_message(source, to, node.as_of.time_ms, &mut out).await?;
             out.flush().context("cannot write the export")?;
         } else if self.format == Some(Format::Jsonl) {
-            let line = |it: serde_json::Value| cut_off::marked(&it).unwrap_or(it);
-            self.each(source, |it| Ok(writeln!(out, "{}", line(object(it)))?)).await?;
+            let line = |it: &Exported| {
+                let mut line = object(it);
+                for (name, value) in OWN_STATUS_COLUMNS.into_iter().zip(own(it)) {
+                    line[name] = value.into();
+                }
+                cut_off::marked(&line).unwrap_or(line)
+            };
+            self.each(source, |it| Ok(writeln!(out, "{}", line(it))?)).await?;
             out.flush().context("cannot write the export")?;
         } else {
             let headings =
                 COLUMNS.into_iter().chain([OPERATOR]).chain(STATUS_COLUMNS).chain(DETAIL_COLUMNS);
+            let headings = headings.chain(OWN_STATUS_COLUMNS.into_iter().filter(|_| has_left));
             let mut table = TableWriter::new(out, xlsx, headings.map(|it| (it, false)))?;
-            self.each(source, |it| table.row(columns(it))).await?;
+            self.each(source, |it| table.row(columns(it).into_iter().chain(own(it)))).await?;
             table.finish()?;
         }
         destination.publish()?;
@@ -237,7 +249,7 @@ impl Export {
         let mut pages = Pages::new(source.client, filter);
         let mut progress = Progress::new("Exporting", None, self.output.is_some());
         while pages.more() {
-            let (mut authorizations, _) = pages.next(PAGE).await?;
+            let mut authorizations = pages.next(PAGE).await?;
             progress.add(authorizations.len());
             authorizations.retain(|it| self.all || !ENDED.contains(&it.standing.as_str()));
             let exported = source.holders.add_to(source.client, authorizations).await?;
@@ -274,16 +286,26 @@ fn columns(exported: &Exported) -> [String; WIDTH + STATUS_COLUMNS.len() + DETAI
         yes(terms.identifier.is_some()),
         authorization.operator.clone(),
         standing.standing.clone(),
-        since(standing),
+        time(standing.since_ms),
         name,
         city,
         country,
     ]
 }
 
-/// Returns the time since which the status applies, in RFC 3339.
-fn since(standing: &StandingAuthorization) -> String {
-    output::time(standing.since_ms).replace(' ', "T") + "Z"
+/// Returns the status by the issuer's own decisions, and the time since which that status applies.
+fn own_status(it: &Received<StandingAuthorization>) -> [String; 2] {
+    if it.standing != ISSUER_LEFT {
+        return [it.standing.clone(), time(it.since_ms)];
+    }
+    // A node of 0.3 reports only the recorded status, without its time.
+    let status = it.json["own_standing"].as_str().unwrap_or(&it.authorization.status);
+    [status.to_owned(), it.json["own_since_ms"].as_u64().map(time).unwrap_or_default()]
+}
+
+/// Returns a time in RFC 3339.
+fn time(time_ms: u64) -> String {
+    output::time(time_ms).replace(' ', "T") + "Z"
 }
 
 /// The same as an object.
@@ -304,9 +326,34 @@ fn object(Exported { standing, identifier, holder }: &Exported) -> serde_json::V
         "publish": terms.identifier.is_some(),
         "operator": authorization.operator,
         "status": standing.standing,
-        "status_since": since(standing),
+        "status_since": time(standing.since_ms),
         "name": holder.map(|it| &it.name),
         "city": addressed.map(|it| &it.city),
         "country": addressed.map(|it| &it.country),
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn a_former_members_suspension_is_exported_from_a_node_of_any_release() {
+        let own = |json: &Value| {
+            let value = serde_json::from_value(json.clone()).unwrap();
+            own_status(&Received { value, json: json.clone() })
+        };
+        let mut json = json!({
+            "operator": "ab", "member": "pe-sunat", "number": "PE-2", "valid_from": "1970-01-01", "types": [], "roles": [],
+            "consent": true, "status": "suspended", "recorded_ms": 0, "standing": "issuer-left", "in_force": false,
+            "since_ms": 9000, "terms_since_ms": 0,
+        });
+        assert_eq!(own(&json), ["suspended", ""]);
+        (json["own_standing"], json["own_since_ms"]) = ("suspended".into(), 5000.into());
+        assert_eq!(own(&json), ["suspended", "1970-01-01T00:00:05Z"]);
+        json["standing"] = "expired".into();
+        assert_eq!(own(&json), ["expired", "1970-01-01T00:00:09Z"]);
+    }
 }

@@ -3,7 +3,7 @@
 use clap::Args;
 use precinto_client::{
     Client,
-    types::{AsKnown, ListFilter, RegisterQuery, RegisterRow, StandingAuthorization},
+    types::{ListFilter, RegisterQuery, RegisterRow, StandingAuthorization},
 };
 use precinto_protocol::aeo::{AeoType, Standing, SupplyChainRole};
 
@@ -213,10 +213,13 @@ impl<'a> Pages<'a> {
     pub async fn next(
         &mut self,
         limit: u32,
-    ) -> anyhow::Result<(Vec<StandingAuthorization>, AsKnown)> {
-        let page = self.client.aeo_list(&self.filter, self.cursor.as_deref(), Some(limit)).await?;
+    ) -> anyhow::Result<Vec<Received<StandingAuthorization>>> {
+        let page = self.client.aeo_list(&self.filter, self.cursor.as_deref(), Some(limit));
+        let Received { value: page, mut json } = page.received().await?;
         self.ended = page.next.is_none();
         self.cursor = page.next;
-        Ok((page.authorizations, page.as_of))
+        let received =
+            |(at, value): (usize, _)| Received { value, json: json["authorizations"][at].take() };
+        Ok(page.authorizations.into_iter().enumerate().map(received).collect())
     }
 }

@@ -23,7 +23,7 @@ const PAGE: u32 = 100;
 pub enum TrailCommand {
     /// List the reads of records in the node's audit trail
     Reads(Filter),
-    /// List the logins and account changes in the node's audit trail
+    /// List the logins and the changes of accounts and saved mappings in the node's audit trail
     Accounts(Filter),
     /// Verify that audit trail files are unchanged; needs no node
     Verify {

@@ -103,9 +103,8 @@ pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow]) {
 
 /// Returns the [`note`] of a row, or else what a decision could not compare or had to derive.
 fn row_note(entry: &Entry, result: &CheckedEntry) -> String {
-    if result.authorization.is_none() {
-        return note(result);
-    }
+    let Some(found) = &result.authorization else { return note(result) };
+    let own = found.own_standing.as_ref().map(|it| format!("the issuer's last status: {it}"));
     let has = |part: &str| result.evidence.iter().any(|it| it == part);
     let is_skipped =
         |part: &&str| entry.parts.len() > 1 && entry.parts.contains_key(*part) && !has(part);
@@ -115,7 +114,7 @@ fn row_note(entry: &Entry, result: &CheckedEntry) -> String {
         .map(|it| format!("the {it} could not be compared"));
     let branch =
         has("branch").then(|| "a branch, which its head office's authorization covers".to_owned());
-    branch.into_iter().chain(skipped).collect::<Vec<_>>().join("; ")
+    own.into_iter().chain(branch).chain(skipped).collect::<Vec<_>>().join("; ")
 }
 
 pub(super) fn print_summary(checked: &CheckedList) {

@@ -13,7 +13,7 @@ use precinto_protocol::{
 };
 use serde_json::Value;
 
-use crate::output;
+use crate::output::{self, received::Received};
 
 const AEO: &str = "aeo";
 
@@ -25,7 +25,7 @@ const TAGS: usize = 1000;
 
 /// An authorization with the details that may be exported.
 pub(super) struct Exported {
-    pub(super) standing: StandingAuthorization,
+    pub(super) standing: Received<StandingAuthorization>,
     /// The scheme and the identifier from which the operator's lookup tag derives.
     pub(super) identifier: Option<(String, String)>,
     pub(super) holder: Option<Holder>,
@@ -64,7 +64,7 @@ impl Holders {
     pub(super) async fn add_to(
         &mut self,
         client: &Client,
-        authorizations: Vec<StandingAuthorization>,
+        authorizations: Vec<Received<StandingAuthorization>>,
     ) -> Result<Vec<Exported>, ClientError> {
         let mut all = Vec::with_capacity(authorizations.len());
         let mut candidates: Vec<(usize, WrittenIdentifier)> = Vec::new();

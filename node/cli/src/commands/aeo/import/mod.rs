@@ -62,6 +62,7 @@ also be an XML message that follows the structure of the WCO's AEO Master Data p
   operator     (optional) lookup tag of an operator whose identifier is not in the file
   status       (optional) valid, suspended, expired, revoked, withdrawn or annulled
   status_since (optional) day or time since which the status applies; read only for --statuses
+  own_status, own_status_since (in a former member's export) are read in place of status and status_since
 
 Days are UTC: an authorization ends at 24:00 UTC on its last day. Use --dry-run to see how each row is understood.
 
