@@ -120,6 +120,9 @@ async fn partners_have_only_the_details_of_holders_who_consent() {
     certify(&network, 1, "--consent");
     certify(&network, 2, "");
     let [first, second] = [1, 2].map(|n| describe(&network, n));
+    // Only an arrangement can waive the consent.
+    holds(&network, &["NC-1"]).await;
+    conclude(&network, "aeo mra", "open", terms).await;
     holds(&network, &["NC-1", "NC-2"]).await;
 
     // An arrangement that needs consent also reaches the copies that were delivered before.
@@ -157,7 +160,8 @@ async fn partners_have_only_the_details_of_holders_who_consent() {
     assert!(numbers(&network) == ["NC-1", "NC-3"] || now_ms() >= at_ms);
     holds(&network, &["NC-1", "NC-2"]).await;
 
-    // The end of the arrangement discloses nobody.
+    // The end of the arrangements discloses nobody.
+    cli(&network, "--account supervisor aeo mra leave open");
     cli(&network, "--account supervisor aeo mra leave south");
     holds(&network, &["NC-1", "NC-2"]).await;
 

@@ -98,11 +98,15 @@ impl Exchange {
             return Ok(None);
         };
         terms.basis.map_or(Ok(()), |it| it.restrict(&mut entry))?;
-        // A current copy that ends is fetched again if another agreement shares the same fields for longer.
-        if let Some(own_ms) = ends_ms.filter(|_| state.is_usable()) {
+        // A current copy that ends is fetched again while another agreement shares the same fields. Its use for a purpose
+        // ends with the agreements for that purpose.
+        if state.is_usable() && (ends_ms.is_some() || purpose.is_some()) {
             let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
-            let mut periods = terms.grants.iter().map(|it| it.agreement.terms.kept_ms());
-            ends_ms = periods.try_fold(own_ms, |end, kept| Some(end.max(filed_ms + kept?)));
+            let all = terms.grants.iter().map(|it| &it.agreement.terms);
+            let mut serving =
+                all.filter(|it| purpose.is_none_or(|wanted| it.purposes.contains(&wanted)));
+            let least_ms = ends_ms.filter(|_| purpose.is_none()).unwrap_or(0);
+            ends_ms = serving.try_fold(least_ms, |end, it| Some(end.max(filed_ms + it.kept_ms()?)));
         }
         let sharing = Sharing {
             agreements: terms.grants.iter().map(|it| it.agreement.id.clone()).collect(),
