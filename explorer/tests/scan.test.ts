@@ -297,7 +297,7 @@ story("a scan is examined, annotated twice, adjudicated, and agreed by a partner
     await see(first, /Uruguay withdrew this scan on .* Duplicate\./);
     await see(first, "This image is no longer available");
     await withdraw("Erase the content", "Right to erasure");
-    await see(supervisor, "This node does not hold the content");
+    await see(supervisor, "The content of this version is erased.");
     await inspect(supervisor, "scan-erased");
   });
 

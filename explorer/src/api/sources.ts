@@ -23,7 +23,7 @@ const events =
     contracts.includes(contract) || topic === "governance.proposal";
 
 const changesSharing = ({ contract, topic }: LedgerEvent): boolean =>
-  contract === "agreements" && !/\.(proposed|initialled|destroyed)$/.test(topic);
+  contract === "agreements" && !/\.(proposed|initialled|(replaced-)?destroyed)$/.test(topic);
 
 /** Private records also depend on the agreements. A key with a record's id ignores other records. */
 const records =
@@ -83,6 +83,7 @@ const SOURCES: Record<string, Source> = {
   details: { concerns: details },
   "issued-documents": { concerns: records("documents", "document-details") },
   library: { concerns: records("reference-data") },
+  mentions: { concerns: (event, query) => Boolean(event.record) || events("agreements")(event, query) },
   "table-list": { concerns: events("reference-tables") },
 };
 

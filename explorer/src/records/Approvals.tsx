@@ -1,4 +1,4 @@
-/** Four-eyes approval of filings and withdrawals, on nodes that require it. */
+/** Four-eyes approval of filings, withdrawals and erasures, on nodes that require it. */
 import { type ComponentType, type ReactElement, useState } from "react";
 import { api, filed, ok, queries, type Schemas, WAIT } from "../api/client";
 import { usePerson, useSession } from "../api/session";
@@ -10,7 +10,7 @@ import { Actions } from "../ui/layout";
 import { Time } from "../ui/marks";
 import { type Column, List } from "../ui/tables";
 import { type JsonObject, textAt } from "./json";
-import { pending, type Subject } from "./proposals";
+import { erasesReplaced, pending, type Subject } from "./proposals";
 import { documentOf } from "./record";
 
 type Proposal = Schemas["WaitingProposal"];
@@ -30,7 +30,7 @@ const referenceOf = (it: Proposal): string => textAt(documentOf(it), "/reference
 export function Approvals(props: Props): ReactElement {
   const { subject, filing, summary } = props;
   const [t, c, person, { account, can }] = [
-    useText("records", "resultFields"),
+    useText("records", "resultFields", "erasure"),
     useText("common"),
     usePerson(),
     useSession(),
@@ -48,7 +48,12 @@ export function Approvals(props: Props): ReactElement {
           { title: t("field.reference"), text: referenceOf },
           {
             title: c("proposal"),
-            text: (it) => (it.withdrawal ? `${t("withdraw")}: ${t.code("withdrawal", it.withdrawal)}` : filing),
+            text: (it) =>
+              erasesReplaced(it)
+                ? t("replaced")
+                : it.withdrawal
+                  ? `${t("withdraw")}: ${t.code("withdrawal", it.withdrawal)}`
+                  : filing,
           },
           summary,
           { title: c("proposedBy"), text: (it) => person(it.proposed_by) ?? c.code("accountRole", it.role) },
@@ -72,8 +77,13 @@ export function Approvals(props: Props): ReactElement {
 }
 
 function Review({ subject: { type, section }, filing, content: Document, of, onClose }: DialogProps): ReactElement {
-  const [t, c, { account, can }] = [useText("records"), useText("common"), useSession()];
+  const [t, c, { account, can }] = [useText("records", "erasure"), useText("common"), useSession()];
   const document = documentOf(of);
+  const [action, hint] = erasesReplaced(of)
+    ? [t("replaced"), `${t("replacedHint")} ${t("final")} ${t("lastReplaced")}`]
+    : of.withdrawal
+      ? [t("withdraw"), `${t.code("withdrawal", of.withdrawal)}. ${t("withdrawHint")}`]
+      : [filing, t("proposed")];
   async function approve(): Promise<void> {
     const body = { proposals: [{ id: of.id, proposal: of.proposal }] };
     filed((await ok(api.POST("/v1/records/{type}/approve", { params: { ...WAIT, path: { type } }, body }))).results[0]);
@@ -82,12 +92,10 @@ function Review({ subject: { type, section }, filing, content: Document, of, onC
     onClose();
   }
   return (
-    <Dialog title={`${of.withdrawal ? t("withdraw") : filing}: ${referenceOf(of)}`} onClose={onClose}>
+    <Dialog title={`${action}: ${referenceOf(of)}`} onClose={onClose}>
       {/* The focus starts here, so that the dialog opens at its top and not at the button. */}
       <div tabIndex={-1}>
-        <Note tone={of.withdrawal ? "ended" : "neutral"}>
-          {of.withdrawal ? `${t.code("withdrawal", of.withdrawal)}. ${t("withdrawHint")}` : t("proposed")}
-        </Note>
+        <Note tone={of.withdrawal ? "ended" : "neutral"}>{hint}</Note>
       </div>
       {document && <Document id={of.id} document={document} />}
       {can("supervisor") && of.proposed_by !== account.pseudonym ? (

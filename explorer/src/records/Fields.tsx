@@ -16,7 +16,7 @@ function Value({ of }: { of: Scalar | undefined }): ReactElement {
 }
 
 /** For example, "goods › 1 › hs" for `/goods/0/hs`. */
-const path = (pointer: string): string =>
+export const fieldPath = (pointer: string): string =>
   pointer
     .split("/")
     .slice(1)
@@ -38,7 +38,7 @@ function FieldTable<T extends { pointer: string }>({
         label={t("field")}
         rows={all ? rows : rows.slice(0, FIRST_ROWS)}
         empty=""
-        columns={[{ title: t("field"), text: (it) => path(it.pointer) }, ...columns]}
+        columns={[{ title: t("field"), text: (it) => fieldPath(it.pointer) }, ...columns]}
       />
       {!all && (
         <Button kind="link" onClick={() => setAll(true)}>

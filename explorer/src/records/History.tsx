@@ -3,25 +3,27 @@ import { useQuery } from "@tanstack/react-query";
 import type { ReactElement, ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import { api, ok, type Schemas } from "../api/client";
-import { usePerson } from "../api/session";
+import { usePerson, useSession } from "../api/session";
 import { useText } from "../text";
 import { Loaded } from "../ui/feedback";
 import { Section } from "../ui/layout";
-import { Day, Member, Status, Time, TransactionId } from "../ui/marks";
+import { Day, Member, Time, TransactionId } from "../ui/marks";
 import { allPages, Table } from "../ui/tables";
+import { EraseReplaced } from "./Erase";
 import { type Json, textAt } from "./json";
-import type { Shown } from "./record";
+import { documentOf, reload, type Shown } from "./record";
 import css from "./records.module.css";
+import { HolderReads, HolderState, isGone, State, useWithdrawn } from "./State";
 
 export type Version = Schemas["VersionAnswer"];
-type Holder = Schemas["HolderAnswer"];
 
 interface Props extends Shown {
   /** Describes a version that is neither the first nor a withdrawal. */
   change: (version: Version, before: Version) => ReactNode;
 }
 
-export function Versions({ subject: { type, section }, record: { member, id }, change }: Props): ReactElement {
+export function Versions({ subject, record, change }: Props): ReactElement {
+  const [{ type, section }, { member, id }, session, withdrawn] = [subject, record, useSession(), useWithdrawn()];
   const [t, c, person, [path]] = [useText("records"), useText("common"), usePerson(), useLocation()];
   const query = useQuery({
     queryKey: [section, "versions", member, id],
@@ -34,15 +36,27 @@ export function Versions({ subject: { type, section }, record: { member, id }, c
       }),
   });
   function describe(it: Version, before: Version | undefined): ReactNode {
-    if (it.withdrawn) return `${c("withdrawn")}: ${t.code("withdrawal", it.withdrawn)}`;
+    if (it.withdrawn) return withdrawn(it.withdrawn);
     return before ? change(it, before) : t("firstVersion");
   }
   function author(it: Version): string {
     const pseudonym = it.withdrawn ? "" : textAt(it.author as Json, "/pseudonym");
     return pseudonym && (person(pseudonym) ?? `${pseudonym.slice(0, 8)}…`);
   }
+  const newest = query.data?.at(-1);
+  const erase = newest &&
+    member === session.member &&
+    session.can("supervisor") &&
+    query.data?.some((it) => it.state === "replaced") && (
+      <EraseReplaced
+        {...{ type, id }}
+        name={textAt(documentOf(record), "/reference")}
+        newest={newest.version}
+        onErased={() => reload(subject)}
+      />
+    );
   return (
-    <Section title={t("versions")}>
+    <Section title={t("versions")} actions={erase}>
       <Loaded query={query}>
         {(versions) => (
           <Table
@@ -53,12 +67,15 @@ export function Versions({ subject: { type, section }, record: { member, id }, c
               {
                 title: c("version"),
                 cell: (it) => (
-                  <Link
-                    className={css.reference}
-                    href={path + (it === versions.at(-1) ? "" : `?version=${it.version}`)}
-                  >
-                    {c("versionNo", { version: it.version })}
-                  </Link>
+                  <>
+                    <Link
+                      className={css.reference}
+                      href={path + (it === versions.at(-1) ? "" : `?version=${it.version}`)}
+                    >
+                      {c("versionNo", { version: it.version })}
+                    </Link>
+                    {(it.state === "replaced" || isGone(it)) && <State of={{ state: it.state }} />}
+                  </>
                 ),
               },
               { title: c("change"), cell: (it) => describe(it, versions[versions.indexOf(it) - 1]) },
@@ -87,22 +104,6 @@ export function Holders({ subject: { type, section }, record: { id } }: Shown): 
     gcTime: 0,
     queryFn: () => ok(api.GET("/v1/records/{type}/{id}/holders", { params: { path: { type, id } } })),
   });
-  function reads({ readers }: Holder): ReactElement[] | string {
-    const counts = new Map<string, number>();
-    for (const { training, roles, count } of readers) {
-      const who = training ? t("purpose.risk-model-training") : roles.map((it) => c.code("accountRole", it)).join(", ");
-      counts.set(who, (counts.get(who) ?? 0) + count);
-    }
-    return counts.size === 0
-      ? t("noReads")
-      : [...counts].map(([who, count]) => <p key={who}>{t("readBy", { who, count })}</p>);
-  }
-  function status({ destroyed_ms, verified }: Holder): ReactElement {
-    if (destroyed_ms) return <Status tone="neutral">{t("copy.erased")}</Status>;
-    return (
-      <Status tone={verified ? "valid" : "suspended"}>{t(verified ? "copy.verified" : "copy.unconfirmed")}</Status>
-    );
-  }
   return (
     <Section title={t("holders")}>
       <Loaded query={query}>
@@ -118,8 +119,8 @@ export function Holders({ subject: { type, section }, record: { id } }: Shown): 
                 cell: (it) => <Link href={`/sharing/agreements/${it.agreement}`}>{it.agreement}</Link>,
               },
               { title: t("delivered"), cell: (it) => <Day at={it.given_ms} /> },
-              { title: c("status"), cell: status },
-              { title: t("reads"), cell: reads },
+              { title: c("status"), cell: (it) => <HolderState of={it} /> },
+              { title: t("reads"), cell: (it) => <HolderReads of={it} none={t("noReads")} /> },
             ]}
           />
         )}

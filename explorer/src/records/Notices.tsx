@@ -5,6 +5,7 @@ import { useText } from "../text";
 import { Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { reload, type Shown } from "./record";
+import { isGone } from "./State";
 
 export function Notices({
   subject,
@@ -13,6 +14,7 @@ export function Notices({
   children,
 }: Shown & { version?: number; children: ReactNode }): ReactElement {
   const [t, c, [path]] = [useText("records"), useText("common"), useLocation()];
+  const isFinal = isGone(record) || record.state === "replaced";
   return (
     <>
       {version && (
@@ -25,8 +27,8 @@ export function Notices({
       {record.partial && <p>{t("partial")}</p>}
       {!record.record && (
         <Note>
-          <p>{t(record.lost ? "lost" : "notHeld")}</p>
-          {!record.withdrawn && !record.lost && (
+          <p>{isFinal ? t.code("gone", record.state ?? "") : t(record.lost ? "lost" : "notHeld")}</p>
+          {!isFinal && !record.withdrawn && !record.lost && (
             <Button kind="link" onClick={() => reload(subject)}>
               {c("retry")}
             </Button>

@@ -1,4 +1,4 @@
-/** The list of the control results that this node holds. It reads outlines, so no read is reported to the owners. */
+/** The list of the control results that this node holds. Only a search for an operator or for words reports reads. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../api/client";
@@ -7,6 +7,7 @@ import { Day, Member, Status, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
 import css from "./records.module.css";
 import { factsOf, pathOf, type Result, toneOf, type } from "./results";
+import { useWithdrawn } from "./State";
 import { Uncovered } from "./Uncovered";
 import { useWords } from "./words";
 
@@ -25,12 +26,12 @@ export function ResultList({
   narrow?: boolean;
 }): ReactElement {
   const [t, c, words] = [useText("controls", "resultFields", "codes"), useText("common"), useWords()];
-  const members = useMembers();
-  const finding = (it: Result): string => (it.withdrawn ? c("withdrawn") : t.code("finding", factsOf(it).finding));
+  const [members, withdrawn] = [useMembers(), useWithdrawn()];
+  const finding = (it: Result): string =>
+    it.withdrawn ? withdrawn(it.withdrawn) : t.code("finding", factsOf(it).finding);
+  // The categories of a withdrawn result no longer hold.
   const categories = (it: Result): string =>
-    factsOf(it)
-      .categories.map((code) => t.code("category", code))
-      .join(", ");
+    (it.withdrawn ? [] : factsOf(it).categories).map((code) => t.code("category", code)).join(", ");
   return (
     <List<Result>
       label={t("results")}
@@ -84,7 +85,11 @@ export function ResultList({
           title: t("finding"),
           sort: "finding",
           text: finding,
-          cell: (it) => <Status tone={toneOf(it)}>{finding(it)}</Status>,
+          cell: (it) => (
+            <div className={it.withdrawn ? css.marks : undefined}>
+              <Status tone={toneOf(it)}>{finding(it)}</Status>
+            </div>
+          ),
         },
         { title: t("category"), sort: "category", text: categories },
         {

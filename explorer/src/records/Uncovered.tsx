@@ -9,7 +9,7 @@ export function Uncovered({ sharing }: { sharing: Schemas["Sharing"] | null | un
   if (sharing?.agreements.length !== 0) return null;
   return (
     <div>
-      <Status tone="suspended">{t("noAgreementInForce")}</Status>
+      <Status tone="suspended">{t("state.uncovered")}</Status>
     </div>
   );
 }

@@ -13,6 +13,9 @@ export interface Subject {
   authors: Role[];
 }
 
+/** Whether a proposal erases the record's replaced versions. Such a proposal does not withdraw the record. */
+export const erasesReplaced = (it: Schemas["WaitingProposal"]): boolean => it.withdrawal === "replaced-versions";
+
 export const pending = (type: string, query: { cursor?: string; limit?: number }): Promise<Schemas["WaitingAnswer"]> =>
   ok(api.GET("/v1/records/{type}/pending", { params: { path: { type }, query } }));
 

@@ -3,6 +3,7 @@ import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import { api, ok, queries, type Schemas } from "../api/client";
 import type { Tone } from "../ui/marks";
 import type { Subject } from "./proposals";
+import { isGone } from "./State";
 
 export const type = "control-result";
 export const RESULTS: Subject = { type, section: "controls", authors: ["inspector", "officer"] };
@@ -31,7 +32,7 @@ export function useResult({ member, id }: Id, version?: number, follows = false)
     meta: { follows },
     // A partner's new version arrives shortly after its event. A response without content is not reported as a read.
     refetchInterval: ({ state: { data, dataUpdateCount } }) =>
-      Boolean(data && !data.record && !data.withdrawn && dataUpdateCount < MAX_READS) && ARRIVAL_MS,
+      Boolean(data && !data.record && !data.withdrawn && !isGone(data) && dataUpdateCount < MAX_READS) && ARRIVAL_MS,
   });
 }
 

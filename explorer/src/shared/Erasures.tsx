@@ -1,4 +1,4 @@
-/** Own records that were withdrawn for erasure, and whose erasure a partner has not yet confirmed. */
+/** Own records whose erasure, or that of their replaced versions, a partner has not yet confirmed. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../api/client";
@@ -57,7 +57,7 @@ export function Erasures({ of }: { of: Schemas["OutstandingErasures"][] }): Reac
             ),
           },
           { title: t("partner"), cell: (it) => <Member id={it.member} /> },
-          { title: t("withdrawnAt"), cell: (it) => <Time at={it.since_ms} /> },
+          { title: t("orderedAt"), cell: (it) => <Time at={it.since_ms} /> },
         ]}
       />
     </Section>

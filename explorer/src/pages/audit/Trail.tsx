@@ -31,6 +31,7 @@ const ACTS = Object.entries({
   decline: /\/decline$/,
   authorizations: /\/aeo\/authorizations$/,
   authorization: /\/aeo\//,
+  mentions: /\/mentions$/,
   search: /\/search$/,
   file: /\/records\/.*\/files\//,
   holders: /\/holders$/,

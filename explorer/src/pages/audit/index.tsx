@@ -5,24 +5,27 @@ import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { ErrorNote } from "../../ui/feedback";
 import { NotFound, Page, Tabs } from "../../ui/layout";
+import { Request } from "./Request";
 import { Trail } from "./Trail";
 import { Verify } from "./Verify";
 
 export default function Audit(): ReactElement {
-  const [t, auditor] = [useText("audit"), useSession().can("auditor")];
-  const tabs = auditor && (
+  const [t, request, { can }] = [useText("audit"), useText("request")("title"), useSession()];
+  const [auditor, hasRequests] = [can("auditor"), can("auditor", "supervisor")];
+  const trails = auditor ? (["reads", "accounts"] as const) : [];
+  const tabs = hasRequests && (
     <Tabs
       tabs={[
         ["/audit", t("verify")],
-        ["/audit/reads", t("reads")],
-        ["/audit/accounts", t("accounts")],
+        ...trails.map((kind): [string, string] => [`/audit/${kind}`, t(kind)]),
+        ["/audit/request", request],
       ]}
     />
   );
   return (
     <Switch>
       <Route path="/audit">
-        <Page title={t(auditor ? "title" : "verify")}>
+        <Page title={t(hasRequests ? "title" : "verify")}>
           {tabs}
           <Verify />
         </Page>
@@ -35,6 +38,12 @@ export default function Audit(): ReactElement {
           </Page>
         </Route>
       ))}
+      <Route path="/audit/request">
+        <Page title={t("title")}>
+          {tabs}
+          {hasRequests ? <Request /> : <ErrorNote error={new ApiError("role-required")} />}
+        </Page>
+      </Route>
       <Route component={NotFound} />
     </Switch>
   );

@@ -4,25 +4,26 @@ import type { ReactElement } from "react";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { Changes } from "../../records/Changes";
+import { EraseCopy } from "../../records/Erase";
 import { Holders, Versions } from "../../records/History";
 import { type JsonObject, listAt, textAt } from "../../records/json";
 import { Notices } from "../../records/Notices";
 import { Provenance } from "../../records/Provenance";
 import { documentOf } from "../../records/record";
-import { factsOf, type Id, type Result, RESULTS, toneOf, type, useResult } from "../../records/results";
+import { factsOf, type Id, reload, type Result, RESULTS, toneOf, type, useResult } from "../../records/results";
 import { SameConsignment } from "../../records/SameConsignment";
 import { fieldsOf, isRequired } from "../../records/schema";
 import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
-import { Columns, Page, Stack } from "../../ui/layout";
+import { Actions, Columns, Page, Stack } from "../../ui/layout";
 import { useMembers, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Content } from "./Content";
 import { OwnerActions } from "./OwnerActions";
 
 export function ResultPage(id: Id): ReactElement {
-  const [t, format, { member }] = [useText("controls"), useFormat(), useSession()];
+  const [t, format, { member, can }] = [useText("controls"), useFormat(), useSession()];
   const version = Number(useFilters("version").value.version) || undefined;
   const query = useResult(id, version, true);
   const document = query.data && documentOf(query.data);
@@ -41,6 +42,11 @@ export function ResultPage(id: Id): ReactElement {
                 <Answer result={result} />
               </Notices>
               {id.member === member && <OwnerActions result={result} current={!version} />}
+              {id.member !== member && document && can("supervisor") && (
+                <Actions>
+                  <EraseCopy type={type} member={id.member} id={id.id} name={reference} onErased={reload} />
+                </Actions>
+              )}
             </Stack>
             {document && <Shared document={document} result={result} />}
             <SameConsignment type="reference-data" identifiers={listAt(document, "/identifiers")} at={controlled} />

@@ -7,13 +7,24 @@ import { CATEGORIES } from "../../records/schema";
 import { SCHEMES } from "../../shared/operators";
 import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
-import { Button, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
+import { Button, Check, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
 import { Actions, FilterBar } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import css from "./controls.module.css";
 
-const FILTERS = ["text", "identifier", "operator", "hs", "member", "finding", "category", "from", "until"] as const;
+const FILTERS = [
+  "text",
+  "identifier",
+  "operator",
+  "hs",
+  "member",
+  "finding",
+  "category",
+  "from",
+  "until",
+  "withdrawn",
+] as const;
 
 /** Adds the scheme that an identifier's shape implies. */
 function withScheme(typed: string): string {
@@ -37,10 +48,13 @@ export function Results(): ReactElement {
     useMembers(),
   ];
   const filters = useFilters(...FILTERS);
-  const { identifier, operator, hs, ...others } = filters.value;
+  const { identifier, operator, hs, withdrawn, ...others } = filters.value;
+  // Other lists always include withdrawn results.
+  const isOfFindings = Boolean(others.finding ?? others.category);
   const query = {
     ...others,
     identifier: operator ?? (identifier && withScheme(identifier)),
+    withdrawn: (isOfFindings && withdrawn === "true") || undefined,
     hs: hs?.replace(/[\s.]/g, ""),
   };
   const filtered = Object.keys(filters.value).length > 0;
@@ -78,6 +92,13 @@ export function Results(): ReactElement {
       </div>
       {filtered && (
         <Actions>
+          {isOfFindings && (
+            <Check
+              label={t("withWithdrawn")}
+              checked={withdrawn === "true"}
+              onChange={(it) => filters.set({ withdrawn: it ? "true" : "" })}
+            />
+          )}
           <Button kind="link" onClick={() => filters.set(Object.fromEntries(FILTERS.map((it) => [it, ""])))}>
             {c("clearFilters")}
           </Button>

@@ -2,6 +2,9 @@
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { api, ok, type Schemas } from "../../api/client";
+import { refresh } from "../../api/live";
+import { useSession } from "../../api/session";
+import { EraseCopy, EraseReplaced } from "../../records/Erase";
 import { Eligible, identifierText, OperatorLink, Standing } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loaded } from "../../ui/feedback";
@@ -123,13 +126,30 @@ export function useAddressText(): (address: Address) => string {
       .join(", ");
 }
 
-export function CompanyFacts({ query }: { query: UseQueryResult<DetailsRecord | null> }): ReactElement | null {
-  const [t, addressText] = [useText("company"), useAddressText()];
+interface CompanyProps {
+  query: UseQueryResult<DetailsRecord | null>;
+  /** The owner and the id of the `aeo` record. */
+  member: string;
+  id: string | undefined;
+}
+
+export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement | null {
+  const [t, addressText, session] = [useText("company"), useAddressText(), useSession()];
   if (!query.data && !query.error) return null;
   const { names = [], addresses = [], identifiers = [] } = query.data?.document ?? {};
   const missing = query.data?.partial && <Withheld />;
+  const record = { type: "aeo", name: names[0]?.name, onErased: () => refresh("details", "details-record") };
+  const erase =
+    id &&
+    query.data &&
+    session.can("supervisor") &&
+    (member !== session.member ? (
+      <EraseCopy {...record} {...{ member, id }} />
+    ) : (
+      query.data.version > 1 && <EraseReplaced {...record} id={id} newest={query.data.version} />
+    ));
   return (
-    <Section title={t("title")}>
+    <Section title={t("title")} actions={erase}>
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
       <Facts
         items={[

@@ -136,7 +136,7 @@ export function Operator(path: Id): ReactElement {
               {path.member === member ? <Approvals number={path.number} /> : <Eligibility state={state} />}
               <OtherAuthorizations query={otherQuery} />
               <Terms of={state.authorization} />
-              <CompanyFacts query={record} />
+              <CompanyFacts query={record} member={path.member} id={details?.record} />
               {named.data && (
                 <OperatorResults
                   of={[...(details?.identifiers ?? []), published, ...others.map((it) => it.identifier)]}

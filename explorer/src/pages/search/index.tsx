@@ -4,7 +4,7 @@ import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { recordPath } from "../../records/paths";
-import { Uncovered } from "../../records/Uncovered";
+import { State } from "../../records/State";
 import { identifierText, OperatorLink, Standing, useFlawText } from "../../shared/operators";
 import { useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
@@ -40,12 +40,12 @@ function Results({ found }: { found: Found }): ReactElement {
   const [t, o, c, session] = [useText("search"), useText("operators"), useText("common"), useSession()];
   const flawText = useFlawText();
   const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
-    ...found.records.map(({ type, member, id, reference, sharing }) => ({
+    ...found.records.map(({ type, member, id, reference, state, withdrawn }) => ({
       kind: type,
       member,
       text: reference ?? id,
       href: recordPath(session, { type, member, id }),
-      mark: <Uncovered sharing={sharing} />,
+      mark: state === "current" ? undefined : <State of={{ state, withdrawn }} />,
     })),
     ...found.documents.map((text) => ({ kind: "document", text, href: `/documents/${text}` })),
     ...found.transactions.map((text) => ({ kind: "transaction", text, href: `/ledger/transactions/${text}` })),

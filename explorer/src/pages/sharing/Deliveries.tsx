@@ -1,10 +1,12 @@
 /** Deliveries to and from each partner, outstanding erasures, and the partners' access reports. */
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { EraseAllCopies } from "../../records/Erase";
 import { Erasures, useExchange } from "../../shared/Erasures";
 import { useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
-import { Section, Stack } from "../../ui/layout";
+import { Actions, Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { type Column, Table } from "../../ui/tables";
 import { Losses, Recovery } from "./Losses";
@@ -15,6 +17,7 @@ type Line = Schemas["Deliveries"] & { member: string; agreement: string };
 type Count = "given" | "owed" | "held" | "lacking" | "refused";
 
 export function Deliveries(): ReactElement {
+  const [t, { can }] = [useText("erasure"), useSession()];
   return (
     <Loaded query={useExchange()}>
       {({ partners, erasures = [], lost = [], lost_files, recovery }) => (
@@ -25,6 +28,14 @@ export function Deliveries(): ReactElement {
           {lost_files && <Losses of={[lost_files]} kind="files" />}
           <Erasures of={erasures} />
           <Reports partners={partners} />
+          {can("supervisor") && (
+            <Section title={t("received")}>
+              <p>{t("receivedLead")}</p>
+              <Actions>
+                <EraseAllCopies />
+              </Actions>
+            </Section>
+          )}
         </>
       )}
     </Loaded>

@@ -2,6 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import { type ReactElement, useState } from "react";
 import { usePerson, useSession } from "../../api/session";
+import { erasesReplaced } from "../../records/proposals";
 import { AGREEMENTS } from "../../shared/agreements";
 import { ARRANGEMENTS, nextStep } from "../../shared/arrangements";
 import { Approvals } from "../../shared/AuthorizationApprovals";
@@ -75,7 +76,7 @@ export function Awaiting(): ReactElement {
       .filter((it) => it.proposed_by !== account.pseudonym)
       .map((it) => ({
         id: `proposal-${it.type}-${it.id}`,
-        text: t(it.withdrawal ? "withdrawal" : "filing", {
+        text: t(erasesReplaced(it) ? "erasure" : it.withdrawal ? "withdrawal" : "filing", {
           type: words.code("record", it.type),
           person: person(it.proposed_by) ?? c.code("accountRole", it.role),
         }),

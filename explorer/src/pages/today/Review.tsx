@@ -1,11 +1,12 @@
-/** Four-eyes approval of a proposal to file or withdraw a record. */
+/** Four-eyes approval of a proposal to file or withdraw a record, or to erase its replaced versions. */
 import { useMutation } from "@tanstack/react-query";
 import { readFields } from "precinto";
 import type { ReactElement } from "react";
 import { api, filed, ok, queries, WAIT } from "../../api/client";
 import { Fields } from "../../records/Fields";
+import { erasesReplaced } from "../../records/proposals";
 import { useText } from "../../text";
-import { announce, ErrorNote } from "../../ui/feedback";
+import { announce, ErrorNote, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
 import { Actions, Facts } from "../../ui/layout";
@@ -14,7 +15,7 @@ import { RECORD_PROPOSALS, type RecordProposal } from "./queries";
 
 export function Review(props: { title: string; proposal: RecordProposal; onClose: () => void }): ReactElement {
   const { type, id, proposal, withdrawal, proposed_ms, record } = props.proposal;
-  const [t, c] = [useText("today"), useText("common")];
+  const [t, c, erases] = [useText("today", "erasure"), useText("common"), erasesReplaced(props.proposal)];
   const { mutate, isPending, error } = useMutation({
     async mutationFn(approve: boolean) {
       const [path, body] = [{ type }, { id, proposal }];
@@ -34,11 +35,16 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
     <Dialog title={props.title} onClose={props.onClose}>
       <Facts
         items={[
-          [c("reason"), withdrawal && t.code("withdrawal", withdrawal)],
+          [c("reason"), !erases && withdrawal && t.code("withdrawal", withdrawal)],
           [c("proposedAt"), <Time at={proposed_ms} />],
           [c("record"), <Hash value={id} />],
         ]}
       />
+      {erases && (
+        <Note tone="ended">
+          {t("replacedHint")} {t("final")} {t("lastReplaced")}
+        </Note>
+      )}
       {record && <Fields of={readFields(JSON.stringify(record))} />}
       <p>{t("declineHint")}</p>
       {error && <ErrorNote error={error} />}

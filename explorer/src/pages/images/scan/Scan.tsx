@@ -1,6 +1,7 @@
 /** One scan: what does it show, and how far can its annotations be relied on? */
 import { type ReactElement, type ReactNode, useState } from "react";
 import { usePerson, useSession } from "../../../api/session";
+import { EraseCopy } from "../../../records/Erase";
 import { Holders, Versions } from "../../../records/History";
 import { Notices } from "../../../records/Notices";
 import { Provenance } from "../../../records/Provenance";
@@ -61,6 +62,9 @@ export default function Scan({ member, id }: Id): ReactElement {
         scan.annotations.length > 0 &&
         !scan.record.public.endorsed_by.includes(session.member) && <Agree record={scan.record} />}
       {scan && !version && member === session.member && <Withdraw subject={SCANS} record={scan.record} />}
+      {scan?.content && member !== session.member && (
+        <EraseCopy type={SCANS.type} {...{ member, id }} name={reference} onErased={query.refetch} />
+      )}
     </>
   );
   return (

@@ -1,0 +1,215 @@
+/** A person's request for access, correction or erasure. The searched text stays in the tab's memory. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, type ReactNode, useState } from "react";
+import { Link } from "wouter";
+import { queries } from "../../api/client";
+import { useSession } from "../../api/session";
+import { EraseCopy, EraseReplaced } from "../../records/Erase";
+import { fieldPath } from "../../records/Fields";
+import { textAt } from "../../records/json";
+import { recordPath } from "../../records/paths";
+import { documentOf } from "../../records/record";
+import { HolderReads, HolderState, State } from "../../records/State";
+import { useFormat, useText } from "../../text";
+import { Export } from "../../ui/Export";
+import { ErrorNote, Note, Progress } from "../../ui/feedback";
+import { Button, Input } from "../../ui/fields";
+import { Form } from "../../ui/forms";
+import { isReturning, useListQuery } from "../../ui/history";
+import { Actions, Row, Stack } from "../../ui/layout";
+import { Day, Hash, Member, Verdict } from "../../ui/marks";
+import { Outdated } from "../../ui/Outdated";
+import { Table } from "../../ui/tables";
+import css from "./audit.module.css";
+import { answerRows, findMentions, type Found, LIMITS, type Mention, type Person, recordOf } from "./mentions";
+
+const KEY = "mentions";
+const MAX_TEXT = 200;
+/** The number of rows that the table adds at a time. */
+const STEP = 50;
+
+/** A new search has a new key, even for the same person. */
+type Asked = { person: Person; at: number };
+
+/** Returns the search that the user left, after Back or Forward. */
+function lastSearch(): Asked | undefined {
+  const last = isReturning()
+    ? queries
+        .getQueryCache()
+        .findAll({ queryKey: [KEY] })
+        .at(-1)
+    : undefined;
+  return last?.state.data ? (last.queryKey[1] as Asked) : undefined;
+}
+
+export function Request(): ReactElement {
+  const t = useText("request");
+  const [asked, setAsked] = useState(lastSearch);
+  const [text, setText] = useState(asked?.person.text ?? "");
+  const [identifier, setIdentifier] = useState(asked?.person.identifier ?? "");
+  const [isCancelled, setCancelled] = useState(false);
+  function start(person: Person | undefined): void {
+    queries.removeQueries({ queryKey: [KEY] });
+    setCancelled(!person);
+    setAsked(person && { person, at: Date.now() });
+  }
+  async function submit(): Promise<void> {
+    const person = { text: text.trim() || undefined, identifier: identifier.trim() || undefined };
+    if (!person.text && !person.identifier) throw new Error(t("nobody"));
+    start(person);
+  }
+  return (
+    <>
+      <p>{t("lead")}</p>
+      <Form submit={t("search")} onSubmit={submit}>
+        <Row>
+          <Input label={t("text")} hint={t("textHint")} maxLength={MAX_TEXT} value={text} onChange={setText} />
+          <Input label={t("identifiers")} hint={t("identifiersHint")} value={identifier} onChange={setIdentifier} />
+        </Row>
+      </Form>
+      {isCancelled && <Note tone="suspended">{t("cancelled")}</Note>}
+      {asked && (
+        <Search key={asked.at} asked={asked} onCancel={() => start(undefined)} onRepeat={() => start(asked.person)} />
+      )}
+    </>
+  );
+}
+
+function Search(props: { asked: Asked; onCancel: () => void; onRepeat: () => void }): ReactElement {
+  const [t, { asked, onCancel, onRepeat }] = [useText("request"), props];
+  const [progress, setProgress] = useState({ pages: 0, count: 0 });
+  const { data, error, isFetching } = useQuery({
+    ...useListQuery([KEY, asked]),
+    // Each page is retried separately.
+    retry: false,
+    queryFn: ({ signal }) =>
+      findMentions(asked.person, { signal, tooLong: t("tooLong", LIMITS) }, (pages, count) =>
+        setProgress({ pages, count }),
+      ),
+  });
+  if (error && !isFetching) return <ErrorNote error={error} retry={onRepeat} />;
+  if (isFetching || !data) {
+    return (
+      <Actions>
+        <Progress label={t("searching", progress)} />
+        <Button onClick={onCancel}>{t("cancel")}</Button>
+      </Actions>
+    );
+  }
+  return (
+    <Stack>
+      <Outdated list={[KEY, asked]} />
+      <Result found={data} person={asked.person} onErased={onRepeat} />
+    </Stack>
+  );
+}
+
+function Result({ found, person, onErased }: { found: Found; person: Person; onErased: () => void }): ReactElement {
+  const [t, c, format, { can }] = [useText("request"), useText("common"), useFormat(), useSession()];
+  const [shown, setShown] = useState(STEP);
+  const { mentions, damaged, recovering } = found;
+  const isWhole = damaged === 0 && !recovering;
+  const counts = { count: mentions.length, records: new Set(mentions.map(recordOf)).size };
+  const searched = [person.text, person.identifier].flatMap((it) => it ?? []);
+  return (
+    <>
+      <Verdict tone={isWhole ? "neutral" : "suspended"} then={!isWhole && t("incomplete")}>
+        {t(mentions.length > 0 ? "found" : isWhole ? "nothing" : "nothingYet", counts)}
+      </Verdict>
+      <small className={css.value}>{t("searched", { text: format.list(searched) })}</small>
+      {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
+      {recovering && <Note tone="suspended">{t("recovering")}</Note>}
+      {mentions.length > 0 && (
+        <>
+          <div className={css.mentions}>
+            <Table
+              label={t("documents")}
+              rows={mentions.slice(0, shown)}
+              empty=""
+              columns={[
+                { title: c("record"), cell: (it) => <Record of={it} /> },
+                { title: c("version"), cell: (it) => <Version of={it} /> },
+                { title: t("fields"), cell: (it) => <Matches of={it} /> },
+                { title: t("holders"), cell: (it) => <Holders of={it} /> },
+                can("supervisor") && { title: c("actions"), cell: (it) => <Erase of={it} onErased={onErased} /> },
+              ]}
+            />
+          </div>
+          {damaged === 0 && <Note tone="suspended">{t("others")}</Note>}
+          <Actions>
+            {shown < mentions.length && <Button onClick={() => setShown(shown + STEP)}>{c("more")}</Button>}
+            {/* The file could not say that it is incomplete. */}
+            {damaged === 0 && <Export label={t("export")} name="access-request" rows={() => answerRows(mentions)} />}
+          </Actions>
+        </>
+      )}
+    </>
+  );
+}
+
+type Of = { of: Mention };
+
+const referenceOf = (it: Mention): string => textAt(documentOf(it), "/reference") || textAt(documentOf(it), "/number");
+
+function Record({ of }: Of): ReactElement {
+  const [words, session, reference] = [useText("ledger"), useSession(), referenceOf(of)];
+  const href = of.newest_version ? recordPath(session, of) : undefined;
+  return (
+    <div className={css.lines}>
+      {!reference ? <Hash value={of.id} href={href} /> : href ? <Link href={href}>{reference}</Link> : reference}
+      <small>{words.code("record", of.type)}</small>
+      <Member id={of.member} />
+    </div>
+  );
+}
+
+function Version({ of }: Of): ReactElement {
+  const t = useText("request");
+  return (
+    <div className={css.lines}>
+      <span className={css.unbroken}>
+        {of.version && t("versionOf", { version: of.version, newest: of.newest_version ?? of.version })}
+      </span>
+      <small>{of.recorded_ms && <Day at={of.recorded_ms} />}</small>
+      <State of={of} />
+    </div>
+  );
+}
+
+function Matches({ of }: Of): ReactElement {
+  return (
+    <div className={css.lines}>
+      {of.places.map((pointer) => (
+        <p key={pointer} className={css.entry}>
+          <small>{fieldPath(pointer)}</small>
+          <br />
+          <span dir="auto">{textAt(documentOf(of), pointer)}</span>
+        </p>
+      ))}
+    </div>
+  );
+}
+
+function Holders({ of }: Of): ReactNode {
+  const [t, format, { member }] = [useText("request"), useFormat(), useSession()];
+  if (of.holders.length === 0) return <small>{t(of.member === member ? "notDelivered" : "ownerKnows")}</small>;
+  return of.holders.map((it, at) => (
+    <div key={at} className={css.lines}>
+      <span>
+        <Member id={it.member} />{" "}
+        <small className={css.unbroken}>{t("delivered", { day: format.day(it.given_ms) })}</small>
+      </span>
+      <HolderState of={it} />
+      <div>
+        <HolderReads of={it} none={t("noReads")} />
+      </div>
+    </div>
+  ));
+}
+
+function Erase({ of, onErased }: Of & { onErased: () => void }): ReactNode {
+  const [session, { type, id, member, state, newest_version }] = [useSession(), of];
+  const props = { type, id, name: referenceOf(of), onErased };
+  if (member !== session.member) return <EraseCopy {...props} member={member} />;
+  return state === "replaced" && newest_version && <EraseReplaced {...props} newest={newest_version} />;
+}

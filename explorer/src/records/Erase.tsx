@@ -1,0 +1,114 @@
+/** A supervisor's buttons for the erasures that leave a record on the ledger: of replaced versions, and of copies. */
+import { type ReactElement, type ReactNode, useState } from "react";
+import { api, committed, filed, ok, type Schemas, WAIT } from "../api/client";
+import { useSession } from "../api/session";
+import { useText } from "../text";
+import { announce, Note } from "../ui/feedback";
+import { Button, Select } from "../ui/fields";
+import { FormDialog } from "../ui/forms";
+import { useMembers } from "../ui/marks";
+
+interface Props {
+  type: string;
+  id: string;
+  /** The record's reference, or another name for the dialog's title. */
+  name?: string;
+  /** Called once the erasure is on the ledger. */
+  onErased: () => unknown;
+}
+
+const nameOf = ({ id, name }: Props): string => name || `${id.slice(0, 8)}…`;
+
+/** Erases the versions before `newest` of an own record. */
+export function EraseReplaced(props: Props & { newest: number }): ReactElement {
+  const [t, { type, id, newest, onErased }] = [useText("erasure", "records"), props];
+  // The version that the page showed when the dialog opened.
+  const [follows, setFollows] = useState(newest);
+  async function submit(): Promise<void> {
+    const params = { ...WAIT, path: { type, id } };
+    const { outcome } = filed(
+      await ok(api.POST("/v1/records/{type}/{id}/erase-replaced", { params, body: { follows } })),
+    );
+    announce(t(outcome === "proposed" ? "proposed" : "ordered"));
+    if (outcome !== "proposed") void onErased();
+  }
+  return (
+    <Confirmed action={t("replaced")} name={nameOf(props)} onOpen={() => setFollows(newest)} onSubmit={submit}>
+      <p>
+        {t("replacedHint")} {t("stays", { version: follows })}
+      </p>
+    </Confirmed>
+  );
+}
+
+async function eraseCopies(body: Schemas["EraseCopiesForm"], message: string): Promise<void> {
+  committed(await ok(api.POST("/v1/copies/erase", { params: WAIT, body })));
+  announce(message);
+}
+
+/** Erases this member's copy of a record that `member` owns. */
+export function EraseCopy(props: Props & { member: string }): ReactElement {
+  const [t, members, { type, id, member, onErased }] = [useText("erasure"), useMembers(), props];
+  const submit = (): Promise<void> => eraseCopies({ member, type, id }, t("ordered")).then(() => void onErased());
+  return (
+    <Confirmed action={t("copy")} name={nameOf(props)} onSubmit={submit}>
+      <p>{t("copyHint", { owner: members.name(member) })}</p>
+    </Confirmed>
+  );
+}
+
+/** Erases this member's copies of all records of a chosen member or former member. */
+export function EraseAllCopies(): ReactElement {
+  const [t, members, own] = [useText("erasure"), useMembers(), useSession().member];
+  const [member, setMember] = useState("");
+  return (
+    <Confirmed
+      action={t("all")}
+      onOpen={() => setMember("")}
+      onSubmit={() => eraseCopies({ member, all: true }, t("ordered"))}
+    >
+      <Select
+        label={t("owner")}
+        options={members.filterOptions.filter(([id]) => id !== own)}
+        required
+        value={member}
+        onChange={setMember}
+      />
+      <p>{t("allHint")}</p>
+    </Confirmed>
+  );
+}
+
+interface ConfirmedProps {
+  action: string;
+  name?: string;
+  onOpen?: () => void;
+  onSubmit: () => Promise<void>;
+  /** Says what is erased. */
+  children: ReactNode;
+}
+
+function Confirmed({ action, name, onOpen, onSubmit, children }: ConfirmedProps): ReactElement {
+  const [t, { can }, [isOpen, setOpen]] = [useText("erasure"), useSession(), useState(false)];
+  function open(): void {
+    onOpen?.();
+    setOpen(true);
+  }
+  return (
+    <>
+      {can("supervisor") && <Button onClick={open}>{action}</Button>}
+      {isOpen && (
+        <FormDialog
+          title={name ? `${action}: ${name}` : action}
+          submit={t("confirm")}
+          danger
+          onSubmit={onSubmit}
+          onClose={() => setOpen(false)}
+        >
+          {children}
+          <Note tone="ended">{t("final")}</Note>
+        </FormDialog>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,67 @@
+/** The state of this member's copy of a record, and of a partner's copy of an own record. */
+import type { ReactElement } from "react";
+import type { Schemas } from "../api/client";
+import { useFormat, useText } from "../text";
+import { Status, type Tone } from "../ui/marks";
+import css from "./records.module.css";
+
+type Copy = { state?: string; withdrawn?: string | null };
+type Holder = { of: Schemas["HolderAnswer"] };
+
+/** Whether the node must not hold the document, so that it will never arrive. */
+export const isGone = ({ state }: Copy): boolean => state === "erased" || state === "expired";
+
+/** Returns the mark of a withdrawn record, with the reason. */
+export function useWithdrawn(): (reason: string) => string {
+  const t = useText("records", "common");
+  return (reason) => `${t("withdrawn")}: ${t.code("withdrawal", reason)}`;
+}
+
+const TONES: Record<string, Tone> = { current: "valid", uncovered: "suspended", draft: "open" };
+
+/** A version of a withdrawn record can also be replaced or erased, and then has two marks. */
+export function State({ of: { state = "current", withdrawn } }: { of: Copy }): ReactElement {
+  const [t, mark] = [useText("records"), useWithdrawn()];
+  return (
+    <div className={css.marks}>
+      {state !== "withdrawn" && <Status tone={TONES[state] ?? "neutral"}>{t.code("state", state)}</Status>}
+      {withdrawn && <Status tone="neutral">{mark(withdrawn)}</Status>}
+    </div>
+  );
+}
+
+export function HolderState({ of: { destroyed_ms, verified, replaced } }: Holder): ReactElement {
+  const [t, format] = [useText("records"), useFormat()];
+  if (destroyed_ms) return <Status tone="neutral">{t("erasedOn", { day: format.day(destroyed_ms) })}</Status>;
+  return (
+    <div className={css.marks}>
+      <Status tone={verified ? "valid" : "suspended"}>{t(verified ? "copy.verified" : "copy.unconfirmed")}</Status>
+      {replaced && (
+        <Status tone={replaced.destroyed_ms ? "neutral" : "suspended"}>
+          {t(replaced.destroyed_ms ? "replacedErased" : "replacedOrdered", {
+            version: replaced.before,
+            day: format.day(replaced.destroyed_ms ?? replaced.ordered_ms),
+          })}
+        </Status>
+      )}
+    </div>
+  );
+}
+
+/** The reads that a holder has reported, by the readers' roles. */
+export function HolderReads({ of: { readers }, none }: Holder & { none: string }): ReactElement {
+  const [t, c] = [useText("records"), useText("common")];
+  const counts = new Map<string, number>();
+  for (const { training, roles, count } of readers) {
+    const who = training ? t("purpose.risk-model-training") : roles.map((it) => c.code("accountRole", it)).join(", ");
+    counts.set(who, (counts.get(who) ?? 0) + count);
+  }
+  if (counts.size === 0) return <>{none}</>;
+  return (
+    <>
+      {[...counts].map(([who, count]) => (
+        <p key={who}>{t("readBy", { who, count })}</p>
+      ))}
+    </>
+  );
+}
