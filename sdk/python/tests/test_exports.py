@@ -201,6 +201,12 @@ def test_withdrawn_results_are_left_out_unless_asked_for(network: Network, expor
         assert [it.withdrawn for it in peru.control_results.find(reference="W-1")] == ["mistake"]
         frame = peru.control_results.frame(reference="W-1")
         assert (len(frame), frame.attrs["withdrawn"]) == (0, 1)
+        results = peru.control_results
+        assert list(results.find(reference="W-1", withdrawn=False)) == []
+        assert list(results.find(reference="W-1", finding="discrepancy")) == []
+        (found,) = results.find(reference="W-1", finding="discrepancy", withdrawn=True)
+        assert found.state == "withdrawn"
+        assert results.collect(reference="W-1", finding="discrepancy", withdrawn=True).records == (found,)
 
 
 def test_rows_name_their_terms_of_use(network: Network, export: Export) -> None:

@@ -261,6 +261,14 @@ def test_every_type_that_the_client_decodes_is_listed():
     assert decoded - tested == {"PullState", "Exported"}, "only files have no schema in the API"
 
 
+def test_a_proposal_withdraws_a_record_or_erases_its_replaced_versions():
+    proposal = {"id": "", "proposal": "", "proposed_by": "", "role": "supervisor", "proposed_ms": 0}
+    for it in (records.WithdrawalReason.RIGHTS, records.ProposedErasure.REPLACED_VERSIONS):
+        assert read(records.Pending, {**proposal, "withdrawal": it.value}).withdrawal is it
+    with pytest.raises(PrecintoError, match="unexpected-answer"):
+        read(records.Pending, {**proposal, "withdrawal": "other"})
+
+
 def test_a_json_number_need_not_have_a_fraction():
     assert [repr(read(float, it)) for it in (1, 0.5)] == ["1.0", "0.5"]
     for wrong in (True, "1", None):

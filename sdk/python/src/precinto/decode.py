@@ -108,7 +108,10 @@ def _make_reader(shape: Any) -> Reader:
         return _class_reader(shape)
     origin, arguments = typing.get_origin(shape), typing.get_args(shape)
     if origin in (types.UnionType, typing.Union):
-        (inner,) = (_reader_of(it) for it in arguments if it is not type(None))
+        choices = [it for it in arguments if it is not type(None)]
+        # Only enumerations can be alternatives.
+        names = {it.value: it for choice in choices for it in choice} if len(choices) > 1 else None
+        inner = names.__getitem__ if names else _reader_of(choices[0])
         return lambda data: None if data is None else inner(data)
     if origin is tuple:
         item = _reader_of(arguments[0])

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, TypedDict
 
 from precinto.aeo_forms import When
 from precinto.aeo_types import AeoType, AsOf, Identifier, Role, Standing
-from precinto.records.types import Fault
+from precinto.records.types import CopyState, Fault, WithdrawalReason
 from precinto.types import Answer
 
 if TYPE_CHECKING:
@@ -243,6 +243,9 @@ class RecordHit:
     member: str
     id: str
     reference: str | None
+    withdrawn: WithdrawalReason | None = None
+    """Reason for the record's withdrawal. Its findings then no longer hold."""
+    state: CopyState | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

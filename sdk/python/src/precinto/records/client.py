@@ -68,16 +68,21 @@ class Records(Generic[R]):
         self._path = ("v1", "records", record_type)
         self._shape = shape
 
-    def find(self, *, outline: bool = False, **question: Unpack[RecordQuestion]) -> Iterator[R]:
+    def find(
+        self, *, outline: bool = False, withdrawn: bool | None = None, **question: Unpack[RecordQuestion]
+    ) -> Iterator[R]:
         """Records that meet every condition, the newest first.
 
         With `outline`, they come without their documents: enough to see which are new. Their owners are
         told of every document that somebody reads.
 
+        `withdrawn` includes or omits withdrawn records. By default, the node omits them only from a search
+        by `finding`, `irregularity`, `category` or `purpose`.
+
         This returns what the node has now; `collect` waits for records that are still to come. With
         `changed_since`, the order is arbitrary and a record can come twice.
         """
-        for page in self._pages(question, outline=outline):
+        for page in self._pages(question, outline=outline, withdrawn=withdrawn):
             yield from map(self._read, page["records"])
 
     def collect(
@@ -118,7 +123,10 @@ class Records(Generic[R]):
         missing = await_records()
         found: dict[tuple[str, str], R] = {}
         pages, excluded = 0, 0
-        for pages, page in enumerate(self._pages(question), 1):
+        # Sent only where it has an effect: earlier nodes refuse it, and so does a search by purpose.
+        of_findings = any(question.get(it) for it in ("finding", "irregularity", "category"))
+        include = withdrawn and of_findings and not incremental and not question.get("purpose")
+        for pages, page in enumerate(self._pages(question, withdrawn=include or None), 1):
             if pages == 1:
                 resume = read(str, page.get("resume"))
             excluded += page.get("excluded", 0)
@@ -295,9 +303,13 @@ class Records(Generic[R]):
         answer = self._transport.post(*self._path, "approve", form=form, query=wait_query(wait))
         return [read(Filing, it) for it in answer["results"]]
 
-    def _pages(self, question: RecordQuestion, *, outline: bool = False) -> Iterator[Any]:
+    def _pages(
+        self, question: RecordQuestion, *, outline: bool = False, withdrawn: bool | None = None
+    ) -> Iterator[Any]:
         page_of = {"limit": MAX_OUTLINE, "outline": "true"} if outline else {"limit": MAX_PAGE}
         query = {**page_of, **_terms(question)}
+        if withdrawn is not None:
+            query["withdrawn"] = "true" if withdrawn else "false"
         while True:
             page = self._transport.get(*self._path, query=query)
             yield page

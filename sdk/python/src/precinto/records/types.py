@@ -94,6 +94,26 @@ class WithdrawalReason(StrEnum):
     RIGHTS = "rights"
 
 
+class ProposedErasure(StrEnum):
+    """An erasure that awaits approval, and that does not withdraw the record."""
+
+    REPLACED_VERSIONS = "replaced-versions"
+
+
+class CopyState(StrEnum):
+    """The state of the member's copy of a version. Only a current copy enters counts and training."""
+
+    CURRENT = "current"
+    UNCOVERED = "uncovered"
+    """No agreement in force covers the partner's record."""
+    WITHDRAWN = "withdrawn"
+    REPLACED = "replaced"
+    """A correction follows this version."""
+    EXPIRED = "expired"
+    """The retention period has ended, so the node has no document."""
+    ERASED = "erased"
+
+
 class RecordQuestion(TypedDict, total=False):
     """Which records are looked for: those that meet every condition present."""
 
@@ -167,6 +187,8 @@ class Record:
     """Pseudonym of the second person of its owner, if one had to approve it."""
     sharing: Sharing | None = None
     """Terms of use of a partner's document; `None` for own records and erased ones."""
+    state: CopyState | None = None
+    """State of the member's copy; `None` from a node of an earlier release."""
 
 
 _R = TypeVar("_R", bound=Record)
@@ -182,7 +204,7 @@ class Listing(Generic[_R]):
     excluded: int
     """Number of matching records that are not shared for the query's `purpose`."""
     withdrawn: int
-    """Number of withdrawn records that were left out."""
+    """Number of withdrawn records that were left out, except those that the node omits (`Records.find`)."""
     missing: dict[str, int]
     """Number of records still to come, by owner; empty unless `allow_incomplete` was set."""
     lost: dict[str, int] = field(default_factory=dict)
@@ -317,6 +339,8 @@ class Version:
     """The supervisor's reason, if this version activates an own model."""
     reason_unreadable: bool = False
     """Whether a reason was recorded with a key that the node lacks."""
+    state: CopyState | None = None
+    """State of the member's copy; `None` from a node of an earlier release."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -325,8 +349,8 @@ class Pending:
 
     id: str
     proposal: str
-    withdrawal: WithdrawalReason | None
-    """Why the record is to be withdrawn; `None` if the document is to be filed."""
+    withdrawal: WithdrawalReason | ProposedErasure | None
+    """Why the record is to be withdrawn, or what is to be erased; `None` if the document is to be filed."""
     proposed_by: str
     """A pseudonym."""
     role: str
