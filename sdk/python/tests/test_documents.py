@@ -12,6 +12,7 @@ import pytest
 from network import ROOT, Network, eventually
 from precinto import DocumentStanding, Outcome, PrecintoError, TableKind
 from precinto.library.labels import find_labels
+from precinto.verify import Trust, verify
 
 EXAMPLE = ROOT / "schemas/records/document/examples/good/certificate-of-origin.json"
 
@@ -45,6 +46,10 @@ def test_a_certificate_is_issued_found_and_revoked(network: Network, tmp_path: P
         earlier = documents.verify(certificate, at=datetime(2026, 1, 1, tzinfo=UTC))
         assert earlier is not None
         assert (earlier.in_force, earlier.later_status) == (True, DocumentStanding.REVOKED)
+        saved = documents.prove(certificate, at=datetime(2026, 1, 1, tzinfo=UTC))
+        asked = verify(saved, Trust.from_json(client.trust_file())).question
+        assert asked is not None
+        assert (asked.document, asked.effective) == (digest, datetime(2026, 1, 1, tzinfo=UTC))
 
 
 def test_a_carnet_lists_its_movements(network: Network) -> None:
@@ -72,6 +77,10 @@ def test_a_table_is_read_as_of_a_day(network: Network, tmp_path: Path) -> None:
         assert [it.label for it in tables.versions("uy-dna", "offices")] == ["2026", "2025"]
         version = tables.in_force("uy-dna", "offices", day=date(2025, 6, 1))
         assert (version.label, version.rows) == ("2025", 1)
+        saved = tables.prove("uy-dna", "offices", day=date(2025, 6, 1))
+        asked = verify(saved, Trust.from_json(client.trust_file())).question
+        assert asked is not None
+        assert (asked.owner, asked.table, asked.effective.date()) == ("uy-dna", "offices", date(2025, 6, 1))
         assert tables.receivers(version.digest).obstacle == "no-agreement"
         assert "br-rfb" in tables.receivers(version.digest, common=True).members
         assert tables.read("uy-dna", "offices", day=date(2026, 1, 1)) == file.read_bytes()

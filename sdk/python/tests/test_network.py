@@ -175,6 +175,14 @@ def test_an_answer_is_proven_to_who_trusts_the_genesis_alone(uruguay: Client, ne
     (authorization,) = proof.listings[0].authorizations or ()
     stood = [authorization.standing(at) for at in (before, proof.time)]
     assert [it and it.standing for it in stood] == [Standing.VALID, Standing.SUSPENDED]
+    saved = uruguay.aeo.prove(form.scheme, form.identifier, effective=before, known=before, names=True)
+    earlier = verify(saved, trust, network.lookup_key())
+    assert earlier.question is not None
+    assert (earlier.question.effective, earlier.question.known) == (before, before)
+    assert [it and (it.yes, it.tie) for it in (proof.answer, earlier.answer)] == [
+        (False, "published"),
+        (True, "lookup-key"),
+    ]
 
 
 def test_what_is_refused_says_why(uruguay: Client, network: Network) -> None:
@@ -265,7 +273,9 @@ def check_and_watch(network: Network, brazil: Client, form: Certification) -> No
     checked = brazil.register.check(entries, role="importer")
     assert list(checked.frame()["reason"]) == ["due", "due", "wrong-check-digit"]
     assert brazil.search(entries[2]).flaw == checked.rows[2].flaw
-    proof = brazil.register.prove(entries, role="importer", date=checked.effective, known=checked.known)
+    proof = brazil.register.prove(
+        entries, names=True, role="importer", date=checked.effective, known=checked.known
+    )
     for key, tie in [(network.lookup_key(), "lookup-key"), (None, "published")]:
         rows = verify_list(proof, Trust.from_json(brazil.trust_file()), key).rows
         assert [(it.eligible, it.tie) for it in rows] == [(True, tie), (True, "number"), (None, None)]

@@ -4,17 +4,15 @@ from __future__ import annotations
 
 import json
 from base64 import b64decode
-from functools import cache
 from pathlib import Path
 
 import pytest
 
 from precinto.aeo_types import AeoType, Role
 from precinto.decode import from_ms
-from precinto.verify import BenefitQuestion, Trust, benefits, listings
+from precinto.verify import BenefitQuestion, Trust, benefits
 from precinto.verify import verify as verify_proof
 from precinto.verify.__main__ import main
-from precinto.verify.authorizations import read_history
 
 DIRECTORY = Path(__file__).parents[3] / "schemas/vectors"
 VECTORS = json.loads((DIRECTORY / "benefit.json").read_text())
@@ -67,11 +65,7 @@ def test_the_effective_time_defaults_to_the_known_time_as_at_a_node(tmp_path):
     assert (main(verify), main([*verify, "--known", "2026-01-18"])) == (5, 0)
 
 
-def test_a_proof_of_ten_years_of_lists_gives_the_eligibility_of_their_model(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    # Each call of `benefits` decodes all histories again, which would be most of the time of this test.
-    monkeypatch.setattr(listings, "read_history", cache(read_history))
+def test_a_proof_of_ten_years_of_lists_gives_the_eligibility_of_their_model() -> None:
     signed, operators = (
         json.loads((DIRECTORY / it).read_text()) for it in ("years-proof.json", "years.json")
     )

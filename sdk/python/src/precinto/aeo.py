@@ -89,11 +89,28 @@ class Aeo:
         query = _as_of(effective, known, consistency)
         return read(Found, self._transport.get(*_OPERATORS, scheme, identifier, query=query))
 
-    def prove(self, scheme: str, identifier: str, *, short: bool = False) -> bytes:
-        """A proof bundle of all that an identifier leads to, perhaps nothing: see `precinto.verify`."""
-        return self._transport.get_bytes(
-            *_OPERATORS, scheme, identifier, query={"proof": "short" if short else "bundle"}
-        )
+    def prove(
+        self,
+        scheme: str,
+        identifier: str,
+        *,
+        short: bool = False,
+        effective: When | None = None,
+        known: When | None = None,
+        names: bool = False,
+    ) -> bytes:
+        """A proof of all that an identifier leads to, which stores the question: see `precinto.verify`.
+
+        `names` discloses the holder's legal name and this identifier from the issuer's record. The node
+        reports that read to the issuer.
+        """
+        query = {
+            "proof": "short" if short else "bundle",
+            "effective": to_parameter(effective),
+            "known": to_parameter(known),
+            "names": "true" if names else None,
+        }
+        return self._transport.get_bytes(*_OPERATORS, scheme, identifier, query=query)
 
     def number(
         self,

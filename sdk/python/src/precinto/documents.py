@@ -203,10 +203,11 @@ class Documents:
                 return
             query["cursor"] = page["next"]
 
-    def prove(self, document: Path | bytes | str, *, short: bool = False) -> bytes:
-        """A proof bundle of a document's whole history, perhaps none: see `precinto.verify`."""
+    def prove(self, document: Path | bytes | str, *, short: bool = False, at: When | None = None) -> bytes:
+        """A proof of a document's whole history, which stores the question: see `precinto.verify`."""
         path = (*_DOCUMENTS, digest_of(document))
-        return self._transport.get_bytes(*path, query={"proof": "short" if short else "bundle"})
+        query = {"proof": "short" if short else "bundle", "at": to_parameter(at)}
+        return self._transport.get_bytes(*path, query=query)
 
     def issue(
         self,

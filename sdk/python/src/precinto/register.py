@@ -44,13 +44,20 @@ class Register:
         return read(CheckedList, self._post("check", _list(entries, question)))
 
     def prove(
-        self, entries: Iterable[Entry], *, short: bool = False, **question: Unpack[CheckQuestion]
+        self,
+        entries: Iterable[Entry],
+        *,
+        short: bool = False,
+        names: bool = False,
+        **question: Unpack[CheckQuestion],
     ) -> bytes:
         """Returns the proof of a list, for `precinto.verify.verify_list`.
 
-        To prove an earlier result, pass its `effective` as `date`, and its `known`.
+        To prove an earlier result, pass its `effective` as `date`, and its `known`. `names` discloses each
+        holder's legal name, and the identifier that the entry spells, from the issuers' records.
         """
-        query, form = {"proof": "short" if short else "bundle"}, _list(entries, question)
+        query = {"proof": "short" if short else "bundle", "names": "true" if names else None}
+        form = _list(entries, question)
         proof: bytes = self._indexed(
             lambda: self._transport.ask_bytes(*_AEO, "check", form=form, query=query)
         )

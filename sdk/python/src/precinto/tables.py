@@ -240,9 +240,10 @@ class Tables:
                 )
         return dict(zip(wanted, found, strict=True))
 
-    def prove(self, owner: str, name: str) -> bytes:
-        """A proof bundle of all that was published and withdrawn of a table: see `precinto.verify`."""
-        return self._transport.get_bytes(*_TABLES, owner, name, query={"proof": "bundle"})
+    def prove(self, owner: str, name: str, *, day: date | None = None, known: When | None = None) -> bytes:
+        """A proof of a table's whole history, which stores the question: see `precinto.verify`."""
+        query = {"proof": "bundle", "day": to_parameter(day), "known": to_parameter(known)}
+        return self._transport.get_bytes(*_TABLES, owner, name, query=query)
 
     def publish(
         self,

@@ -9,10 +9,12 @@ This is written from docs/assurance/FORMATS.md alone and shares no code with the
 each finds the mistakes of the other. `python -m precinto.verify --help` is the same as a command.
 """
 
+from precinto.verify.answers import answer
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import MAX_BYTES, Proof, verify
 from precinto.verify.chain import Replacement
 from precinto.verify.commitments import Disclosure, RecordType, commitment_of, verify_disclosure
+from precinto.verify.details import Holder
 from precinto.verify.eligibility import BenefitQuestion, Eligibility, ProvenBenefit, benefits
 from precinto.verify.fields import RecordError
 from precinto.verify.former import Membership
@@ -20,19 +22,23 @@ from precinto.verify.head import SignedBy
 from precinto.verify.listings import Listing
 from precinto.verify.lists import MAX_LIST_BYTES, ProvenList, ProvenRow, verify_list
 from precinto.verify.notarized import Disclosed, RecordVersion
+from precinto.verify.question import Answer, Question, Subject
 from precinto.verify.reader import ProofError
 from precinto.verify.records import LogEntry, Record
 from precinto.verify.transactions import ProvenTransaction
 from precinto.verify.trust import Checkpoint, Pin, Signatory, Trust, TrustedSeal
+from precinto.verify.unsupported import UnsupportedError
 
 __all__ = [
     "MAX_BYTES",
     "MAX_LIST_BYTES",
+    "Answer",
     "BenefitQuestion",
     "Checkpoint",
     "Disclosed",
     "Disclosure",
     "Eligibility",
+    "Holder",
     "Listing",
     "LogEntry",
     "Membership",
@@ -44,6 +50,7 @@ __all__ = [
     "ProvenList",
     "ProvenRow",
     "ProvenTransaction",
+    "Question",
     "Record",
     "RecordError",
     "RecordType",
@@ -51,8 +58,11 @@ __all__ = [
     "Replacement",
     "Signatory",
     "SignedBy",
+    "Subject",
     "Trust",
     "TrustedSeal",
+    "UnsupportedError",
+    "answer",
     "benefits",
     "commitment_of",
     "verify",

@@ -1,7 +1,7 @@
 """Says what a proof bundle proves.
 
-Exit status 0 if it is verified, 1 if it is refused, 2 if the question is wrong, 5 if --check finds the
-operator, or a row of a list, not eligible.
+Exit status 0 if it is verified, 1 if it is refused, 2 if the question is wrong, 5 if --check finds that
+the answer is no or unproven, 6 if this verifier does not support the file or its check.
 """
 
 from __future__ import annotations
@@ -17,7 +17,8 @@ from precinto.aeo_types import AeoType, Role
 from precinto.signer import read_secret
 from precinto.verify import MAX_LIST_BYTES, BenefitQuestion, ProofError, Trust, verify, verify_list
 from precinto.verify.lists import is_list
-from precinto.verify.report import ListReport, Report
+from precinto.verify.report import ListReport, Report, given_parts
+from precinto.verify.unsupported import UnsupportedError
 
 
 def main(arguments: list[str]) -> int:
@@ -31,32 +32,6 @@ def main(arguments: list[str]) -> int:
         key = read_secret(asked.lookup_key) if asked.lookup_key else None
     except (OSError, ValueError, ProofError) as error:
         parser.error(str(error))
-    if is_list(bundle) and (
-        asked.effective or asked.known or _question(asked) not in (None, BenefitQuestion())
-    ):
-        parser.error("the proof of a list states its own times and question: leave out these options")
-    if key and not is_list(bundle):
-        parser.error("--lookup-key applies only to the proof of a list")
-    report: Report | ListReport
-    try:
-        if is_list(bundle):
-            report = ListReport(verify_list(bundle, trust, key))
-            is_due = all(it.eligible for it in report.proven.rows)
-        else:
-            report = Report.of(verify(bundle, trust), asked.effective, asked.known, _question(asked))
-            is_due = any(it.due for it in report.benefits)
-        answer = json.dumps(report.json(), indent=2) + "\n" if asked.json else report.text()
-    except ProofError as error:
-        refusal = (
-            json.dumps({"verified": False, "reason": str(error)}) if asked.json else f"REFUSED: {error}"
-        )
-        print(refusal)
-        return 1
-    print(answer, end="")
-    return 5 if asked.check and not is_due else 0
-
-
-def _question(asked: argparse.Namespace) -> BenefitQuestion | None:
     question = BenefitQuestion(
         mra=asked.mra,
         tag=asked.tag,
@@ -65,7 +40,39 @@ def _question(asked: argparse.Namespace) -> BenefitQuestion | None:
         type=asked.type,
         role=asked.role,
     )
-    return question if asked.check or question != BenefitQuestion() else None
+    if is_list(bundle) and (asked.effective or asked.known or given_parts(question)):
+        parser.error("the proof of a list states its own times and question: leave out these options")
+    report: Report | ListReport | None = None
+    try:
+        if is_list(bundle):
+            report = ListReport(verify_list(bundle, trust, key))
+        else:
+            proof = verify(bundle, trust, key)
+            if key and not proof.question:
+                parser.error("--lookup-key applies only to the proof of a list, or a proof with a question")
+            for name in given_parts(question):
+                if proof.question and getattr(proof.question, name) is None:
+                    parser.error(
+                        f"--{name} is not a part of the stored question ({proof.question.subject})"
+                    )
+            report = Report.of(proof, asked.effective, asked.known, question, key)
+        answer = json.dumps(report.json(), indent=2) + "\n" if asked.json else report.text()
+        code = 5 if asked.check and not report.is_yes() else 0
+    except UnsupportedError as error:
+        if asked.json:
+            found = report.json() if report else {"verified": False}
+            print(json.dumps({**found, "code": error.code, "reason": str(error)}, indent=2))
+        else:
+            print(f"{report.text() if report else ''}NOT CHECKED: {error} [{error.code}]")
+        return 6
+    except ProofError as error:
+        refusal = (
+            json.dumps({"verified": False, "reason": str(error)}) if asked.json else f"REFUSED: {error}"
+        )
+        print(refusal)
+        return 1
+    print(answer, end="")
+    return code
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -83,26 +90,30 @@ def _parser() -> argparse.ArgumentParser:
         "--effective",
         type=_time,
         metavar="TIME",
-        help=f"show authorization status at this time: {when} (default: --known)",
+        help=f"show authorization status at this time: {when} (default: as stored, or --known)",
     )
     parser.add_argument(
         "--known",
         type=_time,
         metavar="TIME",
-        help=f"use only data recorded by this time: {when} (default: the bundle's time)",
+        help=f"use only data recorded by this time: {when} (default: as stored, or the bundle's time)",
     )
     parser.add_argument("--json", action="store_true", help="print the full result as JSON")
     parser.add_argument(
         "--lookup-key",
         type=Path,
         metavar="FILE",
-        help="channel's lookup key, which ties a list's identifiers",
+        help="channel's lookup key, which ties the identifiers of a question or a list",
     )
-    benefit = parser.add_argument_group("proofs of a benefit", "An omitted option stands for any value.")
+    benefit = parser.add_argument_group(
+        "the question",
+        "An option replaces its part of the stored question."
+        " If the file stores none, an omitted option stands for any value.",
+    )
     benefit.add_argument(
         "--check",
         action="store_true",
-        help="exit with 5 unless the operator, or every row of a list, is eligible",
+        help="exit with 5 unless the status is valid, or the operator or every row of a list is eligible",
     )
     benefit.add_argument("--mra", metavar="ID", help="arrangement that the proof must be about")
     benefit.add_argument("--tag", type=str.lower, help="lookup tag of the operator in the proof's channel")

@@ -7,19 +7,28 @@ from datetime import datetime
 from itertools import pairwise
 
 from precinto.signer import tagged
+from precinto.verify.answers import answer
 from precinto.verify.chain import Replacement, read_signed_head
 from precinto.verify.commitments import read_disclosure
+from precinto.verify.details import Holder, read_holders
 from precinto.verify.former import Membership
 from precinto.verify.head import Head, SignedBy, claimed_block
 from precinto.verify.listings import Listing, membership_of, read_listing
 from precinto.verify.notarized import Disclosed, versions
+from precinto.verify.question import Answer, Question, read_question
 from precinto.verify.reader import ProofError, Reader, read_all
 from precinto.verify.transactions import ProvenTransaction, read_transaction
 from precinto.verify.trust import Pin, Trust
+from precinto.verify.unsupported import check_supported
 
 MAX_BYTES = 4 * 1024 * 1024
 
-_TAGS = {"precinto/proof/1": "precinto/proof", "precinto/proof/2": "precinto/proof/2"}
+_ANSWER = "precinto/answer/1"
+_TAGS = {
+    "precinto/proof/1": "precinto/proof",
+    "precinto/proof/2": "precinto/proof/2",
+    _ANSWER: "precinto/answer",
+}
 """The tag of the hash for each label. Version 2 keeps earlier verifiers from a corrected first day."""
 
 
@@ -51,18 +60,28 @@ class Proof:
     """Set if the trust file shows that the signers were replaced later: retired keys can backdate."""
     membership: Membership | None = None
     """The members that are proven to be present or removed. `verify` always sets this."""
+    question: Question | None = None
+    """What the officer asked, if the file stores that. No member signed it."""
+    answer: Answer | None = None
+    """The answer to `question`; `None` without one, and for a document or a table."""
+    holders: tuple[Holder, ...] = ()
+    """The issuers' details that the file discloses."""
 
 
-def verify(bundle: bytes, trust: Trust) -> Proof:
-    """What a bundle proves to who trusts this.
+def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proof:
+    """What a bundle proves to who trusts this. The lookup key ties a question's identifier to its tag.
 
     Raises:
         ProofError: it proves nothing, and why.
+        UnsupportedError: a `ProofError` for a kind of file that this verifier does not check.
 
     """
+    check_supported(bundle)
     if len(bundle) > MAX_BYTES:
         raise ProofError(f"the bundle exceeds the limit of {MAX_BYTES} bytes")
-    body = read_all(bundle, "bundle", _read_file)
+    label, body = read_all(bundle, "bundle", _read_file)
+    if label == _ANSWER:
+        return read_all(body, "body of the proof", lambda it: _read_answered(it, trust, lookup_key))
     return read_all(body, "body of the bundle", lambda it: read_body(it, trust))
 
 
@@ -73,7 +92,11 @@ def claimed_time(bundle: bytes) -> datetime:
         ProofError: it is no bundle.
 
     """
-    reader = Reader(read_all(bundle, "bundle", _read_file), "body of the bundle")
+    label, body = read_all(bundle, "bundle", _read_file)
+    reader = Reader(body, "body of the bundle")
+    if label == _ANSWER:
+        reader.array(3)
+        read_question(reader)
     reader.array(3, 4)
     reader.skip(1)  # seals
     return claimed_block(reader).time
@@ -86,22 +109,32 @@ def claimed_disclosure(bundle: bytes) -> bytes:
         ProofError: the file is not a bundle with a disclosure.
 
     """
-    body = read_all(bundle, "bundle", _read_file)
+    _, body = read_all(bundle, "bundle", _read_file)
     reader = Reader(body, "body of the bundle")
     reader.array(4)
     _, before = reader.encoding(lambda it: it.skip(3))  # seals, head and claims
     return body[1 + len(before) :]
 
 
-def _read_file(reader: Reader) -> bytes:
+def _read_file(reader: Reader) -> tuple[str, bytes]:
     reader.array(3)
-    tag = _TAGS.get(reader.text())
+    label = reader.text()
+    tag = _TAGS.get(label)
     if tag is None:
         raise ProofError("the file is not a proof bundle of a supported version")
     body = reader.binary()
     if reader.hash() != tagged(tag, body):
         raise ProofError("the bundle is damaged: request a new copy")
-    return body
+    return label, body
+
+
+def _read_answered(reader: Reader, trust: Trust, lookup_key: bytes | None) -> Proof:
+    reader.array(3)
+    question, proof = read_question(reader), read_body(reader, trust)
+    if question.known > proof.time:
+        raise ProofError("the question's recorded time is after the time of the proof")
+    proof = replace(proof, question=question, holders=read_holders(reader, proof.listings))
+    return replace(proof, answer=answer(proof, question, lookup_key))
 
 
 def read_body(reader: Reader, trust: Trust) -> Proof:

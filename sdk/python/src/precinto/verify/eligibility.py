@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, time, timedelta
 from itertools import product
+from typing import TYPE_CHECKING
 
 from precinto.aeo_types import (
     AeoType,
@@ -19,9 +20,11 @@ from precinto.aeo_types import (
 )
 from precinto.verify.arrangements import read_alias, read_arrangement
 from precinto.verify.authorizations import ProvenAuthorization
-from precinto.verify.bundle import Proof
 from precinto.verify.former import Membership
 from precinto.verify.listings import Listing
+
+if TYPE_CHECKING:
+    from precinto.verify.bundle import Proof
 
 REASONS = {
     "unknown-mra": "the arrangement does not exist",
@@ -52,7 +55,7 @@ _Reasoned = tuple[str, datetime | None]
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BenefitQuestion:
-    """The question, which a proof does not contain. `None` stands for any value."""
+    """A question about benefits. `None` stands for any value."""
 
     mra: str | None = None
     """Id of the arrangement."""
@@ -136,7 +139,8 @@ def benefits(
 ) -> tuple[ProvenBenefit, ...]:
     """Decides the question for each matching arrangement and identifier; empty if the proof has none.
 
-    `effective` defaults to `known`, and `known` to the time of the proof.
+    `effective` defaults to `known`, and `known` to the time of the proof. A question that the file stores
+    does not count here: `proof.answer` has its answer.
     """
     asked, known = question or BenefitQuestion(), known or proof.time
     inputs = Inputs.of(proof, asked, effective or known, known)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 
 from precinto.verify.authorizations import ProvenAuthorization, read_history
 from precinto.verify.former import Membership, removal_time
@@ -28,7 +29,7 @@ _NEWEST = b"r"
 _FORMER = state_key(GOVERNANCE, b"former-member").hex()
 
 
-@dataclass(frozen=True, slots=True, kw_only=True)
+@dataclass(frozen=True, kw_only=True)
 class Listing:
     """All records of a contract whose keys begin with certain components."""
 
@@ -49,7 +50,7 @@ class Listing:
             return self.components[1].decode(errors="replace")
         return None
 
-    @property
+    @cached_property
     def authorizations(self) -> tuple[ProvenAuthorization, ...] | None:
         """All authorizations under this prefix; `None` if it says nothing about which there are.
 

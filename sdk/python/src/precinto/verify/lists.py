@@ -7,21 +7,23 @@ from datetime import datetime
 
 from precinto.aeo_types import AeoType, Identifier, Mra, Role, Standing, StandingAuthorization
 from precinto.cbor import encode
-from precinto.signer import lookup_tag, tagged
+from precinto.signer import tagged
 from precinto.verify.arrangements import read_arrangement
 from precinto.verify.bundle import Proof, read_body
+from precinto.verify.details import Holder, read_holders
 from precinto.verify.eligibility import REASONS, BenefitQuestion, Inputs, as_known
 from precinto.verify.entries import is_number, spells
+from precinto.verify.question import LAST_MS, check_tag
 from precinto.verify.reader import ProofError, Reader, moment, read_all
 from precinto.verify.trust import Trust
 
 MAX_LIST_BYTES = 128 * 1024 * 1024
 
-_LABEL = encode("precinto/list/1")
+_DETAILED = "precinto/list/2"
+_TAGS = {"precinto/list/1": "precinto/list", _DETAILED: _DETAILED}
+"""The tag of the hash for each label. Only version 2 can have issuers' details."""
 _MAX_ROWS = 10_000
 _MAX_SUBJECTS = 8
-_LAST_MS = 253_402_300_799_999
-"""The end of the year 9999."""
 _RANKS = {reason: rank for rank, reason in enumerate(REASONS)}
 
 
@@ -42,9 +44,12 @@ class ProvenRow:
     authorization: StandingAuthorization | None = None
     """The deciding authorization."""
     tie: str | None = None
-    """The evidence that the entry names that authorization: `number`, `lookup-key` or `published`."""
+    """The evidence that the entry names that authorization: `number`, `lookup-key`, `published` or
+    `issuer-record`. Without a tie, that link is the officer's claim."""
     identifiers: tuple[Identifier, ...] = ()
     """The identifiers for which the result is proven, whatever the entry says."""
+    name: str | None = None
+    """The legal name of that authorization's holder, if the file discloses it from the issuer's record."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -74,7 +79,7 @@ class _Row:
 
 def is_list(file: bytes) -> bool:
     """Whether a file begins like the proof of a list."""
-    return file.startswith(_LABEL, 1)
+    return file.startswith(tuple(map(encode, _TAGS)), 1)
 
 
 def verify_list(file: bytes, trust: Trust, lookup_key: bytes | None = None) -> ProvenList:
@@ -88,36 +93,40 @@ def verify_list(file: bytes, trust: Trust, lookup_key: bytes | None = None) -> P
         raise ProofError(f"the proof of a list exceeds the limit of {MAX_LIST_BYTES} bytes")
     if "aeo" not in trust.contracts:
         raise ProofError("the genesis or trust file does not list the contract aeo")
-    body = read_all(file, "proof of a list", _read_file)
-    return read_all(body, "body of the list", lambda it: _read_list(it, trust, lookup_key))
+    label, body = read_all(file, "proof of a list", _read_file)
+    return read_all(body, "body of the list", lambda it: _read_list(it, label, trust, lookup_key))
 
 
-def _read_file(reader: Reader) -> bytes:
+def _read_file(reader: Reader) -> tuple[str, bytes]:
     reader.array(3)
-    reader.constant(_LABEL)
+    label = reader.text()
+    if label not in _TAGS:
+        raise ProofError("the file is not the proof of a list of a supported version")
     body = reader.binary()
-    if reader.hash() != tagged("precinto/list", body):
+    if reader.hash() != tagged(_TAGS[label], body):
         raise ProofError("the proof is damaged: request a new copy")
-    return body
+    return label, body
 
 
-def _read_list(reader: Reader, trust: Trust, key: bytes | None) -> ProvenList:
+def _read_list(reader: Reader, label: str, trust: Trust, key: bytes | None) -> ProvenList:
     reader.array(5)
     party = reader.text()
     reader.array(2)
-    effective, known = moment(reader.number(_LAST_MS)), moment(reader.number(_LAST_MS))
+    effective, known = moment(reader.number(LAST_MS)), moment(reader.number(LAST_MS))
     kind, role = reader.optional(lambda it: it.choice(AeoType)), reader.optional(lambda it: it.choice(Role))
     question = BenefitQuestion(type=kind, role=role)
     rows: list[ProvenRow] = []
     earliest = None
     for _ in range(reader.array(1, _MAX_ROWS)):
-        reader.array(2)
+        fields = reader.array(2, 3 if label == _DETAILED else 2)
         stated = [_read_row(reader, key) for _ in range(reader.array(1, _MAX_ROWS))]
         if len(rows) + len(stated) > _MAX_ROWS:
             raise ProofError(f"the list has more than {_MAX_ROWS} rows")
         proof = read_body(reader, trust)
+        details = read_holders(reader, proof.listings) if fields > 2 else ()  # noqa: PLR2004
+        holders = {(it.member, it.number): it for it in details}
         inputs = Inputs.of(proof, question, effective, min(known, proof.time))
-        rows += map(_Part(party, inputs, _arrangements(proof), key is not None).decide, stated)
+        rows += map(_Part(party, inputs, _arrangements(proof), holders, key is not None).decide, stated)
         earliest = min(earliest or proof, proof, key=lambda it: it.time)
     assert earliest is not None  # noqa: S101, the array has an item
     known = min(known, earliest.time)
@@ -142,12 +151,10 @@ def _read_row(reader: Reader, key: bytes | None) -> _Row:
 def _read_subject(reader: Reader, key: bytes | None) -> tuple[str, Identifier | None]:
     fields = reader.array(1, 2)
     tag, pair = reader.hash().hex(), reader.trailing(2, fields, _read_pair)
-    if pair and key is not None and not (pair[0].isascii() and lookup_tag(key, *pair) == tag):
-        raise ProofError(
-            "a row's lookup tag is not that of its identifier:"
-            " the file is forged, unless the lookup key belongs to another channel"
-        )
-    return tag, Identifier(scheme=pair[0], value=pair[1]) if pair else None
+    identifier = Identifier(scheme=pair[0], value=pair[1]) if pair else None
+    if identifier and key is not None:
+        check_tag(key, identifier, tag)
+    return tag, identifier
 
 
 def _read_pair(reader: Reader) -> tuple[str, str]:
@@ -166,6 +173,7 @@ class _Part:
     party: str
     inputs: Inputs
     mras: tuple[Mra, ...] | None
+    holders: dict[tuple[str, str], Holder]
     has_key: bool
 
     def decide(self, row: _Row) -> ProvenRow:
@@ -189,6 +197,10 @@ class _Part:
             return replace(result, reason="no-authorization")
         reason, deciding = max(((self._reason(it), it) for it in reached), key=_closeness)
         tie = self._tie(row, deciding)
+        if holder := self.holders.get((deciding.member, deciding.number)):
+            result = replace(result, name=holder.name)
+            if not tie and not row.only and (spelt := next(holder.spelt_by(row.entry), None)):
+                tie, result = "issuer-record", replace(result, identifiers=(spelt,))
         if tie == "published" and deciding.identifier:
             result = replace(result, identifiers=(deciding.identifier,))
         return replace(result, eligible=reason == "due", reason=reason, authorization=deciding, tie=tie)

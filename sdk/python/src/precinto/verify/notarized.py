@@ -112,6 +112,11 @@ def _reference_facts(reader: Reader) -> Facts:
     }
 
 
+def _operator_facts(reader: Reader) -> Facts:
+    reader.array(1)
+    return {"number": reader.text()}
+
+
 def _document_facts(reader: Reader) -> Facts:
     reader.array(1)
     return {"kind": reader.choice(DocumentKind)}
@@ -135,6 +140,7 @@ def _no_facts(reader: Reader) -> Facts:
 FACTS: Mapping[str, Callable[[Reader], Facts]] = {
     "control-results": _control_facts,
     "reference-data": _reference_facts,
+    "aeo-details": _operator_facts,
     "document-details": _document_facts,
     "table-details": _table_facts,
     "models": _model_facts,

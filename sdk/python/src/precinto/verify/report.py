@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import json
 from collections import Counter
-from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator
+from dataclasses import asdict, dataclass, replace
 from datetime import UTC, datetime
 from typing import Any
 
 from precinto.aeo_types import HistoryEntry, Mra
 from precinto.decode import write
 from precinto.types import Status
+from precinto.verify.answers import answer, benefit_question
 from precinto.verify.arrangements import read_alias
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import Proof
@@ -27,9 +28,11 @@ from precinto.verify.former import removal_time
 from precinto.verify.listings import Listing
 from precinto.verify.lists import ProvenList
 from precinto.verify.notarized import Disclosed, RecordVersion
+from precinto.verify.question import Answer, Question, Subject
 from precinto.verify.reader import ProofError
 from precinto.verify.transactions import ProvenTransaction
 from precinto.verify.trust import signer_name
+from precinto.verify.unsupported import UnsupportedError
 
 CONTRACT_HINT = (
     "if members installed the contract after the genesis, use --trust with a current trust file"
@@ -60,6 +63,11 @@ class Report:
     effective: datetime
     known: datetime
     benefits: tuple[ProvenBenefit, ...] = ()
+    question: Question | None = None
+    """The stored question, with the parts that options replaced."""
+    answer: Answer | None = None
+    tag: str | None = None
+    """Without a stored question: the only operator whose authorizations count."""
 
     @classmethod
     def of(
@@ -68,16 +76,54 @@ class Report:
         effective: datetime | None,
         known: datetime | None,
         question: BenefitQuestion | None = None,
+        lookup_key: bytes | None = None,
     ) -> Report:
-        """As of the proof's own time, unless asked otherwise; no proof knows what came after it."""
+        """As the file asks, or else as of the proof's own time; no proof knows what came after it.
+
+        Each time, and each part of `question`, replaces only that part of a stored question.
+        """
+        options = given_parts(question)
+        if stored := proof.question:
+            effective, known = effective or stored.effective, known or stored.known
         effective, known = effective or known or proof.time, min(known or proof.time, proof.time)
+        asked = replace(stored, effective=effective, known=known, **options) if stored else None
+        if stored and asked:
+            asked = asked if asked.tag == stored.tag else replace(asked, identifier=None)
+            question = benefit_question(asked)
         decided = benefits(proof, question, effective, known)
-        if question and not decided:
+        tag, tags = (
+            options.pop("tag", None),
+            {it.hex() for of in proof.listings if (it := subject(of, b"h"))},
+        )
+        needs_arrangement = "mra" in options if stored else bool(options)
+        if (tag is not None and tag not in tags) or (needs_arrangement and not decided):
             raise ProofError(
                 "the proof is valid, but is not about this arrangement and operator"
                 " (a lookup tag matches only in its own channel)"
             )
-        return cls(proof, effective, known, decided)
+        found = answer(proof, asked, lookup_key) if asked else None
+        return cls(proof, effective, known, decided, asked, found, tag)
+
+    def is_yes(self) -> bool:
+        """Whether the answer is yes. Without a question: whether any benefit is due, or any status valid.
+
+        Raises:
+            UnsupportedError: the proof is not about a status or a benefit.
+
+        """
+        if self.answer:
+            return self.answer.yes is True
+        if self.question:
+            raise UnsupportedError(f"the proof is valid, but the answer about a {self.question.subject}")
+        if arrangements(self.proof, self.known):
+            return any(it.due for it in self.benefits)
+        listed = [it.authorizations for it in self.proof.listings if it.authorizations is not None]
+        if not listed:
+            raise UnsupportedError("the proof is valid, but a check of anything but a status or a benefit")
+        own = (it for found in listed for it in found if self.tag in (None, it.operator))
+        return any(
+            stood and stood.in_force for stood in (it.standing(self.effective, self.known) for it in own)
+        )
 
     def json(self) -> dict[str, Any]:
         """Everything, in the names and units of a node's answers."""
@@ -89,7 +135,10 @@ class Report:
             del it["membership"]  # stated once, for the proof
         times = {"effective_ms": write(self.effective), "known_ms": write(self.known)}
         decided = write({"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits})
-        return {"verified": True, **write(self.proof), **times, "listings": listings, **decided}
+        asked = write(
+            {"question": self.question, "answer": self.answer, "stored_question": self.proof.question}
+        )
+        return {"verified": True, **write(self.proof), **times, "listings": listings, **decided, **asked}
 
     def text(self) -> str:
         """What is proven, by whom, as of when, and what is not."""
@@ -106,7 +155,7 @@ class Report:
 
     def _lines(self) -> Iterator[str]:
         proof = self.proof
-        yield from _head_lines(proof)
+        yield from _head_lines(proof, self._question_lines())
         yield "Proven:"
         for transaction in proof.transactions:
             yield from _transaction_lines(transaction)
@@ -121,9 +170,22 @@ class Report:
             yield from _disclosed_lines(proof.disclosed)
         if not proof.transactions and not proof.listings:
             yield "  that the log had this size and content at that time; the bundle claims nothing else"
-        yield from (line for it in self.benefits for line in _benefit_lines(it))
+        if not self.question:
+            yield from (line for it in self.benefits for line in _benefit_lines(it))
         yield ""
         yield from self._limit_lines()
+
+    def _question_lines(self) -> Iterator[str]:
+        proof = self.proof
+        if proof.question:
+            yield from _answer_lines(
+                "Question stored in the file (not signed)", proof.question, proof.answer
+            )
+            if self.question and self.question != proof.question:
+                yield from _answer_lines("Question with your options", self.question, self.answer)
+            yield ""
+        elif any(it.contract in ("aeo", "documents", "reference-tables") for it in proof.listings):
+            yield "This file stores no question, so it does not show what the officer asked."
 
     def _limit_lines(self) -> Iterator[str]:
         proof = self.proof
@@ -132,7 +194,9 @@ class Report:
         yield "  that the recorded data is true (only that members recorded it)"
         if proof.disclosed:
             yield "  that the record is valid under its schema, and what its other fields contain"
-        if any(it.authorizations is not None for it in proof.listings):
+        if (asked := self.question) and asked.identifier and not (self.answer and self.answer.tie):
+            yield "  that the identifier in the question is this operator's: that is the officer's claim"
+        elif not asked and any(it.authorizations is not None for it in proof.listings):
             yield "  which company an operator tag identifies, and whether that company has other tags"
         named = {it.member for listing in proof.listings for it in listing.authorizations or ()}
         named.update(*(it.parties for it in arrangements(proof, self.known).values() if it))
@@ -183,11 +247,15 @@ class ListReport:
 
     proven: ProvenList
 
+    def is_yes(self) -> bool:
+        """Whether every row is proven and eligible."""
+        return all(it.eligible for it in self.proven.rows)
+
     def json(self) -> dict[str, Any]:
         """Returns the head of the proof, the question and the rows."""
         head = replace(self.proven.proof, listings=(), transactions=(), disclosed=None)
         found = write(replace(self.proven, proof=head))
-        claims = ("listings", "transactions", "disclosed", "membership")
+        claims = ("listings", "transactions", "disclosed", "membership", "question", "answer", "holders")
         return {
             "verified": True,
             **{name: it for name, it in found.pop("proof").items() if name not in claims},
@@ -207,10 +275,9 @@ class ListReport:
             verdict = "ELIGIBLE" if row.eligible else "NOT ELIGIBLE" if row.proven else "NOT PROVEN"
             parts = [f"{number}: {verdict} [{row.reason}]"]
             if stood := row.authorization:
-                parts += [
-                    f"{stood.member} {stood.number}: {stood.standing}",
-                    f"tie: {row.tie or 'NOT PROVEN'}",
-                ]
+                parts.append(f"{stood.member} {stood.number}: {stood.standing}")
+            parts += [f"holder {row.name!r}"] if row.name else []
+            parts += [f"tie: {row.tie}"] if row.tie else []
             parts += [f"for {by.scheme!r} {by.value!r}" for by in row.identifiers]
             # The entry comes last and in quotes, so that it cannot imitate the proven parts.
             yield f"  {'; '.join(parts)}; entry (not signed): {row.entry!r}"
@@ -220,14 +287,57 @@ class ListReport:
         yield ""
         yield "Not proven:"
         if untied := sum(1 for row in it.rows if row.authorization and not row.tie):
-            yield f"  for {untied} rows, that the entry names the authorization: no member signs names or"
-            yield "    privately listed identifiers, and an unpublished identifier needs --lookup-key"
+            yield f"  for {untied} rows without a tie, that the entry names the authorization shown."
+            yield "    That link is the officer's claim: compare the entry with the holder's name."
+            yield "    --lookup-key can tie an identifier that the issuer neither published nor disclosed."
         yield "  that the list is complete, and that an entry has no other reading"
         yield f"  what happened after {_time(it.proof.time)}, and that the recorded data is true"
 
 
-def _head_lines(proof: Proof) -> Iterator[str]:
+def given_parts(question: BenefitQuestion | None) -> dict[str, Any]:
+    """Returns the parts of a question that have a value, by name."""
+    return {name: it for name, it in asdict(question or BenefitQuestion()).items() if it is not None}
+
+
+def _answer_lines(title: str, asked: Question, found: Answer | None) -> Iterator[str]:
+    yield f"{title}:"
+    yield f"  {_question_line(asked)}"
+    yield f"  on {_time(asked.effective)}, according to data recorded by {_time(asked.known)}"
+    if found is None:
+        yield f"NOT ANSWERED: {UnsupportedError(f'the answer about a {asked.subject}')}"
+        return
+    word = "ELIGIBLE" if asked.subject is Subject.BENEFIT else "IN FORCE"
+    verdict = {True: word, False: f"NOT {word}", None: "NOT PROVEN"}[found.yes]
+    meaning = f": {REASONS[found.reason]}" if found.reason in REASONS else ""
+    yield f"{verdict}{meaning} [{found.reason}]"
+    if stood := found.authorization:
+        yield f"  authorization {stood.member} {stood.number}: {stood.standing} since {_time(stood.since)}"
+        if published := stood.identifier:
+            yield f"  published identifier: {published.scheme} {published.value}"
+    if holder := found.holder:
+        parts = [repr(holder.name)] if holder.name else []
+        parts += [f"{it.scheme} {it.value}" for it in holder.identifiers]
+        yield f"  holder, according to the issuer's record: {', '.join(parts)}"
+    if found.tie:
+        yield f"  tie between the question and the authorization: {found.tie}"
+
+
+def _question_line(it: Question) -> str:
+    """Returns a question in words. Its texts are in quotes, so that they cannot imitate proven parts."""
+    operator = f"{it.identifier.scheme!r} {it.identifier.value!r}" if it.identifier else it.tag
+    return {
+        Subject.OPERATOR: f"status of operator {operator} at {it.party!r}",
+        Subject.AUTHORIZATION: f"status of authorization {it.number!r} of {it.issuer!r}",
+        Subject.BENEFIT: f"eligibility of operator {operator} of {it.issuer!r} at {it.party!r}"
+        f" under {it.mra!r}, for {it.type} as {it.role}",
+        Subject.DOCUMENT: f"status of document {it.document}",
+        Subject.TABLE: f"version in force of table {it.table!r} of {it.owner!r}",
+    }[it.subject]
+
+
+def _head_lines(proof: Proof, answers: Iterable[str] = ()) -> Iterator[str]:
     yield f"VERIFIED as of {_time(proof.time)}, the ledger time of block {proof.height}."
+    yield from answers
     yield f"Channel {proof.channel}, log of {proof.size} leaves. Signed by:"
     for by in proof.signed_by:
         yield f"  {by.member} ({signer_name(by.node)}) at {_time(by.time)}"

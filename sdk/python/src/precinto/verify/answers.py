@@ -1,0 +1,103 @@
+"""The answer to a question about a status or a benefit, derived from a verified proof."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from precinto.aeo_types import Standing, StandingAuthorization
+from precinto.verify.details import Holder
+from precinto.verify.eligibility import BenefitQuestion, Inputs, arrangements
+from precinto.verify.question import Answer, Question, Subject, check_tag
+
+if TYPE_CHECKING:
+    from precinto.verify.bundle import Proof
+
+_UNPROVEN = Answer(yes=None, reason="unproven")
+
+
+def answer(proof: Proof, question: Question, lookup_key: bytes | None = None) -> Answer | None:
+    """Answers a question, such as a changed copy of `proof.question`; `None` for a document or a table.
+
+    Raises:
+        ProofError: the lookup key gives the question's identifier another tag.
+
+    """
+    if lookup_key is not None and question.identifier:
+        check_tag(lookup_key, question.identifier, question.tag)
+    if (derive := _DERIVATIONS.get(question.subject)) is None:
+        return None
+    found = derive(proof, question)
+    if (stood := found.authorization) is None:
+        return found
+    holder = next(
+        (it for it in proof.holders if (it.member, it.number) == (stood.member, stood.number)), None
+    )
+    return replace(found, holder=holder, tie=_tie(question, stood, holder, has_key=lookup_key is not None))
+
+
+def benefit_question(it: Question) -> BenefitQuestion:
+    """Returns the parts of a question that decide a benefit."""
+    return BenefitQuestion(
+        mra=it.mra, tag=it.tag, party=it.party, issuer=it.issuer, type=it.type, role=it.role
+    )
+
+
+def _of_operator(proof: Proof, asked: Question) -> Answer:
+    inputs = Inputs.of(proof, BenefitQuestion(), asked.effective, asked.known)
+    if asked.tag is None or asked.tag not in inputs.histories:
+        return _UNPROVEN
+    reached = inputs.reached(asked.tag, asked.party)
+    return _status(
+        max(reached, key=lambda it: (it.in_force, it.valid_from, it.member, it.number), default=None)
+    )
+
+
+def _of_authorization(proof: Proof, asked: Question) -> Answer:
+    for it in (it for listing in proof.listings for it in listing.authorizations or ()):
+        if (it.member, it.number) == (asked.issuer, asked.number):
+            return _status(it.standing(asked.effective, asked.known))
+    return _UNPROVEN
+
+
+def _of_benefit(proof: Proof, asked: Question) -> Answer:
+    mras = arrangements(proof, asked.known)
+    if asked.mra not in mras or asked.tag is None:
+        return _UNPROVEN
+    inputs = Inputs.of(proof, benefit_question(asked), asked.effective, asked.known)
+    decided = inputs.decide(asked.mra, mras[asked.mra], asked.tag)
+    if not decided.complete and not decided.due:
+        return _UNPROVEN
+    reached = {(it.member, it.number): it for it in inputs.reached(asked.tag, asked.party)}
+    last = next((it for it in reversed(decided.results) if it.reason == decided.reason), None)
+    deciding = reached[last.issuer, last.number] if last and last.number is not None else None
+    return Answer(yes=decided.due, reason=decided.reason, authorization=deciding)
+
+
+_DERIVATIONS = {
+    Subject.OPERATOR: _of_operator,
+    Subject.AUTHORIZATION: _of_authorization,
+    Subject.BENEFIT: _of_benefit,
+}
+
+
+def _status(stood: StandingAuthorization | None) -> Answer:
+    if stood is None:
+        return Answer(yes=False, reason="no-authorization")
+    yes = None if stood.standing is Standing.ISSUER_UNPROVEN else stood.in_force
+    return Answer(yes=yes, reason=stood.standing.value, authorization=stood)
+
+
+def _tie(
+    asked: Question, stood: StandingAuthorization, holder: Holder | None, *, has_key: bool
+) -> str | None:
+    if asked.subject is Subject.AUTHORIZATION:
+        return "number"
+    if (identifier := asked.identifier) is None:
+        return None
+    if has_key:
+        return "lookup-key"
+    if (stood.operator, stood.identifier) == (asked.tag, identifier):
+        return "published"
+    spelt = holder.spelt_by(identifier.value) if holder else ()
+    return "issuer-record" if any(it.scheme == identifier.scheme for it in spelt) else None

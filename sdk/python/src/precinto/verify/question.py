@@ -1,0 +1,106 @@
+"""The question that a proof stores, and its answer. No member signed the question."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from datetime import datetime
+from enum import StrEnum
+
+from precinto.aeo_types import AeoType, Identifier, Role, StandingAuthorization
+from precinto.signer import lookup_tag
+from precinto.verify.details import Holder
+from precinto.verify.reader import ProofError, Reader, moment
+
+LAST_MS = 253_402_300_799_999
+"""The end of the year 9999."""
+
+
+class Subject(StrEnum):
+    """The kind of a question."""
+
+    OPERATOR = "operator"
+    AUTHORIZATION = "authorization"
+    BENEFIT = "benefit"
+    DOCUMENT = "document"
+    TABLE = "table"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Question:
+    """What the officer asked. A part that the subject does not have is `None`."""
+
+    subject: Subject
+    effective: datetime
+    known: datetime
+    tag: str | None = None
+    """Lookup tag of the operator."""
+    identifier: Identifier | None = None
+    """The identifier for which the tag is said to stand; `Answer.tie` has the evidence."""
+    party: str | None = None
+    """The member that asked, or that would grant the benefit."""
+    issuer: str | None = None
+    number: str | None = None
+    """Number of the authorization."""
+    mra: str | None = None
+    type: AeoType | None = None
+    role: Role | None = None
+    document: str | None = None
+    """SHA-256 of the document."""
+    owner: str | None = None
+    """Owner of the table."""
+    table: str | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Answer:
+    """The answer that follows from the proven data."""
+
+    yes: bool | None
+    """Whether the status is `valid` or the benefit is `due`; `None` if the proof does not decide that."""
+    reason: str
+    """A status, a benefit's reason, `no-authorization` or `unproven`."""
+    authorization: StandingAuthorization | None = None
+    """The deciding authorization."""
+    holder: Holder | None = None
+    """The issuer's details of that authorization's holder, if the file discloses them."""
+    tie: str | None = None
+    """The evidence that the question names that authorization: `number`, `lookup-key`, `published` or
+    `issuer-record`. Without a tie, that link is the officer's claim."""
+
+
+def read_question(reader: Reader) -> Question:
+    """Reads the two times and the subject."""
+    reader.array(2)
+    reader.array(2)
+    effective, known = moment(reader.number(LAST_MS)), reader.time()
+    subject = tuple(Subject)[reader.variant(2, 2, 6, 1, 2)]
+    asked = Question(subject=subject, effective=effective, known=known)
+    if subject is Subject.AUTHORIZATION:
+        return replace(asked, issuer=reader.text(), number=reader.text())
+    if subject is Subject.DOCUMENT:
+        return replace(asked, document=reader.hash().hex())
+    if subject is Subject.TABLE:
+        return replace(asked, owner=reader.text(), table=reader.text())
+    reader.array(2)
+    tag = reader.hash().hex()
+    reader.array(2)
+    identifier = Identifier(scheme=reader.text(), value=reader.text())
+    asked = replace(asked, tag=tag, identifier=identifier, party=reader.text())
+    if subject is Subject.OPERATOR:
+        return asked
+    return replace(
+        asked,
+        issuer=reader.text(),
+        mra=reader.text(),
+        type=reader.choice(AeoType),
+        role=reader.choice(Role),
+    )
+
+
+def check_tag(key: bytes, identifier: Identifier, tag: str | None) -> None:
+    """Raises `ProofError` unless the lookup key gives the identifier this tag."""
+    if not identifier.scheme.isascii() or lookup_tag(key, identifier.scheme, identifier.value) != tag:
+        raise ProofError(
+            "a lookup tag is not that of its identifier:"
+            " the file is forged, unless the lookup key belongs to another channel"
+        )
