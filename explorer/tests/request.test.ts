@@ -76,7 +76,7 @@ story("a wrongly named person is found, answered and erased", async ({ open, ste
     assert.match(table, /^\uFEFF"type","owner","record","version","state","recorded","item","value"\r\n/);
     const start = `"control-result","uy-dna","${id}",1,"replaced","[^"]+"`;
     assert.match(table, new RegExp(`${start},"/irregularities/0/note","The owner, ${name}`));
-    assert.match(table, new RegExp(`${start},"delivered to","br-rfb`));
+    assert.match(table, /,"last delivered to","br-rfb/);
     const stored = await uruguay.evaluate<string>(
       "JSON.stringify([location, history.state, localStorage, sessionStorage])",
     );

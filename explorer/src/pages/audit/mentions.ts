@@ -59,7 +59,7 @@ function deliveryOf(holder: Schemas["HolderAnswer"]): Fact[] {
       `versions before ${replaced.before}: ${replaced.destroyed_ms ? utc(replaced.destroyed_ms) : "not yet"}`;
   const delivery = `${member}, node ${node}, under ${agreement}, ${utc(given_ms)} UTC`;
   return [
-    ["delivered to", erased ? `${delivery}; erased: ${erased}` : delivery],
+    ["last delivered to", erased ? `${delivery}; erased: ${erased}` : delivery],
     ...readers.map(({ training, roles, purposes, count, content, until_ms }): Fact => {
       const [by, why] = [training ? "model training" : roles.join(", "), purposes.join(", ") || "none agreed"];
       return ["read at", `${member}, by ${by}, for ${why}: ${count} x ${content}, before ${utc(until_ms)} UTC`];
@@ -67,18 +67,24 @@ function deliveryOf(holder: Schemas["HolderAnswer"]): Fact[] {
   ];
 }
 
-function factsOf({ record, withdrawn, holders }: Mention): Fact[] {
+function factsOf({ record, withdrawn }: Mention): Fact[] {
   const facts: Fact[] = withdrawn ? [["withdrawn", withdrawn]] : [];
   for (const [pointer, value] of readFields(JSON.stringify(record)))
     if (typeof value !== "object") facts.push([pointer, String(value)]);
-  return [...facts, ...holders.flatMap(deliveryOf)];
+  return facts;
 }
 
 /** Returns one row for each fact. In every language, the rows are those of `precinto record mentions --output`. */
 export const answerRows = (mentions: Mention[]): Cell[][] => [
   ["type", "owner", "record", "version", "state", "recorded", "item", "value"],
-  ...mentions.flatMap((it) => {
+  ...mentions.flatMap((it, at) => {
     const start = [it.type, it.member, it.id, it.version, it.state, it.recorded_ms && `${utc(it.recorded_ms)} UTC`];
-    return factsOf(it).map((fact) => [...start, ...fact]);
+    // Deliveries and reads are of the record, not of one version. A draft has none, and sorts first.
+    const next = mentions[at + 1];
+    const deliveries = next && recordOf(next) === recordOf(it) ? [] : it.holders.flatMap(deliveryOf);
+    return [
+      ...factsOf(it).map((fact) => [...start, ...fact]),
+      ...deliveries.map((fact) => [...start.slice(0, 3), "", "", "", ...fact]),
+    ];
   }),
 ];

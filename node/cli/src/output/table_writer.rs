@@ -3,6 +3,7 @@
 use std::{
     fs::{self, File},
     io::{self, IsTerminal, Write},
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
 };
 
@@ -57,6 +58,14 @@ impl Destination {
         let (directory, out) =
             create().with_context(|| format!("cannot write {}", file.display()))?;
         Ok((Destination(Some((directory, file.into()))), Box::new(out)))
+    }
+
+    /// Gives the complete file its name, and lets only its owner read it.
+    pub(crate) fn publish_privately(self) -> anyhow::Result<()> {
+        if let Some((directory, _)) = &self.0 {
+            fs::set_permissions(directory.path().join("table"), fs::Permissions::from_mode(0o600))?;
+        }
+        self.publish()
     }
 
     /// Gives the complete file its name.

@@ -29,6 +29,7 @@ impl Mention {
     /// Returns the JSON pointers of the fields that match; none if the document does not mention the query.
     pub fn places(&self, document: &Value) -> Vec<String> {
         let (mut of_words, mut places) = (Vec::new(), Vec::new());
+        let phrase = self.words.concat();
         let mut found = vec![false; self.words.len()];
         each_text(document, &mut String::new(), &mut |pointer, text| {
             let (text, mut has_word) = (fold(text), false);
@@ -40,7 +41,9 @@ impl Mention {
                 *is_found |= is_here;
                 has_word |= is_here;
             }
-            if self.identifiers.iter().any(|it| has_identifier(&text, it)) {
+            if self.identifiers.iter().any(|it| has_identifier(&text, it))
+                || has_phrase(&text, &phrase)
+            {
                 places.push(pointer.to_owned());
             } else if has_word {
                 of_words.push(pointer.to_owned());
@@ -51,6 +54,19 @@ impl Mention {
         }
         places
     }
+}
+
+/// Whether consecutive words of a folded text spell a phrase, as `sba 1234` spells `sba1234`.
+fn has_phrase(text: &str, phrase: &str) -> bool {
+    let spells = |start: usize| {
+        let mut rest = Some(phrase);
+        text[start..].split(' ').any(|word| {
+            rest = rest.and_then(|it| it.strip_prefix(word));
+            rest.is_none_or(str::is_empty)
+        }) && rest.is_some()
+    };
+    !phrase.is_empty()
+        && [0].into_iter().chain(text.match_indices(' ').map(|it| it.0 + 1)).any(spells)
 }
 
 /// Whether a folded text has an identifier, with any punctuation, and not as a part of a longer number.
@@ -95,6 +111,7 @@ mod tests {
     fn a_name_or_an_identifier_is_found_in_any_field_and_spelling() {
         let document = json!({
             "operators": [{ "name": "Ana MÜLLER", "value": "UY214033020011" }, { "name": "深圳市华强公司" }],
+            "note": "SBB5678 of O'Brien and Παπαδόπουλος, +598 2916 2141",
             "transport": { "plate": "SAB 1234" },
             "remarks": "Bananas of DUNS 27-182-8182 12 boxes, seal 93141592650",
         });
@@ -105,6 +122,11 @@ mod tests {
         assert_eq!(places("muller, ana", &[]), "/operators/0/name");
         assert_eq!(places("华强", &[]), "/operators/1/name");
         assert_eq!(places("sab-1234", &[]), "/transport/plate");
+        assert_eq!(places("SAB1234", &[]), "/transport/plate");
+        assert_eq!(places("SAB123", &[]), "");
+        for text in ["SBB 5678", "OBrien", "ΠΑΠΑΔΟΠΟΥΛΟΣ", "+59829162141"] {
+            assert_eq!(places(text, &[]), "/note", "{text}");
+        }
         assert_eq!(places("Ana Meier", &[]), "");
         assert_eq!(places("Meier", &[(Scheme::UyRut, "214033020011")]), "/operators/0/value");
         assert_eq!(places("", &[(Scheme::Duns, "271828182")]), "/remarks");

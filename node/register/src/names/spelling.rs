@@ -152,6 +152,7 @@ pub(super) fn fold(text: &str) -> String {
             'ø' => folded.push('o'),
             'ł' => folded.push('l'),
             'đ' => folded.push('d'),
+            'ς' => folded.push('σ'),
             'ı' => folded.push('i'),
             'ى' => folded.push('ي'),
             'ة' => folded.push('ه'),

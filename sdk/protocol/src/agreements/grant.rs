@@ -87,7 +87,8 @@ pub fn granted<'a>(
     for agreement in agreements {
         match agreement.grants(asked, at_ms) {
             Err(obstacle @ (Obstacle::Suspended | Obstacle::Ended))
-                if !is_replaced(agreements, agreement, asked, at_ms) =>
+                if !is_replaced(agreements, agreement, asked, at_ms)
+                    && !agreement.ended_before(asked) =>
             {
                 gave_for_longer = gave_for_longer.max(Some(obstacle));
                 closest = closest.max(obstacle);
@@ -128,6 +129,7 @@ pub fn retention_end(agreements: &[Agreement], asked: &Asked<'_>, at_ms: u64) ->
     let has_covered = |it: &&Agreement| {
         use Obstacle::{Ended, RetentionOver, Suspended};
         matches!(it.grants(asked, at_ms), Ok(_) | Err(Suspended | Ended | RetentionOver))
+            && !it.ended_before(asked)
     };
     let periods = |replaced: bool| {
         let all = agreements.iter().filter(has_covered);
@@ -176,9 +178,18 @@ impl Agreement {
         match in_force {
             Err(Obstacle::NotSigned | Obstacle::NotYetValid) => in_force.map(|()| share),
             _ if !share.covers(&facts) => Err(Obstacle::OutOfScope),
+            Err(Obstacle::Ended) if self.ended_before(asked) => Err(Obstacle::Ended),
             _ if self.terms.kept_ms().is_some_and(is_over) => Err(Obstacle::RetentionOver),
             _ => in_force.map(|()| share),
         }
+    }
+
+    /// Whether it had ended between the two members before the record was filed, and so never covered the record.
+    fn ended_before(&self, asked: &Asked<'_>) -> bool {
+        let left = [asked.owner, asked.receiver].map(|member| self.party(member)?.left_ms);
+        let mut ends =
+            left.into_iter().flatten().chain(self.terms.valid_until.map(|it| it.end_ms()));
+        asked.facts.is_some_and(|facts| ends.any(|it| it <= facts.recorded_ms))
     }
 
     /// When it begins or began between two members; `None` if one has not signed, or left before that.
@@ -305,6 +316,13 @@ mod tests {
         without_end.parties[0].suspended_ms = Some(2);
         let both = [kept, without_end];
         assert_eq!(ask(&both, now_ms + 2 * DAY_MS), Err(Obstacle::Suspended), "it stays");
+        let mut both = both;
+        both[1].parties[0].left_ms = Some(3);
+        assert_eq!(
+            ask(&both, now_ms + 2 * DAY_MS),
+            Err(Obstacle::RetentionOver),
+            "left before the filing"
+        );
     }
 
     #[test]
@@ -313,13 +331,13 @@ mod tests {
         let facts = Some(ScopeFacts { chapter: 8, recorded_ms, ..ScopeFacts::default() });
         let record_type = RecordType::ControlResult;
         let asked = Asked { owner: "uy", receiver: "br", record_type, facts };
-        for case in 0..3 * 3 * 16 {
+        for case in 0..2 * 3 * 3 * 16 {
             let mut all = [agreement("a", &[]), agreement("b", &[])];
             all[0].terms.keep_days = [None, Some(1), Some(3)][case / 16 % 3];
-            all[1].terms.keep_days = [None, Some(1), Some(3)][case / 48];
+            all[1].terms.keep_days = [None, Some(1), Some(3)][case / 48 % 3];
             all[1].terms.replaces = (case & 1 > 0).then(|| "a".into());
             all[1].terms.shares[0].chapters = vec![if case & 2 > 0 { 9 } else { 8 }];
-            all[0].parties[0].left_ms = (case & 4 > 0).then_some(recorded_ms + 1);
+            all[0].parties[0].left_ms = (case & 4 > 0).then_some(recorded_ms + case as u64 / 144);
             all[1].parties[0].suspended_ms = (case & 8 > 0).then_some(2);
             for at_ms in (0..5).map(|day| recorded_ms + day * DAY_MS) {
                 assert_eq!(

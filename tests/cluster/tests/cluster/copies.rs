@@ -257,12 +257,29 @@ async fn every_route_follows_the_state_of_a_copy() {
     ];
     assert_fails(&network, &all, 1, &["agreement pool with uy-dna has not ended"]);
 
+    // A later agreement delivers the records again, and their earlier erasure then no longer counts.
+    owner.change_agreement("pool", "leave", Some(WAIT)).await.unwrap();
+    network.reached(2, network.status(1).await.as_of.height).await;
+    cli(&network, &all);
+    kept.assert_is(&network, "erased").await;
+    let erased = async || owner.holders(TYPE, &kept.result).await.unwrap().holders[0].destroyed_ms;
+    eventually("the declaration", PATIENCE, erased).await;
+    let declared = async || owner.holders(SCAN, &kept.scan).await.unwrap().holders[0].destroyed_ms;
+    eventually("the scan's declaration", PATIENCE, declared).await;
+    agree(&network, [1, 2], "again", shares()).await;
+    let overturned = &Case::file(&network, "later").await;
+    assert_counts(&network, 3).await;
+    assert_eq!(erased().await, None);
+    for (record_type, id) in overturned.records() {
+        owner.withdraw_record(record_type, id, "overturned", Some(WAIT)).await.unwrap();
+    }
+
     // A retention period that is agreed later reaches every copy, on the day that the node has shown.
     agree(
         &network,
         [1, 2],
         "short",
-        SharingTerms { keep_days: Some(1), replaces: Some("pool".into()), ..shares() },
+        SharingTerms { keep_days: Some(1), replaces: Some("again".into()), ..shares() },
     )
     .await;
     let filed = partner.record_version(TYPE, &overturned.result, Some("uy-dna"), 1).await.unwrap();
@@ -273,7 +290,6 @@ async fn every_route_follows_the_state_of_a_copy() {
     network.node(2).shift_clock(86_400_000);
     let is_shifted = async || partner.readiness().await.ok()?.clock_off.then_some(());
     eventually("the shifted clock", PATIENCE, is_shifted).await;
-    kept.assert_is(&network, "expired").await;
     overturned.assert_is(&network, "expired").await;
     // Any change of an agreement starts a pass over all records.
     owner.change_agreement("short", "leave", Some(WAIT)).await.unwrap();

@@ -40,6 +40,12 @@ pub(super) async fn pending(
     let waiting = waiting(client, record_type).await?;
     if let Some(proposal) = proposal {
         let chosen = choose(&waiting, &[proposal])?.remove(0);
+        if chosen.withdrawal.is_some() {
+            output::notice(format_args!(
+                "The proposal does not file this document. Its action: {}",
+                action(chosen)
+            ));
+        }
         let document = chosen.record.as_ref().map_or("", |it| it.get());
         output::line(format_args!("{document}"));
     } else if json {
@@ -70,7 +76,13 @@ impl Decision {
                 let why = result.error.iter().map(ToString::to_string);
                 let why = why.chain(result.faults.iter().map(|it| it.hint.clone()));
                 let why: String = why.map(|it| format!(": {it}")).collect();
-                output::line(format_args!("{}: record {}{why}", result.outcome, record.id));
+                let is_removal = record.withdrawal.is_some() && result.outcome == "filed";
+                let outcome = if is_removal {
+                    format!("approved ({})", action(record))
+                } else {
+                    result.outcome.clone()
+                };
+                output::line(format_args!("{outcome}: record {}{why}", record.id));
             }
         }
         if refused { Err(Found.into()) } else { Ok(()) }
@@ -105,6 +117,14 @@ async fn waiting(
         if cursor.is_none() {
             return Ok(waiting);
         }
+    }
+}
+
+fn action(proposal: &PendingRecord) -> String {
+    match proposal.withdrawal.as_deref() {
+        None => "file".into(),
+        Some("replaced-versions") => "erase the replaced versions".into(),
+        Some(reason) => format!("withdraw: {reason}"),
     }
 }
 
@@ -143,14 +163,10 @@ fn table(waiting: &[PendingRecord]) -> Table {
     let mut table =
         Table::new(["PROPOSAL", "REFERENCE", "ACTION", "PROPOSED BY", "PROPOSED (UTC)"]);
     for it in waiting {
-        let what = it.withdrawal.as_deref().map(|reason| match reason {
-            "replaced-versions" => "erase the replaced versions".into(),
-            reason => format!("withdraw: {reason}"),
-        });
         table.row([
             output::short(&it.proposal).to_owned(),
             reference(it.record.as_deref()),
-            what.unwrap_or_else(|| "file".into()),
+            action(it),
             format!("{} {}", it.role, output::short(&it.proposed_by)),
             output::time(it.proposed_ms),
         ]);

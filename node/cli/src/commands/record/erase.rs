@@ -72,7 +72,7 @@ impl Replaced {
         let filing =
             client.erase_replaced_versions(kind, &id, self.follows, Some(WAIT)).received().await?;
         let done = format!(
-            "The erasure of the replaced versions is ordered. To see which partners have declared it, run:\n  \
+            "The erasure of the replaced versions and drafts is ordered. To see which partners have declared it, run:\n  \
              precinto record holders {kind} {id}"
         );
         report(kind, &filing, json, &done)
@@ -87,7 +87,7 @@ impl Copies {
             return tx::report(&answer, json);
         }
         tx::check_final(&answer)?;
-        let what = record.map_or("all records".into(), |(_, id)| format!("record {id}"));
+        let what = record.map_or("any record".into(), |(_, id)| format!("record {id}"));
         output::line(format_args!(
             "Your member's nodes no longer show {what} of {}. They now erase their copies, and declare that on the ledger",
             self.member

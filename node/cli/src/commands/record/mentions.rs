@@ -85,6 +85,9 @@ impl Mentions {
                 file.display()
             ));
         }
+        output::notice(format_args!(
+            "The search omits the fields of partners' records that an agreement withholds"
+        ));
         if json {
             output::json(&json!({ "mentions": found, "damaged": damaged }));
         } else {
@@ -124,7 +127,7 @@ fn deliveries(it: &Received<Mention>) -> Vec<(&'static str, String)> {
         let erased = erased.map(|it| format!("; erased: {it}")).unwrap_or_default();
         let (member, time) = (&holder.member, output::time(holder.given_ms));
         facts.push((
-            "delivered to",
+            "last delivered to",
             format!(
                 "{member}, node {}, under {}, {time} UTC{erased}",
                 holder.node, holder.agreement
@@ -197,12 +200,11 @@ fn write(file: &Path, found: &[Received<Mention>]) -> anyhow::Result<()> {
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let columns = ["type", "owner", "record", "version", "state", "recorded", "item", "value"];
     let mut table = TableWriter::new(out, is_xlsx(file), columns.map(|it| (it, it == "version")))?;
-    for it in found {
+    for (at, it) in found.iter().enumerate() {
         let version = it.version.map(|it| it.to_string()).unwrap_or_default();
         let recorded = it.recorded_ms.map(|it| output::time(it) + " UTC").unwrap_or_default();
         let mut facts = Vec::from_iter(it.withdrawn.clone().map(|it| ("withdrawn".to_owned(), it)));
         fields(String::new(), &it.record, &mut facts);
-        facts.extend(deliveries(it).into_iter().map(|(item, value)| (item.into(), value)));
         for (item, value) in &facts {
             table.row([
                 &it.record_type,
@@ -215,7 +217,18 @@ fn write(file: &Path, found: &[Received<Mention>]) -> anyhow::Result<()> {
                 value,
             ])?;
         }
+        // Deliveries and reads are of the record, not of one version.
+        let is_last =
+            found.get(at + 1).is_none_or(|next| (&next.member, &next.id) != (&it.member, &it.id));
+        let of_record = found[..=at]
+            .iter()
+            .rev()
+            .take_while(|other| other.id == it.id)
+            .find(|it| !it.holders.is_empty());
+        for (item, value) in of_record.filter(|_| is_last).map(deliveries).unwrap_or_default() {
+            table.row([&*it.record_type, &it.member, &it.id, "", "", "", item, &value])?;
+        }
     }
     table.finish()?;
-    destination.publish()
+    destination.publish_privately()
 }

@@ -131,11 +131,17 @@ impl Exchange {
         // The ledger and the vault are read faster in the order of their keys.
         records.sort_unstable();
         let (agreed, mut read) = (Agreed::newest(&self.ledger, &self.member)?, Vec::new());
+        let withholds = agreed
+            .agreements
+            .iter()
+            .flat_map(|it| &it.terms.shares)
+            .any(|it| !it.withheld.is_empty());
         for record in records {
             let (mut purposes, mut roles) = (Vec::new(), reader.roles.clone());
             if let Some(version) = agreed.version(&record)? {
                 let of = (record.record_type, &version);
-                let lacking = self.vault.withheld(&version.commitment).map_err(vault_error)?;
+                let lacking = withholds.then(|| self.vault.withheld(&version.commitment));
+                let lacking = lacking.transpose().map_err(vault_error)?.unwrap_or_default();
                 let grants = agreed.ledger.grants(&agreed.agreements, &self.member, of.0, of.1)?;
                 let terms =
                     |purpose| self.terms(&agreed, of.into(), grants.clone(), &lacking, purpose);

@@ -5,31 +5,33 @@ use precinto_exchange::{Answer, Release, Wanted};
 use precinto_protocol::{
     agreements::{Destruction, EraseReplaced, RecordRef},
     hash::Hash,
-    records::RecordId,
+    records::{RecordId, WithdrawalReason},
 };
 use precinto_records::RecordType;
 
 use super::{Agreed, Exchange, vault_error};
 use crate::node::services::ledger_state::Notarized;
 
-/// How far this node's clock may be ahead of ledger time.
-const CLOCKS_DIFFER_MS: u64 = 30_000;
-
-/// Returns the time at which a node declared the erasure of a delivered copy. An older declaration concerns an earlier copy.
-pub(super) fn erased_ms(destructions: &[Destruction], release: &Release) -> Option<u64> {
-    // An operator's details can be delivered again seconds after their erasure.
-    let tolerance_ms =
-        if release.record.record_type == RecordType::Aeo { 0 } else { CLOCKS_DIFFER_MS };
+/// Returns the time at which a node declared the erasure of a delivered copy. A declaration before the delivery concerns an
+/// earlier copy. This node's clock dates a delivery and may be ahead, so any declaration after `final_ms` counts too.
+fn declared_ms(destructions: &[Destruction], release: &Release, final_ms: u64) -> Option<u64> {
     let is_of_release = |it: &&Destruction| {
         (&it.holder, it.node) == (&release.member, release.node)
-            && it.declared_ms + tolerance_ms >= release.given_ms
+            && it.declared_ms >= release.given_ms.min(final_ms)
     };
     destructions.iter().find(is_of_release).map(|it| it.declared_ms)
+}
+
+/// The same for a record that can be delivered again.
+pub(super) fn erased_ms(destructions: &[Destruction], release: &Release) -> Option<u64> {
+    declared_ms(destructions, release, u64::MAX)
 }
 
 /// The declared erasures of an own record.
 pub(super) struct Erasures {
     whole: Vec<Destruction>,
+    /// Ledger time of a withdrawal for `rights`, after which nothing is delivered; else `u64::MAX`.
+    final_ms: u64,
     /// The order to erase the replaced versions, with the declarations that follow it.
     replaced: Option<(EraseReplaced, Vec<Destruction>)>,
 }
@@ -38,7 +40,10 @@ impl Erasures {
     pub(super) fn of(ledger: &Notarized, record: &RecordRef) -> Result<Erasures, NodeError> {
         let with_declared = |it| ledger.replaced_destructions(&it).map(|declared| (it, declared));
         let replaced = ledger.replaced_order(record)?.map(with_declared).transpose()?;
-        Ok(Erasures { whole: ledger.destructions(record)?, replaced })
+        let erased =
+            ledger.version(record)?.filter(|it| it.withdrawn == Some(WithdrawalReason::Rights));
+        let final_ms = erased.map_or(u64::MAX, |it| it.recorded_ms);
+        Ok(Erasures { whole: ledger.destructions(record)?, final_ms, replaced })
     }
 
     /// Returns the time since which a node holds no version, by its declaration.
@@ -47,7 +52,7 @@ impl Erasures {
         ledger: &Notarized,
         release: &Release,
     ) -> Result<Option<u64>, NodeError> {
-        let whole_ms = erased_ms(&self.whole, release);
+        let whole_ms = declared_ms(&self.whole, release, self.final_ms);
         let Some((order, _)) = self.replaced.as_ref().filter(|_| whole_ms.is_none()) else {
             return Ok(whole_ms);
         };
@@ -64,7 +69,8 @@ impl Erasures {
         let (order, declared) = self.replaced.as_ref()?;
         let own =
             declared.iter().find(|it| (&it.holder, it.node) == (&release.member, release.node));
-        let destroyed_ms = own.map(|it| it.declared_ms).or(erased_ms(&self.whole, release));
+        let destroyed_ms =
+            own.map(|it| it.declared_ms).or(declared_ms(&self.whole, release, self.final_ms));
         Some(ReplacedErasure { before: order.before, ordered_ms: order.ordered_ms, destroyed_ms })
     }
 }

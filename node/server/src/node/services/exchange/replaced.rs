@@ -108,6 +108,15 @@ impl Exchange {
         Ok(false)
     }
 
+    /// Erases the drafts of an own record that can never become a version. Returns whether there were any.
+    pub(in crate::node) fn erase_left_over(&self, record: &RecordRef) -> Result<bool, NodeError> {
+        let mut due = Vec::new();
+        for commitment in self.versions(record)? {
+            due.extend(self.is_left_over(record, &commitment)?.then_some(commitment));
+        }
+        Ok(self.vault.destroy_all(&due).map_err(vault_error)? > 0)
+    }
+
     /// Whether an own document can never become a version, such as the second copy of a filing that was sent twice.
     fn is_left_over(&self, record: &RecordRef, commitment: &Hash) -> Result<bool, NodeError> {
         let proposal = self.vault.proposal(record.record_type, &record.id).map_err(vault_error)?;

@@ -51,12 +51,14 @@ impl Parts {
         let step = if self.approval.contains(&record_type) {
             let _deciding = self.deciding();
             self.check_undecided(&ledger, record_type, &id)?;
-            if follows.is_some() {
-                self.check_replaceable(&ledger, record_type, &id, officer)?;
+            let replacing = Some(officer).filter(|_| follows.is_some());
+            // The erasure of the whole record includes every other proposal's aim.
+            if Some(reason) != rights || replacing.is_some() {
+                self.check_replaceable(&ledger, record_type, &id, replacing)?;
             }
             let withdrawn = Wanted { record_type, id, commitment: present.commitment };
             let proposal = proposal(withdrawn, Some(reason), officer, follows);
-            self.exchange.vault.propose(&[proposal]).map_err(|error| internal(&error.into()))?;
+            self.propose(&[proposal])?;
             Step::Approval(present.commitment)
         } else {
             let withdrawal = Withdraw { id, reason, approved_by: None };
@@ -129,26 +131,53 @@ impl Parts {
         Err(NodeError::new("already-approved", message))
     }
 
-    /// Refuses to replace another person's change that still awaits approval.
+    /// Refuses to replace a proposed erasure, and with an `officer`, any change that another person has proposed.
     pub(super) fn check_replaceable(
         &self,
         ledger: &Notarized,
         record_type: RecordType,
         id: &RecordId,
-        officer: OnBehalf,
+        officer: Option<OnBehalf>,
     ) -> Result<(), NodeError> {
-        let waiting = self.proposal(record_type, id)?;
-        match waiting.filter(|it| it.by.pseudonym != officer.pseudonym) {
+        let erases = |it: &Proposal| {
+            it.erases_before.is_some() || it.withdrawal == Some(WithdrawalReason::Rights)
+        };
+        let stays = |it: &Proposal| {
+            erases(it) || officer.is_some_and(|own| it.by.pseudonym != own.pseudonym)
+        };
+        match self.proposal(record_type, id)?.filter(stays) {
             Some(it) if !self.is_done(ledger, &it)? => {
-                let message = format!("another person's change of record {id} awaits approval");
+                let what = if erases(&it) { "an erasure" } else { "another person's change" };
                 let hint = "Ask a supervisor to approve or decline that change, then save again.";
                 Err(NodeError {
                     hint: Some(hint.into()),
-                    ..NodeError::new("pending-exists", message)
+                    ..NodeError::new(
+                        "pending-exists",
+                        format!("{what} of record {id} awaits approval"),
+                    )
                 })
             }
             _ => Ok(()),
         }
+    }
+
+    /// Stores proposals, and erases the documents of those that they replace. The caller holds [`Parts::deciding`].
+    pub(super) fn propose(&self, proposals: &[Proposal]) -> Result<(), NodeError> {
+        let mut dropped = Vec::new();
+        for Proposal { record, .. } in proposals {
+            // An approved document is notarized or under way.
+            let is_draft = |it: &Proposal| it.files() && it.approved_ms.is_none();
+            dropped.extend(
+                self.proposal(record.record_type, &record.id)?
+                    .filter(is_draft)
+                    .map(|it| it.record.commitment),
+            );
+        }
+        let vault = &self.exchange.vault;
+        vault
+            .propose(proposals)
+            .and_then(|()| vault.destroy_all(&dropped).map(drop))
+            .map_err(|error| internal(&error.into()))
     }
 
     /// What waits about a record.
@@ -176,7 +205,10 @@ impl Parts {
         let mut pending = Vec::new();
         for proposal in proposals {
             let Proposal { record, withdrawal, by, proposed_ms, erases_before, .. } = proposal;
-            let document = self.exchange.readable(&record.commitment)?.map(|entry| entry.text);
+            let own = self.own(record_type, record.id);
+            let last = erases_before.map(|it| ledger.numbered(&own, it - 1)).transpose()?.flatten();
+            let shown = last.map_or(record.commitment, |it| it.0.commitment);
+            let document = self.exchange.readable(&shown)?.map(|entry| entry.text);
             let lost = proposal.files() && document.is_none();
             if lost || self.is_done(&ledger, &proposal)? {
                 let forgotten = vault.forget_proposal(record_type, &record.id);
@@ -290,5 +322,7 @@ impl Parts {
 }
 
 pub(super) fn unknown_record(id: RecordId) -> NodeError {
-    NodeError::new(codes::UNKNOWN_RECORD, format!("this member has no record {id} of this type"))
+    let hint = "Check the id and the type. To erase your copy of another member's record, run `precinto record erase-copies`.";
+    let message = format!("this member has no record {id} of this type");
+    NodeError { hint: Some(hint.into()), ..NodeError::new(codes::UNKNOWN_RECORD, message) }
 }

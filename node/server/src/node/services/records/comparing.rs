@@ -162,5 +162,9 @@ pub(super) fn earlier_version(Comparison { newest, repeats, .. }: &Comparison) -
             "this node cannot compare the document with all earlier versions, so the document may undo version {newest}"
         ),
     };
-    NodeError::new("earlier-version", message)
+    let hint = "An earlier version is erased or missing. If the document is right, name the newest version in `follows`, or pass --restore.";
+    NodeError {
+        hint: repeats.is_none().then(|| hint.into()),
+        ..NodeError::new("earlier-version", message)
+    }
 }

@@ -5,6 +5,7 @@ use precinto_exchange::{Proposal, Wanted};
 use precinto_protocol::{
     agreements::{self, Agreement, EraseCopies, EraseReplaced, Obstacle, RecordRef},
     cbor,
+    hash::tagged,
     statement::OnBehalf,
 };
 
@@ -14,10 +15,7 @@ use super::{
     comparing::check_follows,
     filing::{Draft, Step, check_standing, proposal},
 };
-use crate::node::{
-    health::clock::wall_clock_ms,
-    services::exchange::{Agreed, vault_error},
-};
+use crate::node::{health::clock::wall_clock_ms, services::exchange::Agreed};
 
 /// Returns the call that orders the erasure of the versions before a number.
 pub(super) fn order(record: RecordRef, before: u32, approved_by: Option<[u8; 16]>) -> OfficerCall {
@@ -46,7 +44,9 @@ impl Parts {
         }
         check_follows(follows, newest.number)?;
         let before = ledger.filing_of(record_type, &newest)?.number;
-        if before == 1 {
+        if before == 1 && self.exchange.erase_left_over(&record)? {
+            return Ok(Draft { id, version: newest.number, step: Step::Nothing });
+        } else if before == 1 {
             let message = format!("record {id} was never corrected, so it has no replaced version");
             return Err(NodeError::new(codes::NOTHING_REPLACED, message));
         }
@@ -56,14 +56,15 @@ impl Parts {
         } else if self.approval.contains(&record_type) {
             let _deciding = self.deciding();
             self.check_undecided(ledger, record_type, &id)?;
-            self.check_replaceable(ledger, record_type, &id, officer)?;
-            // Not the newest commitment, which would also name a proposed withdrawal.
-            let last = ledger.numbered(&record, before - 1)?.ok_or_else(|| unknown_record(id))?;
-            let erased = Wanted { record_type, id, commitment: last.0.commitment };
-            let proposal =
-                Proposal { erases_before: Some(before), ..proposal(erased, None, officer, None) };
-            self.exchange.vault.propose(&[proposal]).map_err(vault_error)?;
-            Step::Approval(erased.commitment)
+            // The id must not be a commitment, which has named the filing of that document.
+            let commitment = tagged("precinto/erase-replaced", &[newest.commitment.as_bytes()]);
+            if self.proposal(record_type, &id)?.is_none_or(|it| it.record.commitment != commitment)
+            {
+                self.check_replaceable(ledger, record_type, &id, Some(officer))?;
+                let erased = proposal(Wanted { record_type, id, commitment }, None, officer, None);
+                self.propose(&[Proposal { erases_before: Some(before), ..erased }])?;
+            }
+            Step::Approval(commitment)
         } else {
             Step::Call(order(record, before, None))
         };

@@ -228,9 +228,7 @@ impl Parts {
                 return Ok(Draft { id, version, step: Step::Approval(waiting) });
             }
             self.check_undecided(ledger, record_type, &id)?;
-            if submitted.follows.is_some() {
-                self.check_replaceable(ledger, record_type, &id, officer)?;
-            }
+            self.check_replaceable(ledger, record_type, &id, submitted.follows.map(|_| officer))?;
         }
         let entry = self.entry_of(record, id, &submitted.document)?;
         let filed = Wanted { record_type, id, commitment: entry.commitment };
@@ -317,9 +315,8 @@ impl Parts {
 
     /// Documents are there before anybody is asked to approve them.
     fn keep(&self, News { entries, proposals }: &News) -> Result<(), NodeError> {
-        let kept = self.exchange.vault.put(entries);
-        kept.and_then(|()| self.exchange.vault.propose(proposals))
-            .map_err(|error| internal(&error.into()))
+        self.exchange.vault.put(entries).map_err(|error| internal(&error.into()))?;
+        if proposals.is_empty() { Ok(()) } else { self.propose(proposals) }
     }
 }
 

@@ -562,7 +562,12 @@ impl Parts {
                     "this node does not have the document of its member's record {}",
                     record.id
                 );
-                Err(NodeError::new(codes::UNKNOWN_RECORD, message))
+                let hint =
+                    "`precinto record history` shows whether that version exists, or was erased.";
+                Err(NodeError {
+                    hint: Some(hint.into()),
+                    ..NodeError::new(codes::UNKNOWN_RECORD, message)
+                })
             }
         }
     }
