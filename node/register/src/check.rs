@@ -106,7 +106,11 @@ impl Checker<'_> {
         if hits.is_empty() {
             return self.without_hit(parts, scheme, inquiry);
         }
-        let found = hits.clone();
+        let has_more = !parts.codes.is_empty()
+            || parts.name.is_some()
+            || parts.country.is_some()
+            || parts.unknown_part.is_some();
+        let found = if has_more { hits.clone() } else { Vec::new() };
         match self.narrow(&mut hits, &parts, by_name) {
             Ok(evidence) => {
                 self.decide(hits, evidence, parts.name.as_ref().filter(|_| by_name), inquiry)

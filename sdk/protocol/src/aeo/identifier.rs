@@ -156,7 +156,7 @@ impl Scheme {
 
     /// Upper-case without separators; `None` if anything else is in it, or it is too long.
     fn significant(self, text: &str) -> Option<String> {
-        let mut written = String::new();
+        let mut written = String::with_capacity(text.len().min(MAX_IDENTIFIER_CHARS + 1));
         for character in text.chars().filter_map(plain) {
             match character {
                 ' ' | '-' | '.' | '/' => continue,
@@ -165,7 +165,9 @@ impl Scheme {
                 'ñ' | 'Ñ' if self == Scheme::MxRfc => written.push('Ñ'),
                 _ => return None,
             }
-            if written.chars().count() > MAX_IDENTIFIER_CHARS {
+            if written.len() > MAX_IDENTIFIER_CHARS
+                && written.chars().count() > MAX_IDENTIFIER_CHARS
+            {
                 return None;
             }
         }

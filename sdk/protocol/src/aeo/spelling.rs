@@ -54,9 +54,13 @@ pub fn parse_types(name: &str) -> Option<&'static [AeoType]> {
 /// Detects a spelling that could become another operator's identifier when its separators are
 /// removed. Returns the text that follows "expected" in the error.
 pub(super) fn damage(scheme: Scheme, text: &str) -> Option<&'static str> {
-    let text: String = text.chars().filter_map(plain).collect();
-    let text = text.trim();
-    if is_scientific(text) {
+    let respelt: Option<String> =
+        (!text.is_ascii()).then(|| text.chars().filter_map(plain).collect());
+    let text = respelt.as_deref().unwrap_or(text).trim();
+    // A list check reads each entry in every register, and most entries are bare digits.
+    if text.bytes().all(|it| it.is_ascii_digit()) && !lacks_check_digit(scheme, text) {
+        None
+    } else if is_scientific(text) {
         Some(
             "all digits, but a spreadsheet rounded the value to scientific notation (format the column as text)",
         )
