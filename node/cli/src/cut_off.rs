@@ -86,11 +86,6 @@ pub(crate) fn marked(result: &impl Serialize) -> Option<Value> {
     Some(value)
 }
 
-/// Returns the present time if the node is cut off, because its result is then for a later time than its proofs.
-pub(crate) fn present() -> Option<String> {
-    seen().map(|it| rfc_3339(it.now_ms))
-}
-
 fn rfc_3339(time_ms: u64) -> String {
     format!("{}Z", output::time(time_ms).replace(' ', "T"))
 }

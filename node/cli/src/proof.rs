@@ -7,17 +7,13 @@ use std::{
 
 use anyhow::Context;
 use clap::Args;
-use precinto_api::codes::NOT_ATTESTED;
-use precinto_client::{
-    Client, ProofOf,
-    types::{BenefitAnswer, BenefitQuestion},
-};
-use precinto_protocol::proof::ProofBundle;
-use precinto_server::node_config::MAIN_CHANNEL;
+use precinto_api::codes::{INVALID_PARAMETER, NOT_ATTESTED};
+use precinto_client::{Client, ClientError, ProofOf, ProofOptions, types::AsKnown};
+use precinto_protocol::proof::{ProofBundle, question::ProofFile};
 use tokio::time::sleep;
 
 use super::{exit::Failure, output};
-use crate::{commands::verify::current, cut_off, output::qr};
+use crate::{commands::verify::current, output::qr};
 
 /// How long members may take to sign what the node has answered.
 const SIGNED_WITHIN: Duration = Duration::from_secs(5);
@@ -38,6 +34,9 @@ pub struct ProofArgs {
     /// Write a short proof, which omits the changes of signers; the verifier needs the file from `precinto trust`
     #[arg(long, requires = "proof")]
     pub short: bool,
+    /// Write a proof without the question and the operator's name, for verifiers before release 0.4
+    #[arg(long, requires = "proof")]
+    pub bare: bool,
 }
 
 impl ProofArgs {
@@ -53,60 +52,32 @@ impl ProofArgs {
         of: ProofOf<'_>,
         answered_ms: u64,
     ) -> anyhow::Result<()> {
-        self.write_with(client, of, answered_ms, "").await
+        self.write_with(client, of, answered_ms, None).await
     }
 
-    /// Writes a proof, if requested, and prints the command that verifies it for the effective and recorded `times`.
+    /// Writes a proof, if requested, that stores its question with the effective and recorded `times`.
     pub async fn write_at(
         &self,
         client: &Client,
         of: ProofOf<'_>,
         answered_ms: u64,
-        times: [Option<&str>; 2],
+        [effective, known]: [Option<&str>; 2],
     ) -> anyhow::Result<()> {
-        let present = cut_off::present().filter(|_| times == [None; 2]);
-        let named =
-            ["effective", "known"].into_iter().zip([times[0].or(present.as_deref()), times[1]]);
-        let options: String =
-            named.filter_map(|(name, time)| Some(format!(" --{name} {}", quoted(time?)))).collect();
-        self.write_with(client, of, answered_ms, &options).await
+        let mut options = ProofOptions::default();
+        (options.effective, options.known) = (effective.map(Into::into), known.map(Into::into));
+        options.names = true;
+        self.write_with(client, of, answered_ms, Some(options)).await
     }
 
-    /// Writes the proof of a benefit, if requested, and prints the command that repeats the question offline.
-    pub async fn write_benefit(
+    /// Writes a proof, if requested, whose question has exactly the times of a printed result.
+    pub async fn write_answer(
         &self,
         client: &Client,
-        channel: &str,
-        mut question: BenefitQuestion,
-        answer: &BenefitAnswer,
+        of: ProofOf<'_>,
+        as_of: &AsKnown,
     ) -> anyhow::Result<()> {
-        if self.proof.is_none() {
-            return Ok(());
-        }
-        let (date, known) = (question.date.take(), question.known.take());
-        let BenefitQuestion { scheme, identifier, mra, partner, role, aeo_type, .. } = &question;
-        let party = match &question.member {
-            Some(member) => member.clone(),
-            None => client.status().await?.member,
-        };
-        let mut options = format!(
-            " --check --operator {scheme} {} --mra {mra} --party {party} --issuer {partner} --role {role} --type {aeo_type}",
-            quoted(identifier)
-        );
-        let present = cut_off::present();
-        for (name, value) in [
-            ("effective", date.as_deref().or(known.as_deref()).or(present.as_deref())),
-            // A verifier refuses a recorded time after the proof, such as the end of today.
-            (
-                "known",
-                known.as_deref().filter(|_| answer.as_of.known_ms < answer.as_of.state.time_ms),
-            ),
-            ("channel", Some(channel).filter(|it| *it != MAIN_CHANNEL)),
-        ] {
-            options.extend(value.map(|value| format!(" --{name} {}", quoted(value))));
-        }
-        self.write_with(client, ProofOf::Benefit(&question), answer.as_of.state.time_ms, &options)
-            .await
+        let [effective, known] = [as_of.effective_ms, as_of.known_ms].map(|it| it.to_string());
+        self.write_at(client, of, as_of.state.time_ms, [Some(&effective), Some(&known)]).await
     }
 
     async fn write_with(
@@ -114,26 +85,41 @@ impl ProofArgs {
         client: &Client,
         of: ProofOf<'_>,
         answered_ms: u64,
-        options: &str,
+        question: Option<ProofOptions>,
     ) -> anyhow::Result<()> {
         let Some(file) = &self.proof else { return Ok(()) };
-        let bundle = fetch(client, of).await?;
-        check_unchanged(&bundle, answered_ms)?;
-        let trust = if self.short && !bundle.seals.is_empty() { " --trust FILE" } else { "" };
-        let bundle = if self.short { bundle.short() } else { bundle };
-        let (name, bytes) = (file.display(), bundle.encode());
+        let mut proof = match question.as_ref().filter(|_| !self.bare) {
+            None => fetch(client, of).await?.into(),
+            Some(options) => match fetch_with(client, of, options).await {
+                // A node before release 0.4 stores no question.
+                Err(error)
+                    if error.downcast_ref().and_then(ClientError::code)
+                        == Some(INVALID_PARAMETER) =>
+                {
+                    fetch(client, of).await?.into()
+                }
+                fetched => fetched?,
+            },
+        };
+        check_unchanged(&proof.clone().without_details().bundle, answered_ms)?;
+        let trust = if self.short && !proof.bundle.seals.is_empty() { " --trust FILE" } else { "" };
+        if self.short {
+            proof.bundle = proof.bundle.short();
+        }
+        let (name, bytes) = (file.display(), proof.encode());
         std::fs::write(file, &bytes).with_context(|| format!("cannot write {name}"))?;
         output::notice(format_args!(
-            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}{trust}{options}",
+            "Wrote {name} ({} bytes). To check it, run: precinto verify {name}{trust}",
             bytes.len()
         ));
-        self.qr.as_ref().map_or(Ok(()), |image| qr::write_proof(bundle, image))
+        if question.is_some() && proof.question.is_none() {
+            output::notice(format_args!(
+                "warning: the file does not store your question. Its verifier must repeat the question with options, \
+                 or else gets the result for the time of the proof, and for any role and type"
+            ));
+        }
+        self.qr.as_ref().map_or(Ok(()), |image| qr::write_proof(proof, image))
     }
-}
-
-/// Quotes a valid identifier or time for a shell, if necessary.
-fn quoted(word: &str) -> String {
-    if word.contains([' ', '&']) { format!("'{word}'") } else { word.to_owned() }
 }
 
 /// Refuses a proof that may contradict the result of the ledger time `answered_ms`.
@@ -148,26 +134,34 @@ fn check_unchanged(bundle: &ProofBundle, answered_ms: u64) -> Result<(), Failure
 /// Returns a proof of the node's present state. If members do not sign in time, returns an older proof with the same
 /// results and prints a notice, or fails.
 pub async fn fetch(client: &Client, of: ProofOf<'_>) -> anyhow::Result<ProofBundle> {
+    Ok(fetch_with(client, of, &ProofOptions::default()).await?.bundle)
+}
+
+async fn fetch_with(
+    client: &Client,
+    of: ProofOf<'_>,
+    options: &ProofOptions,
+) -> anyhow::Result<ProofFile> {
     // The answer came before, so it is of no later state.
     let answered = client.status().await?.as_of.height;
     let deadline = Instant::now() + SIGNED_WITHIN;
     let older = loop {
-        match client.proof(of).await {
+        match client.proof_with(of, options).await {
             Err(error) if error.code() == Some(NOT_ATTESTED) && Instant::now() < deadline => {}
             file => {
-                let bundle = ProofBundle::decode(&file?)?;
-                if bundle.head.block.height >= answered {
-                    return Ok(bundle);
+                let proof = ProofFile::decode(&file?)?;
+                if proof.bundle.head.block.height >= answered {
+                    return Ok(proof);
                 }
                 if Instant::now() >= deadline {
-                    break bundle;
+                    break proof;
                 }
             }
         }
         sleep(PAUSE).await;
     };
-    let proven = older.head.block.height;
-    if older.listings().next().is_some() && !refuses_outdated_proofs(client).await {
+    let proven = older.bundle.head.block.height;
+    if older.bundle.listings().next().is_some() && !refuses_outdated_proofs(client).await {
         let message =
             format!("members have signed the state only up to height {proven}, not {answered}");
         let hint = "`precinto status` shows who does not sign";

@@ -58,6 +58,6 @@ pub use error::{ClientError, Problem, Retry};
 pub use events::{EventFilter, EventStream};
 pub use files::CHUNK_BYTES;
 pub use json::with_json;
-pub use proof::ProofOf;
+pub use proof::{ProofOf, ProofOptions};
 pub use signer::{NewCall, Signer};
 pub use users::AuditKind;

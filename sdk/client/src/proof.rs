@@ -28,7 +28,7 @@ pub enum ProofOf<'a> {
         /// Its number.
         number: &'a str,
     },
-    /// What the answer to this question follows from; it must name no time.
+    /// What the answer to this question follows from.
     Benefit(&'a BenefitQuestion),
     /// An arrangement, by its id.
     Mra(&'a str),
@@ -56,6 +56,20 @@ pub enum ProofOf<'a> {
     },
 }
 
+/// The question that a proof stores, beyond its subject.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct ProofOptions {
+    /// The effective time, or a table's day; default: the present.
+    pub effective: Option<String>,
+    /// The recorded time; default: all recorded data. The proof of a document takes none.
+    pub known: Option<String>,
+    /// Whether the proof of an operator, an authorization or a benefit discloses the issuer's details.
+    pub names: bool,
+    /// Whether the proof has no question, for verifiers before release 0.4.
+    pub bare: bool,
+}
+
 impl Client {
     /// A proof bundle: the content of a `.precinto` file, which
     /// [`ProofBundle`](precinto_protocol::proof::ProofBundle) reads and verifies.
@@ -63,6 +77,18 @@ impl Client {
     /// # Errors
     /// `not-attested` if too few members have signed it yet: try again; see [`ClientError`].
     pub async fn proof(&self, of: ProofOf<'_>) -> Result<Vec<u8>, ClientError> {
+        self.proof_with(of, &ProofOptions::default()).await
+    }
+
+    /// Like [`Client::proof`], with the times of the question.
+    ///
+    /// # Errors
+    /// A node before release 0.4 may refuse an option with `invalid-parameter`.
+    pub async fn proof_with(
+        &self,
+        of: ProofOf<'_>,
+        options: &ProofOptions,
+    ) -> Result<Vec<u8>, ClientError> {
         let get = |path: &[&str]| self.request(Method::GET, path);
         let request = match of {
             ProofOf::Transaction(id) => get(&["v1", "transactions", id]),
@@ -83,7 +109,19 @@ impl Client {
             ProofOf::Document(document) => get(&["v1", "documents", &document.to_hex()]),
             ProofOf::Table { owner, name } => get(&["v1", "tables", owner, name]),
         };
-        let response = request.query(&[("proof", "bundle")]).send().await?;
+        let (effective, is_of_operator) = match of {
+            ProofOf::Benefit(_) => ("date", true),
+            ProofOf::Operator { .. } | ProofOf::Authorization { .. } => ("effective", true),
+            ProofOf::Document(_) => ("at", false),
+            _ => ("day", false),
+        };
+        let query = [
+            ("proof", Some(if options.bare { "bare" } else { "bundle" })),
+            (effective, options.effective.as_deref()),
+            ("known", options.known.as_deref()),
+            ("names", (options.names && is_of_operator).then_some("true")),
+        ];
+        let response = request.query(&query).send().await?;
         Ok(accepted(response).await?.bytes().await?.into())
     }
 }

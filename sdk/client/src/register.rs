@@ -49,6 +49,17 @@ impl Client {
         Ok(response.bytes().await?.into())
     }
 
+    /// Like [`Client::aeo_check_proof`], with the holders' names and the checked identifiers from the issuers' records.
+    ///
+    /// # Errors
+    /// A node before release 0.4 refuses the request with `invalid-parameter`.
+    pub async fn aeo_check_named_proof(&self, list: &ListCheck) -> Result<Vec<u8>, ClientError> {
+        let request = self.aeo_request(Method::POST, "check").json(list);
+        let response =
+            when_indexed(request.query(&[("proof", "bundle"), ("names", "true")])).await?;
+        Ok(response.bytes().await?.into())
+    }
+
     /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance.
     ///
     /// # Errors

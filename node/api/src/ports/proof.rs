@@ -10,7 +10,11 @@ use precinto_protocol::{
     aeo, cbor,
     commitment::Disclosure,
     hash::Hash,
-    proof::{DatedSeal, MAX_BUNDLE_BYTES, ProofBundle},
+    proof::{
+        DatedSeal, MAX_BUNDLE_BYTES, ProofBundle,
+        details::Details,
+        question::{ProofFile, Subject},
+    },
     records::{HISTORY, RecordId},
 };
 use serde::Deserialize;
@@ -74,6 +78,8 @@ pub(crate) enum ProofParam {
     Bundle,
     /// The same without the seals, for verifiers that have a current trust file.
     Short,
+    /// The whole file without a question or names, for verifiers before release 0.4.
+    Bare,
 }
 
 /// Proves `what` as of the newest state that members have signed. The file is named `name`.
@@ -84,13 +90,74 @@ pub(crate) async fn bundle(
     what: Vec<ProofOf>,
 ) -> Result<Response, ApiError> {
     let file = match format {
-        ProofParam::Bundle => node.prove(what).await?,
+        ProofParam::Bundle | ProofParam::Bare => node.prove(what).await?,
         ProofParam::Short => decoded(node, format, what).await?.encode(),
     };
     Ok(download(name, file))
 }
 
-/// The same with fields of a private record that is among it.
+/// A question whose proof is requested.
+pub(crate) struct Asked {
+    pub(crate) subject: Subject,
+    /// The requested times; `None` for the present.
+    pub(crate) as_of: Option<aeo::AsOf>,
+    /// The listings on which the answer depends.
+    pub(crate) what: Vec<ProofOf>,
+    /// The issuers' details, each with the listing of its record.
+    pub(crate) details: Vec<(ProofOf, Disclosure)>,
+}
+
+/// Responds with a proof that stores its question. The file is named `name`.
+pub(crate) async fn answer(
+    node: &dyn NodePort,
+    format: ProofParam,
+    name: &str,
+    asked: Asked,
+) -> Result<Response, ApiError> {
+    let Asked { subject, as_of, what, details } = asked;
+    if format == ProofParam::Bare {
+        if as_of.is_some() {
+            return Err(ApiError::parameter(
+                "proof",
+                "`bare` stores no question, so it cannot be combined with a date or time",
+            ));
+        }
+        return bundle(node, format, name, what).await;
+    }
+    let (bundle, details) = with_details(node, format, what, details).await?;
+    // A node that is cut off answers for its clock, which is later than its newest block.
+    let proven_ms = bundle.head.block.time_ms;
+    let effective_ms = node.cut_off().map_or(proven_ms, |it| it.now_ms.max(proven_ms));
+    let as_of = as_of.unwrap_or(aeo::AsOf { effective_ms, recorded_ms: proven_ms });
+    let file = ProofFile::new(subject, as_of, bundle, details).encode();
+    check_size(&file, "its question")?;
+    Ok(download(name, file))
+}
+
+/// Returns the bundle that proves `what` and the records of some details, with the details that it supports.
+pub(crate) async fn with_details(
+    node: &dyn NodePort,
+    format: ProofParam,
+    mut what: Vec<ProofOf>,
+    details: Vec<(ProofOf, Disclosure)>,
+) -> Result<(ProofBundle, Vec<Disclosure>), ApiError> {
+    let (records, mut details): (Vec<_>, Vec<_>) = details.into_iter().unzip();
+    what.extend(records);
+    let bundle = decoded(node, format, what).await?;
+    Details::retain_listed(&mut details, &bundle);
+    Ok((bundle, details))
+}
+
+/// The node has checked the size of what is on the ledger alone.
+fn check_size(file: &[u8], added: &str) -> Result<(), ApiError> {
+    if file.len() > MAX_BUNDLE_BYTES {
+        let message = format!("with {added}, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
+        return Err(ApiError::new(codes::PROOF_TOO_LARGE, message));
+    }
+    Ok(())
+}
+
+/// Like [`bundle`], with fields of a private record that is among it.
 pub(crate) async fn bundle_with(
     node: &dyn NodePort,
     format: ProofParam,
@@ -115,11 +182,7 @@ pub(crate) async fn decoded(
 fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8>, ApiError> {
     bundle.disclosure = Some(disclosure);
     let file = bundle.encode();
-    // The node has made sure of that for what is on the ledger alone.
-    if file.len() > MAX_BUNDLE_BYTES {
-        let message = format!("with these fields, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
-        return Err(ApiError::new(codes::PROOF_TOO_LARGE, message));
-    }
+    check_size(&file, "these fields")?;
     if bundle.disclosed().is_err() {
         let message =
             "too few members have signed a state that contains this version of the record";

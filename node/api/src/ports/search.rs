@@ -1,8 +1,10 @@
 //! The port for lookups across records: operators' names, counts of control results, and recent
 //! transactions.
 
+use std::collections::BTreeMap;
 use std::{ops::Deref, time::Duration};
 
+use precinto_protocol::{commitment::Disclosure, records::RecordId};
 use precinto_protocol::{
     identity::MemberId,
     outcome::{Event, Outcome},
@@ -40,6 +42,12 @@ pub trait SearchPort: Send + Sync + 'static {
 
     /// Returns the details of those authorizations, given by member and number, that have a usable record.
     fn details(&self, of: Vec<(MemberId, String)>) -> PortFuture<'_, Vec<OperatorDetails>>;
+
+    /// Discloses, of usable `aeo` records given by owner and id, the legal name and the identifiers that some texts spell.
+    fn disclose(
+        &self,
+        of: BTreeMap<(MemberId, RecordId), Vec<String>>,
+    ) -> PortFuture<'_, BTreeMap<(MemberId, RecordId), Disclosure>>;
 
     /// Counts the usable control results of one member, or of all members.
     fn control_summary(&self, member: Option<MemberId>) -> PortFuture<'_, ControlSummary>;

@@ -212,9 +212,10 @@ pub(crate) struct InForceParams {
     /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date, an
     /// RFC 3339 time or Unix time in milliseconds. Default: now.
     known: Option<String>,
-    /// `bundle`: return a proof file that anyone can verify offline. The file proves every publication
-    /// and withdrawal of the table, and therefore which version was in force on any day.
+    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
+    /// contains every publication and withdrawal of the table.
     /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// `bare`: without the question, for verifiers before release 0.4.
     #[param(inline)]
     proof: Option<ProofParam>,
 }
@@ -238,11 +239,6 @@ pub(crate) async fn in_force(
     ApiPath((owner, name)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<InForceParams>,
 ) -> Result<Response, ApiError> {
-    if let Some(format) = params.proof {
-        let components = vec![HISTORY.to_vec(), read_owner(&owner).into(), name.clone().into()];
-        let what = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
-        return proof::bundle(&*node, format, &format!("table-{owner}-{name}"), what).await;
-    }
     let known = params.known.as_deref().map(read_time).transpose();
     let day = params.day.map(|day| date("day", &day)).transpose().map_err(Wrong::parameter)?;
     let query = InForceQuery {
@@ -251,6 +247,26 @@ pub(crate) async fn in_force(
         day,
         known_ms: known.map_err(|rule| ApiError::parameter("known", rule))?,
     };
+    if let Some(format) = params.proof {
+        let InForceQuery { owner: key, day, known_ms, .. } = query;
+        let components = vec![HISTORY.to_vec(), key.into(), name.clone().into()];
+        let what = vec![ProofOf::Records { contract: CONTRACT.into(), components }];
+        let today_ms = AsOf::newest(&*node).await?.now_ms();
+        let effective_ms = day.map(|it| it.end_ms() - 1).or(known_ms.map(|_| today_ms));
+        let as_of = effective_ms.map(|effective_ms| precinto_protocol::aeo::AsOf {
+            effective_ms,
+            recorded_ms: known_ms.unwrap_or(u64::MAX),
+        });
+        let file = format!("table-{owner}-{name}");
+        let subject = precinto_protocol::proof::question::Subject::Table { owner, name };
+        return proof::answer(
+            &*node,
+            format,
+            &file,
+            proof::Asked { subject, as_of, what, details: Vec::new() },
+        )
+        .await;
+    }
     let local = ConsistencyParam::default();
     let (found, _): (Option<TableVersion>, AsOf) =
         ask_contract(&*node, (CONTRACT, "in-force"), &query, local).await?;

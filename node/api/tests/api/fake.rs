@@ -320,7 +320,7 @@ impl NodePort for FakeNode {
 
     fn prove(&self, what: Vec<ProofOf>) -> PortFuture<'_, Vec<u8>> {
         self.seen().proofs.push(what);
-        ready(Ok(b"a bundle".to_vec()))
+        ready(Ok(crate::proofs::bundle()))
     }
 
     fn query(&self, call: QueryCall, consistency: Consistency) -> PortFuture<'_, QueryAnswer> {

@@ -466,6 +466,13 @@ impl SearchPort for FakeKeeper {
         Box::pin(async { Ok(NameMatches::default()) })
     }
 
+    fn disclose(
+        &self,
+        _: std::collections::BTreeMap<(String, RecordId), Vec<String>>,
+    ) -> PortFuture<'_, std::collections::BTreeMap<(String, RecordId), Disclosure>> {
+        Box::pin(async { Ok(Default::default()) })
+    }
+
     fn details(&self, _: Vec<(String, String)>) -> PortFuture<'_, Vec<OperatorDetails>> {
         Box::pin(async { Ok(Vec::new()) })
     }

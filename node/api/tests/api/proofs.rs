@@ -1,6 +1,7 @@
 //! Proof bundles in the place of answers.
 
 use axum::http::header;
+use base64ct::{Base64, Encoding};
 use precinto_api::{NodeError, ProofOf, ProofPort, StateValue};
 use precinto_protocol::{
     aeo::{
@@ -9,6 +10,7 @@ use precinto_protocol::{
     },
     cbor,
     hash::Hash,
+    proof::question::{ProofFile, Question, Subject},
 };
 use serde_json::json;
 
@@ -43,6 +45,17 @@ impl ProofPort for FakeNode {
     }
 }
 
+/// The bundle that the fake node returns for every request.
+pub(crate) fn bundle() -> Vec<u8> {
+    let vectors: serde_json::Value =
+        serde_json::from_str(include_str!("../../../../schemas/vectors/proof.json")).unwrap();
+    Base64::decode_vec(vectors["accepted"][0]["bundle"].as_str().unwrap()).unwrap()
+}
+
+fn question(file: &[u8]) -> Question {
+    ProofFile::decode(file).unwrap().question.unwrap()
+}
+
 fn records(components: &[&[u8]]) -> ProofOf {
     let components = components.iter().map(|it| it.to_vec()).collect();
     ProofOf::Records { contract: "aeo".into(), components }
@@ -58,14 +71,20 @@ async fn an_operator_is_proven_with_its_whole_past() {
     let api = api();
     find(&api, vec![]);
     let answer = api.get(OPERATOR).await;
-    assert_eq!(answer.body, b"a bundle");
+    assert!(
+        matches!(question(&answer.body).subject, Subject::Operator { operator, .. } if operator.tag == tag())
+    );
     assert_eq!(answer.headers[header::CONTENT_TYPE], "application/vnd.precinto.proof");
     let name = answer.headers[header::CONTENT_DISPOSITION].to_str().unwrap();
     assert_eq!(name, "attachment; filename=\"uy-rut-214033020011.precinto\"");
     let asked = api.node.seen().proofs.pop();
     assert_eq!(asked, Some(vec![records(&[aeo::HISTORY, &tag().0])]));
+    let dated = api.get(&format!("{OPERATOR}&effective=7&known=5")).await;
+    assert_eq!(question(&dated.body).as_of, AsOf { effective_ms: 7, recorded_ms: 5 });
+    let bare = OPERATOR.replace("bundle", "bare");
+    assert_eq!(api.get(&bare).await.body, bundle());
     for time in ["&effective=2026-01-01", "&known=5"] {
-        api.get(&format!("{OPERATOR}{time}")).await.problem(400, "invalid-parameter");
+        api.get(&format!("{bare}{time}")).await.problem(400, "invalid-parameter");
     }
 }
 
@@ -75,7 +94,11 @@ async fn a_number_is_proven_without_a_query_only_if_a_local_read_finds_it() {
     api.node.answer("number", &Some(authorization("UY-7", "2027-01-01")));
     let path = "/v1/aeo/numbers/uy-dna/uy-7?proof=bundle";
     for (suffix, operator, queries) in [("", INDEXED, 0), ("&consistency=linearizable", tag(), 1)] {
-        assert_eq!(api.get(&format!("{path}{suffix}")).await.body, b"a bundle");
+        let asked = question(&api.get(&format!("{path}{suffix}")).await.body).subject;
+        assert_eq!(
+            asked,
+            Subject::Authorization { issuer: "uy-dna".into(), number: "UY-7".into() }
+        );
         let expected = records(&[aeo::HISTORY, &operator.0, b"uy-dna", b"UY-7"]);
         assert_eq!(api.node.seen().proofs.pop(), Some(vec![expected]));
         assert_eq!(api.node.seen().queries.len(), queries);
@@ -111,6 +134,6 @@ async fn a_transaction_is_proven_and_may_be_waited_for_until_it_is_attested() {
     assert_eq!((&answer["status"], &answer["attested"]), (&json!("committed"), &json!(true)));
     let id = transaction.id();
     let proof = api.get(&format!("/v1/transactions/{id}?proof=bundle")).await;
-    assert_eq!(proof.body, b"a bundle");
+    assert_eq!(proof.body, bundle());
     assert_eq!(api.node.seen().proofs.pop(), Some(vec![ProofOf::Transaction(id)]));
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::Context;
-use precinto_protocol::proof::{ProofBundle, ProofError};
+use precinto_protocol::proof::{ProofBundle, ProofError, question::ProofFile};
 use qrcode::{EcLevel, QrCode, QrResult, Version, bits::Bits, render::svg};
 
 use crate::{exit::Failure, output};
@@ -17,16 +17,24 @@ const SIDE: u32 = 600;
 /// Largest proof that fits in a QR code, in bytes.
 const MAX_BYTES: usize = 2_858;
 
-/// Writes the whole proof as a QR code if it fits, and otherwise the short proof.
+/// Writes as much of a proof as fits a QR code. The issuer's details go first, then the seals.
 ///
 /// # Errors
 /// If the short proof is also too large.
-pub fn write_proof(bundle: ProofBundle, file: &Path) -> anyhow::Result<()> {
-    let whole = bundle.encode();
-    if whole.len() <= MAX_BYTES || bundle.seals.is_empty() {
+pub fn write_proof(mut proof: ProofFile, file: &Path) -> anyhow::Result<()> {
+    if proof.encode().len() > MAX_BYTES && !proof.details.is_empty() {
+        proof = proof.without_details();
+        output::notice(format_args!(
+            "{} omits the operator's name, which does not fit",
+            file.display()
+        ));
+    }
+    let whole = proof.encode();
+    if whole.len() <= MAX_BYTES || proof.bundle.seals.is_empty() {
         return write(&whole, file);
     }
-    let short = bundle.short().encode();
+    proof.bundle = proof.bundle.short();
+    let short = proof.encode();
     write(&short, file)?;
     output::notice(format_args!(
         "{} holds the short proof ({} bytes), because the whole proof does not fit. Its verifier needs a current \

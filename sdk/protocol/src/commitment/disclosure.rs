@@ -176,15 +176,39 @@ impl Disclosure {
         Ok(commitment(self.record_type, &self.schema, leaves, &root))
     }
 
+    /// Returns a disclosure of the chosen fields alone; `None` if there is none, or this disclosure is malformed.
+    pub fn narrowed(&self, choose: impl Fn(&Field) -> bool) -> Option<Disclosure> {
+        let fields: Vec<_> = self.fields.iter().filter(|it| choose(&it.field)).cloned().collect();
+        let mut known: Vec<u32> = fields.iter().map(|it| it.index).collect();
+        let (mut hashes, mut height) = (Vec::new(), 0);
+        self.climb(|level, parent, children| {
+            if level > height {
+                known.iter_mut().for_each(|at| *at /= 2);
+                height = level;
+            }
+            match [0, 1].map(|side| known.binary_search(&(2 * parent + side)).is_ok()) {
+                [true, false] => hashes.push(children[1]),
+                [false, true] => hashes.push(children[0]),
+                _ => {}
+            }
+        })?;
+        (!fields.is_empty()).then_some(Disclosure { fields, hashes, ..*self })
+    }
+
     /// The root of the tree; none if there are not exactly the hashes that it needs.
     fn root(&self) -> Option<Hash> {
+        self.climb(|_, _, _| {})
+    }
+
+    /// Computes the root, and passes each computed node to `see`: its children's level, its index, and its children.
+    fn climb(&self, mut see: impl FnMut(u32, u32, [Hash; 2])) -> Option<Hash> {
         let mut buffer = Vec::new();
         let leaf = |shown: &DisclosedField| {
             (shown.index, leaf_hash(shown.field.leaf(&shown.salt, &mut buffer).as_bytes()))
         };
         let mut level: Vec<(u32, Hash)> = self.fields.iter().map(leaf).collect();
         let mut hashes = self.hashes.iter().copied();
-        for _ in 0..self.leaves.ilog2() {
+        for height in 0..self.leaves.checked_ilog2()? {
             let mut above = Vec::with_capacity(level.len());
             let mut nodes = level.into_iter().peekable();
             while let Some((at, hash)) = nodes.next() {
@@ -195,6 +219,7 @@ impl Disclosure {
                 } else {
                     (hash, hashes.next()?)
                 };
+                see(height, at / 2, [left, right]);
                 above.push((at / 2, node_hash(&left, &right)));
             }
             level = above;

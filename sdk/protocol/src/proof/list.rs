@@ -8,7 +8,7 @@ mod entry;
 mod verify;
 
 #[cfg(feature = "signatures")]
-pub use entry::spells;
+pub use entry::{spells, spelt};
 #[cfg(feature = "signatures")]
 pub use verify::{ProvenList, ProvenRow, Tie, WRONG_TAG};
 
@@ -19,11 +19,15 @@ use minicbor::{Decode, Decoder, Encode};
 use super::{FileFormat, ProofBundle, ProofError};
 use crate::{
     aeo::{AeoType, AsOf, PublicIdentifier, SupplyChainRole, verdict::Inquiry},
+    commitment::Disclosure,
     hash::Hash,
     identity::MemberId,
 };
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/list/1", tag: "precinto/list" };
+
+/// The same with the issuers' details, which a verifier before release 0.4 refuses.
+const DETAILED: FileFormat = FileFormat { label: "precinto/list/2", tag: "precinto/list/2" };
 
 /// A list proof, in bytes: several times what 10,000 rows need.
 pub const MAX_LIST_BYTES: usize = 128 * 1024 * 1024;
@@ -52,7 +56,7 @@ pub struct ListProof {
     pub parts: Vec<ListPart>,
 }
 
-/// Rows with their proof. CBOR `[[row, ...], bundle]`.
+/// Rows with their proof. CBOR `[[row, ...], bundle, [disclosure, ...]]`; the last element is absent without details.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct ListPart {
@@ -62,6 +66,9 @@ pub struct ListPart {
     /// Lists all arrangements and, for each subject of a row, its aliases, its histories and those of the aliases' operators.
     #[n(1)]
     pub bundle: ProofBundle,
+    /// Fields of the issuers' `aeo` records, whose newest versions the bundle lists.
+    #[n(2)]
+    pub details: Option<Vec<Disclosure>>,
 }
 
 /// An entry, and what the node took it for. No member's signature covers a row.
@@ -110,7 +117,21 @@ impl ListProof {
 
     /// Appends rows with their bundle.
     pub fn push(&mut self, rows: Vec<ListRow>, bundle: ProofBundle) {
-        self.parts.push(ListPart { rows, bundle });
+        self.push_with_details(rows, bundle, Vec::new());
+    }
+
+    /// Appends rows with their bundle, and with the issuers' details.
+    pub fn push_with_details(
+        &mut self,
+        rows: Vec<ListRow>,
+        bundle: ProofBundle,
+        details: Vec<Disclosure>,
+    ) {
+        self.parts.push(ListPart {
+            rows,
+            bundle,
+            details: Some(details).filter(|it| !it.is_empty()),
+        });
     }
 
     /// Returns the rows of all parts, in their order.
@@ -120,13 +141,15 @@ impl ListProof {
 
     /// Returns the `.precinto` file.
     pub fn encode(&self) -> Vec<u8> {
-        FORMAT.encode(self)
+        if self.parts.iter().any(|it| it.details.is_some()) { DETAILED } else { FORMAT }
+            .encode(self)
     }
 
     /// Whether a file begins like a list proof, which may be larger than other `.precinto` files.
     pub fn has_label(bytes: &[u8]) -> bool {
         let mut start = Decoder::new(bytes);
-        start.array().is_ok() && start.str().is_ok_and(|label| label == FORMAT.label)
+        start.array().is_ok()
+            && start.str().is_ok_and(|label| [FORMAT.label, DETAILED.label].contains(&label))
     }
 
     /// Reads a `.precinto` file, without verifying it.
@@ -134,6 +157,9 @@ impl ListProof {
     /// # Errors
     /// [`ProofError::UnknownFormat`] for a file of another kind, or the reason why the file is damaged.
     pub fn decode(bytes: &[u8]) -> Result<ListProof, ProofError> {
-        FORMAT.decode_up_to(bytes, MAX_LIST_BYTES)
+        match FORMAT.decode_up_to(bytes, MAX_LIST_BYTES) {
+            Err(ProofError::UnknownFormat) => DETAILED.decode_up_to(bytes, MAX_LIST_BYTES),
+            read => read,
+        }
     }
 }

@@ -29,11 +29,13 @@ mod attested;
 mod chain;
 mod claim;
 mod contents;
+pub mod details;
 mod disclosed;
 mod file;
 mod former;
 mod head;
 pub mod list;
+pub mod question;
 mod seal;
 pub mod trace;
 
@@ -253,12 +255,16 @@ impl ProofBundle {
         self.listings().flat_map(Listing::records).any(corrects)
     }
 
-    /// Reads a file. Nothing is verified yet.
+    /// Reads a file. Nothing is verified yet. [`question::ProofFile`] also returns the file's question.
     ///
     /// # Errors
     /// [`ProofError::TooLarge`], [`ProofError::UnknownFormat`], [`ProofError::Encoding`] and
     /// [`ProofError::Damaged`].
     pub fn decode(bytes: &[u8]) -> Result<ProofBundle, ProofError> {
+        question::ProofFile::decode(bytes).map(|it| it.without_details().bundle)
+    }
+
+    fn decode_bare(bytes: &[u8]) -> Result<ProofBundle, ProofError> {
         match FORMAT.decode(bytes) {
             Err(ProofError::UnknownFormat) => CORRECTED.decode(bytes),
             read => read,

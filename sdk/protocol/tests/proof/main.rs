@@ -12,6 +12,7 @@ mod governance;
 #[path = "../kept/mod.rs"]
 mod kept;
 mod lists;
+mod questions;
 mod records;
 mod vectors;
 mod world;

@@ -1,7 +1,5 @@
 //! Is a benefit due, and why?
 
-use std::sync::Arc;
-
 use axum::{
     Json,
     extract::State,
@@ -13,6 +11,7 @@ use precinto_protocol::{
         query::{FindQuery, MraQuery},
     },
     genesis::is_member_id,
+    proof::question::Subject,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -20,17 +19,16 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     answers::{AsKnown, StandingAnswer},
+    names::{Names, key},
+    proving::named,
     queries::{find_company, read_operator},
 };
 use crate::{
-    access::reading::Reading,
+    access::{auth::Caller, reading::Reading},
     error::ApiError,
     http::extract::ApiQuery,
     model::ConsistencyParam,
-    ports::{
-        port::NodePort,
-        proof::{self, ProofParam},
-    },
+    ports::proof::{self, Asked, ProofParam},
     routes::{
         common::{
             calls::ask,
@@ -39,6 +37,7 @@ use crate::{
         },
         filters,
     },
+    state::AppState,
 };
 
 /// Which benefit.
@@ -72,12 +71,16 @@ pub(crate) struct BenefitParams {
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// `bundle`: return a proof file that anyone can verify offline. The file proves the inputs of the
-    /// decision: the arrangement and the operator's authorizations. The file contains their complete
-    /// history, so do not specify a time.
+    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
+    /// contains the complete history.
     /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// `bare`: without the question, for verifiers before release 0.4.
     #[param(inline)]
     proof: Option<ProofParam>,
+    /// With `proof`, `true`: disclose the legal name and the identifier from the issuer's private `aeo` record. The read
+    /// is reported to the issuer.
+    #[serde(default)]
+    names: bool,
 }
 
 /// The decision on an operator's eligibility for MRA benefits.
@@ -123,16 +126,12 @@ pub(crate) struct BenefitAnswer {
     ),
 )]
 pub(crate) async fn benefit(
-    State(node): State<Arc<dyn NodePort>>,
+    State(state): State<AppState>,
+    caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<BenefitParams>,
 ) -> Result<Response, ApiError> {
-    if params.proof.is_some() && (params.date.is_some() || params.known.is_some()) {
-        return Err(ApiError::parameter(
-            "proof",
-            "cannot be combined with a date or time: the proof covers all times",
-        ));
-    }
+    let node = state.node.clone();
     let operator = read_operator(&*node, &params.scheme, &params.identifier)?;
     let mut query = BenefitQuery {
         mra: params.mra,
@@ -165,11 +164,22 @@ pub(crate) async fn benefit(
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
     });
-    reading.record(asked, at.height, usize::from(answer.authorization.is_some()))?;
+    let keys: Vec<_> = answer.authorization.iter().map(|it| key(&it.authorization)).collect();
+    let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
+    let names = Names::read(&state, &caller, has_names, keys.clone()).await;
+    reading.record(names.audited(asked), at.height, usize::from(answer.authorization.is_some()))?;
     if let Some(format) = params.proof {
         let parties = mra.map(|it| it.terms.parties).unwrap_or_default();
         let what = proof::of_benefit(&*node, query.tag, &query.mra, &parties)?;
-        return proof::bundle(&*node, format, &format!("benefit-{}", query.mra), what).await;
+        let (company, names) =
+            (head.as_ref().unwrap_or(&operator), names.reported(&state, &caller).await);
+        let details =
+            names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
+        let BenefitQuery { mra, member: party, partner: issuer, role, aeo_type, as_of, .. } = query;
+        let name = format!("benefit-{mra}");
+        let subject =
+            Subject::Benefit { operator: named(company), party, issuer, mra, aeo_type, role };
+        return proof::answer(&*node, format, &name, Asked { subject, as_of, what, details }).await;
     }
     let as_of = AsKnown::new(at, answer.as_of);
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);

@@ -15,6 +15,7 @@ pub(super) mod list;
 pub(super) mod mras;
 pub(super) mod names;
 pub(super) mod pending;
+mod proving;
 pub(super) mod queries;
 pub(super) mod tags;
 pub(super) mod versions;

@@ -7,11 +7,13 @@ use axum::{
 };
 use precinto_protocol::{
     aeo::{
-        Authorization, StandingAuthorization,
+        StandingAuthorization,
         establishment::{decides_alone, head_office},
         query::{FindAnswer, FindQuery, FoundOperator, NumberQuery},
     },
+    commitment::Disclosure,
     hash::Hash,
+    proof::question::Subject,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -21,6 +23,7 @@ use super::{
     answers::{AsKnown, StandingAnswer},
     fields::{self, Operator},
     names::{Names, key},
+    proving::named,
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -29,8 +32,8 @@ use crate::{
     http::extract::{ApiPath, ApiQuery},
     model::{AsOf, ConsistencyParam},
     ports::{
-        port::NodePort,
-        proof::{self, ProofParam},
+        port::{NodePort, ProofOf},
+        proof::{self, Asked, ProofParam},
     },
     routes::{
         common::{calls::ask, fields::Wrong, times},
@@ -55,31 +58,26 @@ pub(crate) struct AsOfParams {
     #[serde(default)]
     #[param(inline)]
     pub(super) consistency: ConsistencyParam,
-    /// `bundle`: return a proof file that anyone can verify offline. The file proves the result and
-    /// contains the complete history, so do not specify a time.
+    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
+    /// contains the complete history.
     /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// `bare`: without the question, for verifiers before release 0.4.
     #[param(inline)]
     pub(super) proof: Option<ProofParam>,
-    /// `true`: add `details` with the operator's name from the private `aeo` record. The read is reported
-    /// to the record's owner.
+    /// `true`: add `details` with the operator's name from the private `aeo` record. In a proof: disclose that
+    /// name, and the identifier that was asked about. The read is reported to the record's owner.
     #[serde(default)]
     names: bool,
 }
 
 impl AsOfParams {
-    /// Whether the response has names. A proof never does.
+    /// Whether the response has names.
     fn has_names(&self) -> bool {
-        self.names && self.proof.is_none()
+        self.names && self.proof != Some(ProofParam::Bare)
     }
 
     /// The times that are asked about.
     fn as_of(&self) -> Result<Option<precinto_protocol::aeo::AsOf>, ApiError> {
-        if self.proof.is_some() && (self.effective.is_some() || self.known.is_some()) {
-            return Err(ApiError::parameter(
-                "proof",
-                "cannot be combined with a date or time: the proof covers all times",
-            ));
-        }
         times::as_of(self.effective.as_deref(), self.known.as_deref())
     }
 }
@@ -173,7 +171,7 @@ pub(crate) async fn find(
     let all = found.operators.iter().flat_map(|it| &it.authorizations);
     let keys: Vec<_> = all.map(|it| key(&it.authorization)).collect();
     let results = keys.len();
-    let names = Names::read(&state, &caller, params.has_names(), keys).await;
+    let names = Names::read(&state, &caller, params.has_names(), keys.clone()).await;
     let asked = names.audited(json!({ "operator": company.tag.to_hex() }));
     reading.record(asked, at.height, results)?;
     let names = names.reported(&state, &caller).await;
@@ -181,7 +179,10 @@ pub(crate) async fn find(
         let name = format!("{}-{}", company.scheme, company.identifier);
         let operators = found.operators.iter().map(|it| it.operator);
         let what = proof::of_identifier(company.tag, operators);
-        return proof::bundle(&*node, format, &name, what).await;
+        let subject = Subject::Operator { operator: named(company), party: node.member() };
+        let details =
+            names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
+        return proof::answer(&*node, format, &name, Asked { subject, as_of, what, details }).await;
     }
     let (removals, as_of) = (removals(&*node).await?, AsKnown::new(at, found.as_of));
     let standing = |it| names.standing(it, &removals, as_of);
@@ -260,11 +261,13 @@ pub(crate) async fn number(
     let asked = json!({ "member": query.member, "number": query.number });
     // A proof needs only the operator's tag, which the index of numbers has.
     if let (Some(format), ConsistencyParam::Local) = (params.proof, params.consistency)
+        && !params.has_names()
         && let Ok(number) = fields::number(&query.number)
         && let Some((operator, height)) = proof::operator_of(&*node, &query.member, &number)
     {
         reading.record(asked, height, 1)?;
-        return prove_number(&*node, format, &operator, &query.member, &number).await;
+        return prove_number(&*node, format, &operator, (query.member, number), as_of, Vec::new())
+            .await;
     }
     let (authorization, at) = by_number(&*node, query, params.consistency).await?;
     let keys = vec![key(&authorization.authorization)];
@@ -272,8 +275,10 @@ pub(crate) async fn number(
     reading.record(names.audited(asked), at.height, 1)?;
     let names = names.reported(&state, &caller).await;
     if let Some(format) = params.proof {
-        let Authorization { operator, member, number, .. } = &authorization.authorization;
-        return prove_number(&*node, format, operator, member, number).await;
+        let (key, operator) =
+            (key(&authorization.authorization), &authorization.authorization.operator);
+        let details = names.disclose(&state, [(&key, "")]).await?;
+        return prove_number(&*node, format, operator, key, as_of, details).await;
     }
     let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| at.present()));
     let authorization = names.standing(authorization, &removals(&*node).await?, as_of);
@@ -285,11 +290,14 @@ async fn prove_number(
     node: &dyn NodePort,
     format: ProofParam,
     operator: &Hash,
-    member: &str,
-    number: &str,
+    (issuer, number): (String, String),
+    as_of: Option<precinto_protocol::aeo::AsOf>,
+    details: Vec<(ProofOf, Disclosure)>,
 ) -> Result<Response, ApiError> {
-    let what = vec![proof::of_authorization(operator, member, number)];
-    proof::bundle(node, format, &format!("{member}-{number}"), what).await
+    let (what, name) =
+        (vec![proof::of_authorization(operator, &issuer, &number)], format!("{issuer}-{number}"));
+    let subject = Subject::Authorization { issuer, number };
+    proof::answer(node, format, &name, Asked { subject, as_of, what, details }).await
 }
 
 /// The authorization of a number, or the problem that there is none.

@@ -14,7 +14,7 @@ use precinto_protocol::{
         DocumentKind, DocumentQuery, HISTORY, MOVEMENTS, carnet::ON_ITS_WAY, title::ISSUER,
     },
     hash::Hash,
-    proof::Removals,
+    proof::{Removals, question::Subject},
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -32,7 +32,7 @@ use crate::{
     model::{AsOf, ConsistencyParam},
     ports::{
         port::{NodePort, ProofOf},
-        proof::{self, ProofParam},
+        proof::{self, Asked, ProofParam},
     },
     routes::{common::calls::ask_contract, filters::removals, read_time},
 };
@@ -47,9 +47,10 @@ pub(crate) struct DocumentParams {
     /// document was recorded; a revocation, replacement or transfer applies from its recording. A document
     /// revoked for `error` or `fraud` is revoked at every time.
     at: Option<String>,
-    /// `bundle`: return a proof file that anyone can verify offline. The file proves the complete
-    /// history of the document, and the movements of an ATA carnet.
+    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
+    /// contains the complete history of the document, and the movements of an ATA carnet.
     /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// `bare`: without the question, for verifiers before release 0.4.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// Read consistency: `local` (default) or `linearizable`.
@@ -158,7 +159,12 @@ pub(crate) async fn show(
     if let Some(format) = params.proof {
         reading.record(asked, None, None)?;
         let what = proof_of(&*node, digest);
-        return proof::bundle(&*node, format, &format!("document-{}", digest.short()), what).await;
+        let as_of = as_of_ms.map(|effective_ms| precinto_protocol::aeo::AsOf {
+            effective_ms,
+            recorded_ms: u64::MAX,
+        });
+        let asked = Asked { subject: Subject::Document(digest), as_of, what, details: Vec::new() };
+        return proof::answer(&*node, format, &format!("document-{}", digest.short()), asked).await;
     }
     let (view, height) = ask(&*node, digest, as_of_ms, params.consistency).await?;
     reading.record(asked, height, usize::from(view.is_some()))?;

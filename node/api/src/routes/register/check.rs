@@ -25,12 +25,12 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
-    ports::{
-        port::NodePort,
-        proof::{self, ProofParam},
-    },
+    ports::proof::{self, ProofParam},
     routes::{
-        aeo::answers::AsKnown,
+        aeo::{
+            answers::AsKnown,
+            names::{Names, key},
+        },
         common::{fields, times},
     },
     state::AppState,
@@ -89,6 +89,10 @@ pub(crate) struct CheckParams {
     /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
+    /// With `proof`, `true`: disclose from the issuers' private `aeo` records the legal name of each deciding authorization's
+    /// holder, and the identifier that the entry spells. Verifiers before release 0.4 refuse such a file.
+    #[serde(default)]
+    names: bool,
 }
 
 /// The results of a list.
@@ -173,17 +177,20 @@ pub(crate) async fn check(
         (audited(results.iter().flat_map(shown)), entries.iter().map(|it| it.text().to_owned()));
     let texts: Vec<String> = texts.collect();
     if let Some(format) = params.proof {
-        // The proof has no name, but a match by a private record discloses whose record that is.
+        // Even without a name in the proof, a match by a private record discloses whose record that is.
+        let has_names = params.names && format != ProofParam::Bare;
         let private = results
             .iter()
             .filter(|it| it.matched == Match::OtherIdentifier || it.evidence.contains(&Part::Name));
-        let read: Vec<_> = private.flat_map(shown).cloned().collect();
+        let deciding = results.iter().filter_map(|it| it.verdict.as_ref().filter(|_| has_names));
+        let read: Vec<_> =
+            private.flat_map(shown).chain(deciding.map(|it| &it.authorization)).cloned().collect();
         let rows =
             texts.into_iter().zip(results).map(|it| to_prove(it, &reader.register)).collect();
         let (names, _) = reader.finish(read.iter());
         reading.record(names.audited(asked), height, None)?;
-        names.report(&state, &caller).await?;
-        return prove(&*state.node, format, inquiry, rows).await;
+        let names = Some(names.report(&state, &caller).await?).filter(|_| has_names);
+        return prove(&state, format, inquiry, rows, &names.unwrap_or_default()).await;
     }
     let (has_names, unnamed) =
         (reader.names.is_some(), reader.register.unnamed(reader.name_index()));
@@ -197,8 +204,11 @@ pub(crate) async fn check(
     Ok(Json(CheckAnswer { rows, eligible, names: has_names, unnamed, as_of }).into_response())
 }
 
-/// Returns the row of a proof, and the operators that its subjects' aliases mean.
-fn to_prove((entry, checked): (String, Checked), register: &Register) -> (ListRow, Vec<Hash>) {
+/// The row of a proof, the operators that its subjects' aliases mean, and the deciding authorization.
+type ToProve = (ListRow, Vec<Hash>, Option<(String, String)>);
+
+fn to_prove((entry, checked): (String, Checked), register: &Register) -> ToProve {
+    let deciding = checked.verdict.as_ref().map(|it| key(&it.authorization.authorization));
     let meanings = checked.subjects.iter().flat_map(|it| register.meanings(&it.0)).collect();
     let only = checked
         .verdict
@@ -209,15 +219,16 @@ fn to_prove((entry, checked): (String, Checked), register: &Register) -> (ListRo
     row.subjects =
         checked.subjects.into_iter().map(|it| ListSubject::new(it.0, it.1.map(public))).collect();
     row.only = only.map(|it| (it.member, it.number));
-    (row, meanings)
+    (row, meanings, deciding)
 }
 
 /// Responds with the proof of a list.
 async fn prove(
-    node: &dyn NodePort,
+    state: &AppState,
     format: ProofParam,
     inquiry: Inquiry,
-    mut rows: Vec<(ListRow, Vec<Hash>)>,
+    mut rows: Vec<ToProve>,
+    names: &Names,
 ) -> Result<Response, ApiError> {
     let (mut list, mut size) = (ListProof::new(inquiry), ROWS_PER_PART);
     while !rows.is_empty() {
@@ -226,8 +237,21 @@ async fn prove(
             part.iter().flat_map(|it| &it.0.subjects).map(|it| it.tag).collect();
         let meanings = part.iter().flat_map(|it| it.1.iter().copied());
         let (what, count) = (proof::of_list(&tags, meanings), part.len());
-        match proof::decoded(node, format, what).await {
-            Ok(bundle) => list.push(rows.drain(..count).map(|it| it.0).collect(), bundle),
+        let deciding: Vec<_> =
+            part.iter().filter_map(|it| Some((it.2.as_ref()?, &*it.0.entry))).collect();
+        match proof::with_details(
+            &*state.node,
+            format,
+            what,
+            names.disclose(state, deciding).await?,
+        )
+        .await
+        {
+            Ok((bundle, details)) => list.push_with_details(
+                rows.drain(..count).map(|it| it.0).collect(),
+                bundle,
+                details,
+            ),
             Err(error) if error.problem().code == codes::PROOF_TOO_LARGE && count > 1 => {
                 size = count / 2
             }

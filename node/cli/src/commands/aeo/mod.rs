@@ -95,7 +95,7 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Changes(changes) => changes.run(&client, json).await,
         AeoCommand::Watch(command) => watch::run(command, &client, json).await,
         AeoCommand::History(history) => history.run(&client, json).await,
-        AeoCommand::Benefit(benefit) => benefit.run(&client, target.channel(), json).await,
+        AeoCommand::Benefit(benefit) => benefit.run(&client, json).await,
         AeoCommand::List(list) => list.run(&client, json).await,
         AeoCommand::Certify(certify) => certify.run(&client, json).await,
         AeoCommand::Amend(amend) => amend.run(&client, json).await,

@@ -110,19 +110,10 @@ impl Shown<'_> {
             .await?;
         }
         let identifier = company(&answer.json, self.json).unwrap_or(identifier);
-        self.prove(ProofOf::Operator { scheme, identifier }, &answer.as_of).await?;
-        Ok(authorizations(&answer).any(|it| it.public.in_force))
-    }
-
-    async fn prove(&self, of: ProofOf<'_>, as_of: &AsKnown) -> anyhow::Result<()> {
         self.proof
-            .write_at(
-                self.client,
-                of,
-                as_of.state.time_ms,
-                [&self.asked.effective, &self.asked.known].map(Option::as_deref),
-            )
-            .await
+            .write_answer(self.client, ProofOf::Operator { scheme, identifier }, &answer.as_of)
+            .await?;
+        Ok(authorizations(&answer).any(|it| it.public.in_force))
     }
 
     /// Prints a hint if the text that was specified as an identifier is an authorization number.
@@ -183,7 +174,9 @@ impl Shown<'_> {
         }
         if let ([only], Some(as_of)) = (&found[..], &as_of) {
             let member = &only.public.authorization.member;
-            self.prove(ProofOf::Authorization { member, number }, as_of).await?;
+            self.proof
+                .write_answer(self.client, ProofOf::Authorization { member, number }, as_of)
+                .await?;
         } else if self.proof.proof.is_some() {
             let message = format!("a proof needs exactly one authorization, not {}", found.len());
             let hint = "check the number, and specify the issuer with --member";
@@ -431,7 +424,7 @@ pub struct Benefit {
 
 impl Benefit {
     /// Asks whether it is due.
-    pub async fn run(self, client: &Client, channel: &str, json: bool) -> anyhow::Result<()> {
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         for member in [Some(&self.partner), self.member.as_ref()].into_iter().flatten() {
             known_member(client, member).await?;
         }
@@ -463,7 +456,8 @@ impl Benefit {
         if let Some(head_office) = company(&answer.json, json) {
             question.identifier = head_office.into();
         }
-        self.proof.write_benefit(client, channel, question, &answer).await?;
+        (question.date, question.known) = (None, None);
+        self.proof.write_answer(client, ProofOf::Benefit(&question), &answer.as_of).await?;
         crate::cut_off::verdict(self.check, answer.due)
     }
 }

@@ -55,6 +55,12 @@ pub fn spells(entry: &str, identifier: &PublicIdentifier) -> bool {
     prefix.len() <= MAX_PREFIX_CHARS && is_labels(prefix, &labels, &[])
 }
 
+/// Returns an identifier that an issuer has `written`, without its separators, if an entry spells it.
+pub fn spelt(entry: &str, written: &PublicIdentifier) -> Option<PublicIdentifier> {
+    let value = text_of(&written.value).replace([' ', '-', '.'], "");
+    Some(PublicIdentifier { scheme: written.scheme.clone(), value }).filter(|it| spells(entry, it))
+}
+
 /// Returns the country of a national tax register, in upper case.
 fn country(scheme: Scheme) -> Option<String> {
     let (country, _) = scheme.name().split_once('-').filter(|_| scheme != Scheme::UsMid)?;

@@ -1,6 +1,6 @@
 //! Verification of a list proof (docs/assurance/FORMATS.md).
 
-use alloc::vec::Vec;
+use alloc::{string::String, vec::Vec};
 
 use super::{
     ListProof, ListRow, ListSubject, MAX_LIST_ROWS,
@@ -12,7 +12,7 @@ use crate::{
         proven::{ProvenOperators, read_arrangements},
         verdict::{Inquiry, Verdict},
     },
-    proof::{ChainError, ProofError, Proven, Removals, Verifier},
+    proof::{ChainError, ProofError, Proven, Removals, Verifier, details::Details},
 };
 
 /// Subjects of a row. A node states a tax number and its TIN at most.
@@ -23,7 +23,7 @@ const UNPROVEN: &str = "unproven";
 
 /// The refusal of a file in which a lookup tag contradicts the lookup key.
 pub const WRONG_TAG: ProofError =
-    ProofError::Mismatch("a row's lookup tag is not that of its identifier");
+    ProofError::Mismatch("a lookup tag is not that of its identifier");
 
 /// The results of a verified list.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -51,6 +51,8 @@ pub struct ProvenRow {
     pub tie: Option<Tie>,
     /// The identifiers for which the result is proven, whatever the entry says.
     pub identifiers: Vec<PublicIdentifier>,
+    /// The holder's legal name in the issuer's record, if the file discloses it.
+    pub name: Option<String>,
 }
 
 /// The evidence that an entry names an authorization.
@@ -63,6 +65,8 @@ pub enum Tie {
     LookupKey,
     /// The entry spells the identifier that the authorization publishes.
     Published,
+    /// The entry spells an identifier that the issuer's record of the authorization lists.
+    IssuerRecord,
 }
 
 impl Tie {
@@ -72,13 +76,14 @@ impl Tie {
             Tie::Number => "number",
             Tie::LookupKey => "lookup-key",
             Tie::Published => "published",
+            Tie::IssuerRecord => "issuer-record",
         }
     }
 }
 
 impl ProvenRow {
     fn without_verdict(reason: &'static str) -> ProvenRow {
-        ProvenRow { reason, verdict: None, tie: None, identifiers: Vec::new() }
+        ProvenRow { reason, verdict: None, tie: None, identifiers: Vec::new(), name: None }
     }
 
     /// Whether the file has everything on which the row's result depends.
@@ -103,6 +108,20 @@ impl ListProof {
         contract: u32,
         lookup_key: Option<&[u8; 32]>,
     ) -> Result<ProvenList, ChainError> {
+        self.verify_with_details(verifier, contract, None, lookup_key)
+    }
+
+    /// Like [`ListProof::verify`], and also reads the issuers' details. The `aeo-details` contract has the id `details`.
+    ///
+    /// # Errors
+    /// As [`ListProof::verify`].
+    pub fn verify_with_details(
+        &self,
+        verifier: &Verifier,
+        contract: u32,
+        details: Option<u32>,
+        lookup_key: Option<&[u8; 32]>,
+    ) -> Result<ProvenList, ChainError> {
         self.check_limits()?;
         let mut rows = Vec::new();
         let mut heads = Vec::new();
@@ -120,6 +139,11 @@ impl ListProof {
                 },
                 operators: ProvenOperators::read(&part.bundle, contract).with_removals(removals),
                 mras: read_arrangements(&part.bundle, contract),
+                details: Details::read(
+                    &part.bundle,
+                    part.details.as_deref().unwrap_or_default(),
+                    details,
+                )?,
                 has_key: lookup_key.is_some(),
             };
             rows.extend(part.rows.iter().map(|row| inputs.decide(row)));
@@ -160,6 +184,7 @@ struct Inputs {
     inquiry: Inquiry,
     operators: ProvenOperators,
     mras: Option<Vec<Mra>>,
+    details: Details,
     /// Whether the file is refused unless each identifier has its tag.
     has_key: bool,
 }
@@ -198,6 +223,12 @@ impl Inputs {
             if result.tie == Some(Tie::Published) {
                 result.identifiers = deciding.terms.identifier.iter().cloned().collect();
             }
+            let listed = self.details.listing(deciding, &row.entry).filter(|_| row.only.is_none());
+            if let Some(listed) = listed.filter(|_| result.tie.is_none()) {
+                (result.tie, result.identifiers) = (Some(Tie::IssuerRecord), [listed].into());
+            }
+            let holder = self.details.holder(&deciding.member, &deciding.number);
+            result.name = holder.and_then(|it| it.name.clone());
             let (standing, _) = removals.authorization(&verdict.authorization, *as_of);
             result.verdict = Some((verdict, standing));
         }

@@ -124,6 +124,9 @@ pub struct Check {
     /// Write one proof of all results to this file, which `precinto verify` checks offline
     #[arg(long, value_name = "FILE")]
     proof: Option<PathBuf>,
+    /// Write the proof without the operators' names, for verifiers before release 0.4
+    #[arg(long, requires = "proof")]
+    bare: bool,
     /// Add every identified operator to your watch list
     #[arg(long)]
     watch: bool,
@@ -196,7 +199,7 @@ impl Check {
             ));
         }
         if let Some(file) = &self.proof {
-            write_proof(client, &list.at(&checked.as_of), &checked, file).await?;
+            write_proof(client, &list.at(&checked.as_of), &checked, file, self.bare).await?;
         }
         crate::cut_off::verdict(self.check, checked.eligible == checked.rows.len())
     }
@@ -239,8 +242,17 @@ async fn write_proof(
     list: &ListCheck,
     checked: &CheckedList,
     file: &Path,
+    bare: bool,
 ) -> anyhow::Result<()> {
-    let bytes = client.aeo_check_proof(list, false).await?;
+    let named = if bare { None } else { Some(client.aeo_check_named_proof(list).await) };
+    // A node before release 0.4 discloses no names.
+    let is_known = |it: &Result<_, precinto_client::ClientError>| {
+        !it.as_ref().is_err_and(|it| it.code() == Some("invalid-parameter"))
+    };
+    let bytes = match named.filter(is_known) {
+        Some(named) => named?,
+        None => client.aeo_check_proof(list, false).await?,
+    };
     let proof = ListProof::decode(&bytes).context("cannot read the node's proof")?;
     let proven = verify::list::rows_at_node(client, &proof).await?;
     let is_same = |(row, proven): (&CheckedRow, &ProvenRow)| match (

@@ -1,18 +1,19 @@
 //! Lookups across records, from in-memory indexes and the vault's own index.
 
+mod disclosing;
 mod names;
 mod register;
 mod summary;
 mod transactions;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use precinto_api::{
     BoxFuture, ControlSummary, Held, LoadProgress, NameMatches, NodeError, PortFuture, SearchPort,
     TransactionFilter, TransactionPage, codes, limits::INDEX_WAIT,
 };
 use precinto_exchange::Search;
-use precinto_protocol::identity::MemberId;
+use precinto_protocol::{commitment::Disclosure, identity::MemberId, records::RecordId};
 use precinto_records::{Facts, RecordType, Terms};
 use precinto_register::{Grade, NameIndex, NameQuery, OperatorDetails, Register};
 use serde_json::Value;
@@ -189,6 +190,23 @@ impl SearchPort for Indexes {
         let view = self.exchange.ledger.view();
         Box::pin(owner::blocking(move || {
             transactions::page(&view, &filter).map_err(|error| internal(&error))
+        }))
+    }
+
+    fn disclose(
+        &self,
+        of: BTreeMap<(MemberId, RecordId), Vec<String>>,
+    ) -> PortFuture<'_, BTreeMap<(MemberId, RecordId), Disclosure>> {
+        Box::pin(self.read(move |exchange, agreed| {
+            let mut all = BTreeMap::new();
+            for ((owner, id), entries) in of {
+                let record = RecordKey { owner: owner.clone(), id }.with(RecordType::Aeo);
+                all.extend(
+                    disclosing::holder(exchange, agreed, &record, &entries)?
+                        .map(|it| ((owner, id), it)),
+                );
+            }
+            Ok(all)
         }))
     }
 

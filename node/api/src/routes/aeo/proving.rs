@@ -1,0 +1,48 @@
+//! The issuers' details in proofs: the legal name, and the identifier that was asked about.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{
+    aeo::PublicIdentifier,
+    commitment::Disclosure,
+    identity::MemberId,
+    proof::question::Named,
+    records::{RECORD, details::CONTRACT},
+};
+
+use super::{fields::Operator, names::Names};
+use crate::{error::ApiError, ports::port::ProofOf, state::AppState};
+
+pub(super) fn named(operator: &Operator) -> Named {
+    let identifier = PublicIdentifier {
+        scheme: operator.scheme.name().into(),
+        value: operator.identifier.clone(),
+    };
+    Named::new(operator.tag, identifier)
+}
+
+impl Names {
+    /// Discloses the holders of some authorizations, each given by its issuer and number with the text that named it. The
+    /// reads must have been reported.
+    pub(in crate::routes) async fn disclose<'a>(
+        &self,
+        state: &AppState,
+        of: impl IntoIterator<Item = (&'a (MemberId, String), &'a str)>,
+    ) -> Result<Vec<(ProofOf, Disclosure)>, ApiError> {
+        let mut records = BTreeMap::<_, Vec<String>>::new();
+        for ((member, number), entry) in of {
+            if let Some(details) = self.get(member, number) {
+                records.entry((member.clone(), details.id)).or_default().push(entry.into());
+            }
+        }
+        if records.is_empty() {
+            return Ok(Vec::new());
+        }
+        let listing =
+            |((member, id), disclosure): ((MemberId, precinto_protocol::records::RecordId), _)| {
+                let components = [RECORD, member.as_bytes(), &id.0].map(<[u8]>::to_vec).into();
+                (ProofOf::Records { contract: CONTRACT.into(), components }, disclosure)
+            };
+        Ok(state.search.disclose(records).await?.into_iter().map(listing).collect())
+    }
+}

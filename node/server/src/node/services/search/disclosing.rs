@@ -1,0 +1,50 @@
+//! The fields of an `aeo` record that a proof discloses.
+
+use precinto_api::NodeError;
+use precinto_exchange::Opening;
+use precinto_protocol::{
+    aeo::PublicIdentifier,
+    agreements::RecordRef,
+    commitment::{Disclosure, Field, Record, Secret},
+    proof::{details::LEGAL_NAME, list::spelt},
+};
+use serde_json::Value;
+
+use crate::node::{
+    port::internal,
+    services::exchange::{Agreed, Exchange},
+};
+
+/// Discloses the legal name and the identifiers that `entries` spell, as far as the member may use these fields now.
+pub(super) fn holder(
+    exchange: &Exchange,
+    agreed: &Agreed,
+    record: &RecordRef,
+    entries: &[String],
+) -> Result<Option<Disclosure>, NodeError> {
+    let Some(version) = agreed.version(record)? else { return Ok(None) };
+    let basis = exchange.basis(agreed, (record.record_type, &version), None)?;
+    let Some((basis, copy)) = basis.zip(exchange.copy_of(&version)?) else { return Ok(None) };
+    let document: Value = serde_json::from_str(&copy.text).map_err(|it| internal(&it.into()))?;
+    let visible = basis.visible(&document, &copy.withheld);
+    let mut pointers = Vec::from_iter(visible.pointer(LEGAL_NAME).map(|_| LEGAL_NAME.to_owned()));
+    for (at, written) in visible["identifiers"].as_array().into_iter().flatten().enumerate() {
+        let Some((scheme, value)) = written["scheme"].as_str().zip(written["value"].as_str())
+        else {
+            continue;
+        };
+        let written = PublicIdentifier { scheme: scheme.into(), value: value.into() };
+        if entries.iter().any(|entry| spelt(entry, &written).is_some()) {
+            pointers.extend(["scheme", "value"].map(|it| format!("/identifiers/{at}/{it}")));
+        }
+    }
+    let is_chosen = |it: &Field| pointers.contains(&it.pointer);
+    Ok(match copy.opening {
+        Opening::Part(part) => part.narrowed(is_chosen),
+        Opening::Secret(secret) => {
+            let whole = Record::read(record.record_type, copy.schema, &copy.text)
+                .map_err(|it| internal(&it.into()))?;
+            Some(whole.show(&Secret::new(secret), is_chosen)).filter(|it| !it.fields.is_empty())
+        }
+    })
+}

@@ -1,0 +1,138 @@
+//! The names and identifiers that a proof discloses from issuers' `aeo` records (docs/assurance/FORMATS.md).
+//!
+//! A lookup tag is a keyed hash, so nobody without the key can link an identifier to it. The issuer's notarized record
+//! gives that link instead: it names the authorization in public, and lists the identifier in a field that can be disclosed.
+
+use alloc::{collections::BTreeMap, format, string::String, vec::Vec};
+
+use super::{Listing, ProofBundle, ProofError, RecordValue};
+use crate::{
+    aeo::PublicIdentifier,
+    cbor,
+    commitment::{Disclosure, DisclosureError, RecordType, Value},
+    hash::Hash,
+    identity::MemberId,
+    records::{DetailFacts, RECORD, Version},
+};
+
+/// JSON pointer of the legal name in an `aeo` record.
+pub const LEGAL_NAME: &str = "/names/0/name";
+
+/// What an issuer's record says about the holder of one authorization.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Holder {
+    /// The legal name, if it is disclosed.
+    pub name: Option<String>,
+    /// The disclosed identifiers, as the issuer wrote them.
+    pub identifiers: Vec<PublicIdentifier>,
+}
+
+/// The disclosed holders, by issuer and authorization number.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
+pub struct Details(BTreeMap<(MemberId, String), Holder>);
+
+/// Returns the newest version of an `aeo` record, if a listing has exactly that.
+fn newest(listing: &Listing) -> Option<Version<DetailFacts>> {
+    let is_of_records = listing.prefix.components().next()? == RECORD;
+    match listing.records() {
+        [only] if is_of_records => match &only.value {
+            RecordValue::Plain(value) => cbor::decode(value).ok(),
+            RecordValue::Log(_) => None,
+        },
+        _ => None,
+    }
+}
+
+pub(super) fn is_details(listing: &Listing) -> bool {
+    newest(listing).is_some()
+}
+
+/// Returns the versions that a bundle lists and that are not withdrawn, by commitment, each with its contract. Any member can notarize
+/// the commitment of another member's record, so a commitment may have several.
+fn versions(bundle: &ProofBundle) -> BTreeMap<Hash, Vec<(u32, Version<DetailFacts>)>> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for listing in bundle.listings() {
+        if let Some(version) = newest(listing).filter(|it| it.withdrawn.is_none()) {
+            all.entry(version.commitment).or_default().push((listing.prefix.contract(), version));
+        }
+    }
+    all
+}
+
+impl Details {
+    /// Checks disclosures against a verified bundle, in which `aeo-details` has the id `contract`. Without that id, nothing is
+    /// known of any holder.
+    ///
+    /// # Errors
+    /// [`ProofError::Disclosure`] if a disclosure is not of a record's newest version in the bundle.
+    pub fn read(
+        bundle: &ProofBundle,
+        disclosures: &[Disclosure],
+        contract: Option<u32>,
+    ) -> Result<Details, ProofError> {
+        let (mut holders, listed) = (
+            BTreeMap::new(),
+            if disclosures.is_empty() { BTreeMap::new() } else { versions(bundle) },
+        );
+        for disclosure in disclosures {
+            let all = listed
+                .get(&disclosure.commitment()?)
+                .filter(|_| disclosure.record_type == RecordType::Aeo);
+            for (id, version) in all.ok_or(DisclosureError::WrongCommitment)? {
+                if Some(*id) == contract {
+                    holders
+                        .entry((version.member.clone(), version.facts.number.clone()))
+                        .or_insert_with(|| Holder::of(disclosure));
+                }
+            }
+        }
+        Ok(Details(holders))
+    }
+
+    /// Retains the disclosures that [`Details::read`] accepts: a record may change between its disclosure and its proof.
+    pub fn retain_listed(disclosures: &mut Vec<Disclosure>, bundle: &ProofBundle) {
+        let listed = versions(bundle);
+        disclosures.retain(|it| it.commitment().is_ok_and(|it| listed.contains_key(&it)));
+    }
+
+    /// Returns the holder of an authorization, if the proof discloses anything about it.
+    pub fn holder(&self, issuer: &str, number: &str) -> Option<&Holder> {
+        self.0.get(&(issuer.into(), number.into()))
+    }
+
+    /// Returns the identifier in an authorization's record that an entry spells.
+    #[cfg(feature = "signatures")]
+    pub(super) fn listing(
+        &self,
+        of: &crate::aeo::Authorization,
+        entry: &str,
+    ) -> Option<PublicIdentifier> {
+        self.holder(&of.member, &of.number)?
+            .identifiers
+            .iter()
+            .find_map(|it| super::list::spelt(entry, it))
+    }
+}
+
+impl Holder {
+    fn of(disclosure: &Disclosure) -> Holder {
+        let text = |pointer: &str| {
+            let at =
+                disclosure.fields.binary_search_by(|it| (*it.field.pointer).cmp(pointer)).ok()?;
+            match &disclosure.fields[at].field.value {
+                Value::Text(text) => Some(text.clone()),
+                _ => None,
+            }
+        };
+        let identifier = |pointer: &str| {
+            let index = pointer.strip_prefix("/identifiers/")?.strip_suffix("/value")?;
+            let scheme =
+                text(&format!("/identifiers/{index}/scheme")).filter(|_| !index.contains('/'))?;
+            Some(PublicIdentifier { scheme, value: text(pointer)? })
+        };
+        let identifiers = disclosure.fields.iter().filter_map(|it| identifier(&it.field.pointer));
+        Holder { name: text(LEGAL_NAME), identifiers: identifiers.collect() }
+    }
+}
