@@ -1,6 +1,6 @@
 /** Builds the pages into `dist`, or into the directory of the first argument. The node's binary embeds `dist`. */
 import { createHash } from "node:crypto";
-import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
@@ -8,6 +8,7 @@ import type { Language } from "./src/text/language";
 
 const out = process.argv[2] ?? "dist";
 const ENTRY = "src/main.tsx";
+const VERIFIER_LOCALES = "../sdk/typescript/src/locales";
 
 rmSync(out, { recursive: true, force: true });
 mkdirSync(join(out, "assets"), { recursive: true });
@@ -15,7 +16,9 @@ mkdirSync(join(out, "assets"), { recursive: true });
 /** Writes a file of `locales/` as an asset, and returns what the shell must know before it loads that asset. */
 function writeLocale(code: string): Language {
   const { language, ...messages } = JSON.parse(readFileSync(`locales/${code}.json`, "utf8")) as { language: Language };
-  const json = JSON.stringify(messages);
+  const own = `${VERIFIER_LOCALES}/${code}.json`;
+  const verifier = JSON.parse(readFileSync(existsSync(own) ? own : `${VERIFIER_LOCALES}/en.json`, "utf8")) as object;
+  const json = JSON.stringify({ messages, verifier });
   const url = `/assets/locale-${code}-${createHash("sha256").update(json).digest("hex").slice(0, 8)}.json`;
   writeFileSync(join(out, url), json);
   // Number fields read only the digits 0 to 9, so every language shows these.

@@ -55,13 +55,27 @@ story("proofs and records are verified in the browser, and an auditor reads the 
 
   await step("a proof says what is proven, and a changed one is refused", async () => {
     assert.equal(await page.getByRole("link", { name: "Read trail" }).count(), 0);
-    await verify(proof, "signed the ledger’s content as of", `Authorization ${number}`, "does not prove");
+    await verify(
+      proof,
+      "signed the ledger’s content as of",
+      `${number}, issued by Peru`,
+      "Question (not signed)",
+      "does not prove",
+    );
     await inspect(page, "audit-proof");
     const changed = Buffer.from(proof);
     changed[100] ^= 1;
-    await verify(changed, "This file proves nothing.", "altered or cut");
+    await verify(changed, "This file proves nothing.", "modified or truncated");
     await drop("new Uint8Array(20_000_001)");
     await see(page, "larger than 20 MB");
+  });
+
+  await step("a proof that an officer saves answers what the page showed, and names the holder", async () => {
+    const officer = await open("pe-sunat", "officer", `/operators/pe-sunat/${number}?on=2025-12-01`);
+    await press(officer, /Verified in this browser/);
+    const [saved] = await Promise.all([officer.waitForEvent("download"), press(officer, "Download the proof")]);
+    await verify(readFileSync(await saved.path()), /^NOT YET VALID/, "Status on 1 Dec 2025", MARKUP);
+    await inspect(page, "audit-saved");
   });
 
   await step("a proof of a benefit states the eligibility, and only that is green", async () => {
@@ -71,31 +85,42 @@ story("proofs and records are verified in the browser, and an auditor reads the 
     await choose("vectors.json", JSON.stringify(trust), 1);
     await verify(
       vector("h/alias"),
-      "Not eligible for MRA benefits.",
+      "No question in this file",
       "has not consented",
       "Arrangement south",
-      "Leaves from",
+      "leaves from",
       "Alias of",
     );
     assert.equal(await page.locator("main [data-tone=valid]").count(), 0);
     await inspect(page, "audit-benefit");
-    await verify(vector("h/valid"), "Eligible at: Brazil and Chile.", "AEOS: Exporter", "The arrangement has ended.");
+    await verify(
+      vector("h/valid"),
+      "Eligible at Brazil and Chile,",
+      "(AEOS), as Exporter",
+      "The arrangement has ended.",
+    );
+    await page.getByText("Ask another question").click();
+    const own = page.getByRole("region", { name: "Your own question" });
     await page.getByLabel("Role", { exact: true }).selectOption("broker");
-    await see(page, "Not eligible for MRA benefits.");
+    await see(own, /^NOT ELIGIBLE/);
     await page.getByLabel("Role", { exact: true }).selectOption("exporter");
-    await see(page, "Eligible at: Brazil and Chile.");
+    await see(own, /^ELIGIBLE/);
     await page.getByLabel("Status on").fill("2001-01-01");
-    await see(page, "Not eligible for MRA benefits.");
+    await see(own, /^NOT ELIGIBLE/);
     await press(page, "Use the stored trust file");
     const question = `mra=absent&partner=pe-sunat&scheme=duns&identifier=${duns}&role=importer&type=AEOS`;
-    await verify(await bundle(`/v1/aeo/benefit?${question}&proof=bundle`), "Not eligible", "does not exist");
+    await verify(
+      await bundle(`/v1/aeo/benefit?${question}&proof=bundle`),
+      "under arrangement absent",
+      "does not exist",
+    );
   });
 
   await step("scanned text and a dropped file are verified too", async () => {
     await page.getByText("Paste the text of a QR code").click();
     await page.getByLabel("Scanned text").fill(toQrText(proof));
     await press(page, "Verify the text");
-    await see(page, `Authorization ${number}`);
+    await see(page, `${number}, issued by Peru`);
     await page.getByText("Paste the text of a QR code").click();
     const fields = await bundle(`/v1/records/aeo/${id}?proof=bundle&fields=/addresses`);
     await drop(`Uint8Array.of(${[...fields]})`);
@@ -105,11 +130,20 @@ story("proofs and records are verified in the browser, and an auditor reads the 
   await step("proofs of a document, a transaction and a table are put in words", async () => {
     const digest = randomBytes(32).toString("hex");
     const issued = await post("/v1/documents", { document: digest, kind: "other", valid_from: "2026-01-01" });
-    await verify(await bundle(`/v1/documents/${digest}?proof=bundle`), "Issued and not revoked", digest);
+    await verify(await bundle(`/v1/documents/${digest}?proof=bundle`), /^VALID/, digest);
     await verify(await bundle(`/v1/transactions/${issued.id}?proof=bundle`), "Peru issues a document", "Committed");
     const table = { name: `t-${unique()}`, kind: "codes", label: "First edition", effective: "2026-01-01", digest };
     await post("/v1/tables", table);
-    await verify(await bundle(`/v1/tables/pe-sunat/${table.name}?proof=bundle`), `Table “${table.name}”`, table.label);
+    await verify(
+      await bundle(`/v1/tables/pe-sunat/${table.name}?proof=bundle`),
+      `Table ${table.name} of Peru`,
+      /^IN FORCE/,
+      table.label,
+    );
+  });
+
+  await step("the proof of a common table answers its question", async () => {
+    await verify(await bundle("/v1/tables/common/cargo-labels?proof=bundle"), "Common table cargo-labels", /^IN FORCE/);
   });
 
   await step("an exported record is compared field by field", async () => {
@@ -119,11 +153,11 @@ story("proofs and records are verified in the browser, and an auditor reads the 
     rmSync(directory, { recursive: true });
     await verify(text, "complete and unchanged", MARKUP);
     await inspect(page, "audit-record");
-    await verify(text.replace("Callao", "Lima"), "differs from the notarized record in 1 field.", "Lima", "Callao");
+    await verify(text.replace("Callao", "Lima"), "Fields that differ: 1", "Lima", "Callao");
     await inspect(page, "audit-altered");
     // JSON.parse keeps the last of two equal names, but a person reads the first.
-    await verify(text.replace('"city"', '"city": "Lima", "city"'), "Refused.", "repeated");
-    await verify(text.replace("{", '{"record": {},'), "Refused.", "repeated");
+    await verify(text.replace('"city"', '"city": "Lima", "city"'), "REFUSED", "repeated");
+    await verify(text.replace("{", '{"record": {},'), "REFUSED", "repeated");
     const file = JSON.parse(text);
     await verify(JSON.stringify({ ...file, member: "uy-dna" }), "does not show this version");
     await verify(JSON.stringify({ ...file, secret: "0".repeat(64) }), "fields are left out, or the secret");
@@ -131,11 +165,11 @@ story("proofs and records are verified in the browser, and an auditor reads the 
 
   await step("another trust file is pointed out, and decides the result", async () => {
     const trust = await (await page.request.get("/v1/trust")).json();
-    await verify(proof, "This file is genuine.");
+    await verify(proof, "This file is genuine");
     await choose("other.json", JSON.stringify({ ...trust, channel: "0".repeat(64) }), 1);
     for (const text of ["The chosen trust file differs", "belongs to a different network"]) await see(page, text);
     await press(page, "Use the stored trust file");
-    await see(page, "This file is genuine.");
+    await see(page, "This file is genuine");
   });
 
   await step("an auditor sees the officer's read and login", async () => {

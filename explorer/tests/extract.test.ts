@@ -42,7 +42,7 @@ story("an extract and a checked list can be filed, and verified later", async ({
     await uruguay.getByText("Paste the text of a QR code").click();
     for (const [texts, result] of [
       [[second, first, ...rest], "missing, repeated, misread or out of order"],
-      [[first, second, ...rest], `Authorization ${number}`],
+      [[first, second, ...rest], `${number}, issued by Uruguay`],
     ] as const) {
       await uruguay.getByLabel("Scanned text").fill(texts.join("\n"));
       await press(uruguay, "Verify the text");
@@ -61,15 +61,17 @@ story("an extract and a checked list can be filed, and verified later", async ({
     const input = uruguay.locator("input[type=file]").first();
     await input.setInputFiles({ name: "list.precinto", mimeType: "application/octet-stream", buffer });
     const rows = uruguay.getByRole("group", { name: "Checked list" }).locator("tbody tr");
-    assert.match(await rows.nth(0).innerText(), /Eligible\s.*Uruguay, Valid.*Proven: authorization number/s);
-    assert.match(await rows.nth(1).innerText(), /link to the entry not proven.*Not proven/s);
-    await see(rows.nth(2), "No proven result");
+    assert.match(await rows.nth(0).innerText(), /Eligible\s.*Uruguay · Valid.*Proven: authorization number/s);
+    assert.match(await rows.nth(1).innerText(), /Eligible\s.*–/s);
+    await see(uruguay, "101 eligible, 0 not eligible, 2 not proven");
+    await see(uruguay, "Rows without a proven link: 1.");
+    await see(rows.nth(2), "Not proven");
     await see(rows.nth(3), MARKUP);
     await press(uruguay, "Next rows");
     await see(uruguay, "Rows 101 to 103 of 103");
     await inspect(uruguay, "audit-list");
-    await uruguay.getByLabel("Rows to show").selectOption("eligible");
-    await see(uruguay, "Rows 1 to 100 of 100");
+    await uruguay.getByLabel("Rows to show").selectOption({ label: "Eligible (101)" });
+    await see(uruguay, "Rows 1 to 100 of 101");
     buffer[buffer.length >> 1] ^= 1;
     await input.setInputFiles({ name: "changed.precinto", mimeType: "application/octet-stream", buffer });
     await see(uruguay, "This file proves nothing.");

@@ -69,6 +69,6 @@ story("pages and proofs follow the removal of a member", async ({ open, step }) 
     assert.equal(await page.locator("main [data-tone=valid]").count(), 0);
     await inspect(page, "removal-audit");
     await choose(1, firstTrust);
-    await see(page, "Get the current trust file from a member");
+    await see(page, "Obtain the current trust file");
   });
 });

@@ -1,5 +1,5 @@
 /** The seal: fetches the proof of what a page shows, verifies it in the browser, and offers it for download. */
-import { type QueryKey, useQuery } from "@tanstack/react-query";
+import { type QueryKey, useMutation, useQuery } from "@tanstack/react-query";
 import { type Proven, Refused, verify } from "precinto";
 import { type ReactElement, useState } from "react";
 import { ApiError } from "../api/client";
@@ -24,10 +24,17 @@ const ATTEMPTS = 6;
 /** The proof is genuine, but it does not support the page. */
 class Mismatch extends Error {}
 
+interface Verified {
+  bytes: Uint8Array<ArrayBuffer>;
+  proven: Proven;
+}
+
 interface SealProps {
   /** Identifies the subject and its version, so that a change fetches a new proof. */
   queryKey: QueryKey;
   load: () => Promise<unknown>;
+  /** Loads the proof with the holder's name. Only a download does: the read is reported, and QR codes stay small. */
+  loadNamed?: () => Promise<unknown>;
   /** Whether the proof concerns the page's subject and agrees with the page. */
   supports: (proven: Proven) => boolean;
   /** Name of the file, without its extension. */
@@ -41,12 +48,20 @@ interface SealProps {
 }
 
 /** `load` returns the proof as an ArrayBuffer. */
-export function Seal({ queryKey, load, supports, name, limits, covers, aboutMs }: SealProps): ReactElement {
+export function Seal(props: SealProps): ReactElement {
+  const { queryKey, load, loadNamed, supports, name, limits, covers, aboutMs } = props;
   const [t, c, format, { members }] = [useText("proof"), useText("common"), useFormat(), useSession()];
   const [open, setOpen] = useState(false);
   const pinned = useTrust().data;
   const fingerprints = useFingerprints(pinned?.trust);
-  const query = useQuery<{ bytes: Uint8Array<ArrayBuffer>; proven: Proven }>({
+  async function verified(from: SealProps["load"]): Promise<Verified> {
+    const bytes = new Uint8Array((await from()) as ArrayBuffer);
+    const proven = verify(bytes, (await pinnedTrust()).trust);
+    // Replaced signers cannot vouch for the present.
+    if (proven.signersReplaced || !supports(proven)) throw new Mismatch();
+    return { bytes, proven };
+  }
+  const query = useQuery<Verified>({
     queryKey: ["proof", ...queryKey],
     gcTime: 0,
     retryDelay: SIGNING_MS,
@@ -58,17 +73,14 @@ export function Seal({ queryKey, load, supports, name, limits, covers, aboutMs }
       state.dataUpdateCount + state.errorUpdateCount < ATTEMPTS
         ? SIGNING_MS
         : false,
-    async queryFn() {
-      const bytes = new Uint8Array((await load()) as ArrayBuffer);
-      const proven = verify(bytes, (await pinnedTrust()).trust);
-      // Replaced signers cannot vouch for the present.
-      if (proven.signersReplaced || !supports(proven)) throw new Mismatch();
-      return { bytes, proven };
-    },
+    queryFn: () => verified(load),
   });
   const { error } = query;
   const data = error ? undefined : query.data;
   const file = `${name}.precinto`;
+  const save = useMutation({
+    mutationFn: async (shown: Verified) => download(file, (loadNamed ? await verified(loadNamed) : shown).bytes),
+  });
   const signed = members.map(({ id }) => data?.proven.signedBy.some((it) => it.member === id) ?? false);
   const summary = data
     ? t("signed", { count: data.proven.signedBy.length, total: members.length })
@@ -133,9 +145,10 @@ export function Seal({ queryKey, load, supports, name, limits, covers, aboutMs }
               {t("downloadVerifier")}
             </a>
           </Actions>
+          {data && save.error && <Refusal error={save.error} retry={() => save.mutate(data)} />}
           <Actions>
             {data && (
-              <Button kind="primary" onClick={() => download(file, data.bytes)}>
+              <Button kind="primary" disabled={save.isPending} onClick={() => save.mutate(data)}>
                 {c("downloadProof")}
               </Button>
             )}

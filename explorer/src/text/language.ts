@@ -1,4 +1,5 @@
 /** The chosen language. Each file in `locales/` is one language, and the browser loads only the chosen file. */
+import type { Messages as VerifierMessages } from "precinto";
 import { useSyncExternalStore } from "react";
 import type english from "../../locales/en.json";
 
@@ -15,6 +16,8 @@ export const LANGUAGES = LOCALES;
 interface Loaded {
   language: Language;
   messages: Messages;
+  /** The messages with which the verifier describes a file. */
+  verifier: VerifierMessages;
 }
 
 let current: Loaded;
@@ -37,9 +40,9 @@ export async function loadLanguage(language: Language): Promise<boolean> {
   try {
     const response = await fetch(language.url);
     if (!response.ok) throw new Error(`failed to load ${language.url}: status ${response.status}`);
-    const messages = (await response.json()) as Messages;
+    const texts = (await response.json()) as Omit<Loaded, "language">;
     if (request !== requests) return false;
-    current = { language, messages };
+    current = { language, ...texts };
   } catch (error) {
     if (request !== requests) return false;
     throw error;

@@ -7,16 +7,17 @@ import { buildSync } from "esbuild";
 /** From where this file is when it is compiled. */
 const PACKAGE = new URL("../../", import.meta.url);
 
-const LOCALES = new URL("page/locales/", PACKAGE);
+const LOCALES = new URL("src/locales/", PACKAGE);
 const locales = readdirSync(LOCALES)
   .sort()
   .map((name) => [name.replace(/\.json$/, ""), JSON.parse(readFileSync(new URL(name, LOCALES), "utf8"))]);
+const { version } = JSON.parse(readFileSync(new URL("package.json", PACKAGE), "utf8"));
 
 function bundled(entry: string): string {
   const { outputFiles } = buildSync({
     absWorkingDir: fileURLToPath(PACKAGE),
     entryPoints: [entry],
-    define: { LOCALES: JSON.stringify(Object.fromEntries(locales)) },
+    define: { LOCALES: JSON.stringify(Object.fromEntries(locales)), VERSION: JSON.stringify(version) },
     bundle: true,
     minify: true,
     write: false,

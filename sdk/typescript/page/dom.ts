@@ -8,11 +8,3 @@ export function element(selector: string, ...children: Child[]): HTMLElement {
   made.append(...children);
   return made;
 }
-
-/** Terms and what is said of them; those of which nothing is said are left out. */
-export function facts(...pairs: [term: string, said: Child | null][]): HTMLElement {
-  const rows = pairs.flatMap(([term, said]) =>
-    said === null ? [] : [element("div", element("dt", term), element("dd", said))],
-  );
-  return element("dl", ...rows);
-}

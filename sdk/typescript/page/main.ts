@@ -1,149 +1,211 @@
-/** The verifying page: as soon as both files are there, it says what they prove. */
+/** The verifying page: as soon as it has a trust file and other files, it says what they prove. */
+import { equal, tagged } from "../src/bytes.js";
+import { code, facts as factsOf, inert } from "../src/describe/model.js";
 import {
-  isListProof,
-  MAX_LIST_BYTES,
+  describe,
+  type Fact,
+  type MessageKey,
+  type Messages,
   newestSigners,
   readTrust,
   Refused,
-  type SignerSet,
   toHex,
   type Trust,
   trustFingerprint,
-  unscanned,
-  verify,
-  verifyList,
+  Words,
 } from "../src/index.js";
-import { formerMembers, founders } from "./countries.js";
+import { unlessRefused } from "../src/refused.js";
+import { description, facts, problem } from "./description.js";
 import { element } from "./dom.js";
-import { answer, details, listAnswer, refusal } from "./result.js";
-import { type Key, languages, list, member, setCountries, setLanguage, t } from "./words.js";
+import { addDirectory, checkAll, type Chosen, chosenOf, type Item, MAX_FILES } from "./files.js";
+import { formerMembers, type Member, memberNames, readNames } from "./members.js";
+import { report } from "./report.js";
+
+/** The files of `src/locales/` by language tag. `build.ts` inserts them. */
+declare const LOCALES: Record<string, Messages> & { en: Messages };
 
 const language = document.querySelector<HTMLSelectElement>("#language")!;
 const trustInput = document.querySelector<HTMLInputElement>("#trust")!;
 const trustState = document.querySelector<HTMLElement>("#trust-state")!;
 const proofInput = document.querySelector<HTMLInputElement>("#proof")!;
+const directoryInput = document.querySelector<HTMLInputElement>("#directory")!;
 const scanned = document.querySelector<HTMLTextAreaElement>("#scanned")!;
 const result = document.querySelector<HTMLElement>("#result")!;
 
-/** More than any file but a list proof has; of larger ones only the beginning is read, and refused. */
-const ENOUGH_BYTES = 8 * 1024 * 1024;
+/** Of a larger trust file only the beginning is read, and refused. */
+const MAX_TRUST_BYTES = 8 * 1024 * 1024;
 
 /** The content of each area as a function, so that a change of language needs no second verification. */
-const views = new Map<HTMLElement, () => HTMLElement[]>();
+const views = new Map<HTMLElement, (w: Words) => HTMLElement[]>();
 let running = new AbortController();
+let messages = LOCALES.en;
+let members: Member[] = [];
+// A browser may remember what was chosen before the page was loaded again.
+let chosen: Chosen[] = [...(proofInput.files ?? [])].map(chosenOf);
 
-function show(area: HTMLElement, view: () => HTMLElement[]): void {
+function show(area: HTMLElement, view: (w: Words) => HTMLElement[]): void {
+  const names = memberNames(members, messages["language.locale"]);
   views.set(area, view);
-  area.replaceChildren(...view());
+  area.replaceChildren(...view(new Words(messages, { member: (id) => names.get(id) })));
 }
 
-function translate(wanted: readonly string[]): void {
-  document.documentElement.lang = language.value = setLanguage(wanted);
-  document.title = `${t("title")} · Precinto`;
-  for (const it of document.querySelectorAll<HTMLElement>("[data-text]")) {
-    it.textContent = t(it.dataset["text"] as Key);
-  }
-  views.forEach((view, area) => show(area, view));
-}
-
-async function check(signal: AbortSignal): Promise<void> {
-  for (const area of [trustState, result]) show(area, () => []); // they were about other files
-  const [trustFile, proofFile] = await Promise.all([read(trustInput), read(proofInput)]);
-  signal.throwIfAborted();
-  if (trustFile === null)
-    return show(trustState, () => (proofFile ? [element("p.problem", t("needsTrust"))] : []));
-  const trust = useTrust(trustFile);
-  if (trust === null || proofFile === null) return;
-  try {
-    if (isListProof(proofFile)) {
-      const bar = document.createElement("progress");
-      show(result, () => [element("label", t("list.progress"), bar)]);
-      const onProgress = (done: number, total: number): void => void (bar.value = done / total);
-      const proven = await verifyList(proofFile, trust, { onProgress, signal });
-      show(result, () => [listAnswer(proven)]);
-    } else {
-      const proven = verify(unscanned(proofFile), trust);
-      setCountries(new Map([...founders(trustFile), ...formerMembers(proven)]));
-      show(result, () => [answer(proven)]);
-    }
-  } catch (error) {
-    if (!(error instanceof Refused) || signal.aborted) throw error;
-    show(result, () => [refusal(error)]);
-  }
+function showResult(view: (w: Words) => HTMLElement[]): void {
+  show(result, view);
   result.scrollIntoView();
   result.focus({ preventScroll: true });
 }
 
-async function read({ files }: HTMLInputElement): Promise<Uint8Array | null> {
-  const file = files?.[0];
-  if (!file) return null;
-  const first = async (length: number) => new Uint8Array(await file.slice(0, length).arrayBuffer());
-  const start = await first(ENOUGH_BYTES);
-  return isListProof(start) ? first(MAX_LIST_BYTES + 1) : start;
+/** Selects the first of these languages that the page has, or else English. */
+function translate(wanted: readonly string[]): void {
+  const tags = wanted.flatMap((it) => [it, it.split("-")[0] as string]);
+  const tag = tags.find((it) => Object.keys(LOCALES).includes(it)) ?? "en";
+  messages = LOCALES[tag] as Messages;
+  document.documentElement.lang = language.value = tag;
+  document.title = `${messages.title} · Precinto`;
+  for (const it of document.querySelectorAll<HTMLElement>("[data-text]")) {
+    it.textContent = messages[it.dataset["text"] as MessageKey];
+  }
+  views.forEach((view, area) => show(area, view));
 }
 
-/** Reads the trust file, and shows its network, or why it is refused. */
-function useTrust(file: Uint8Array): Trust | null {
+const read = async (file: File): Promise<Uint8Array> =>
+  new Uint8Array(await file.slice(0, MAX_TRUST_BYTES).arrayBuffer());
+
+async function check(signal: AbortSignal): Promise<void> {
+  for (const area of [trustState, result]) show(area, () => []); // they were about other files
+  const trustFiles = await Promise.all([...(trustInput.files ?? [])].slice(0, 3).map(read));
+  signal.throwIfAborted();
+  if (trustFiles.length === 0) {
+    return show(trustState, (w) => (chosen.length > 0 ? [element("p.problem", w.t("needsTrust"))] : []));
+  }
+  const trusted = useTrust(trustFiles);
+  if (trusted === null) return;
+  const { trust, network } = trusted;
+  if (chosen.length === 0) return show(result, (w) => [facts(network(w))]);
+  if (chosen.length > MAX_FILES) {
+    return show(result, (w) => [element("p.problem", w.t("tooMany", { count: w.count(MAX_FILES) }))]);
+  }
+  const bar = document.createElement("progress");
+  show(result, (w) => [element("label", w.t("progress"), bar)]);
+  const items = await checkAll(chosen, trust, signal, (share) => (bar.value = share));
+  const checkedMs = BigInt(Date.now());
+  for (const { checked } of items) {
+    if (checked.result === "verified" && checked.proven) members.push(...formerMembers(checked.proven));
+  }
+  const all = (): void =>
+    showResult((w) => [report(w, { items, trust, checkedMs, network: network(w) }, one)]);
+  const one = ({ path, digest, checked }: Item): void =>
+    showResult((w) => [
+      ...(items.length > 1 ? [Object.assign(element("button", w.t("report.back")), { onclick: all })] : []),
+      description(w, (asked) => describe(checked, trust, w, asked), [
+        ...factsOf([w.t("file"), inert(path)], ["SHA-256", code(digest)]),
+        ...network(w),
+      ]),
+    ]);
+  if (items.length === 1) one(items[0] as Item);
+  else all();
+}
+
+/** Reads the trust file, and shows its members, or why it is refused. A genesis beside it adds the names. */
+function useTrust(files: Uint8Array[]): { trust: Trust; network: (w: Words) => Fact[] } | null {
   try {
-    const trust = readTrust(file);
-    const newest = newestSigners(trust);
-    setCountries(new Map(founders(file)));
-    show(trustState, () => network(trust, newest));
-    return trust;
+    const main = files.find((it) => !readNames(it)) ?? (files[0] as Uint8Array);
+    const trust = readTrust(main);
+    const { version, signers } = newestSigners(trust);
+    const genesis = files.find((it) => equal(tagged("precinto/genesis", it), trust.channel));
+    if (files.length > 2 || files.some((it) => it !== main && it !== genesis)) {
+      throw new Refused("trust", "choose one trust file, the genesis of its network, or both");
+    }
+    const names = genesis && readNames(genesis);
+    members = names?.founders ?? [];
+    const ids = [...new Set(signers.map((it) => it.member))].sort();
+    show(trustState, (w) => {
+      const values = { version, members: w.list(ids.map((id) => w.member(id))) };
+      return [element("p.hint", w.t(trust.seals ? "signerSet" : "founders", values))];
+    });
+    const network = (w: Words): Fact[] =>
+      factsOf(
+        [w.t("network"), names?.network],
+        [w.t("fingerprint"), code(toHex(trust.channel))],
+        [w.t("trustFingerprint"), main !== genesis ? code(trustFingerprint(trust)) : null],
+      );
+    return { trust, network };
   } catch (error) {
     if (!(error instanceof Refused)) throw error;
-    show(trustState, () => [
-      element("p.problem", `${t("cause.trust")} ${t("advice.trust")}`),
-      details(error),
+    show(trustState, (w) => [
+      element("p.problem", `${w.t("cause.trust")} ${w.t("advice.trust")}`),
+      problem(w, error.message),
     ]);
     return null;
   }
 }
 
-function network(trust: Trust, { version, signers }: SignerSet): HTMLElement[] {
-  const members = list([...new Set(signers.map((it) => it.member))].sort().map(member));
-  const fingerprint = (key: Key, value: string) => element("p.hint", `${t(key)} `, element("code", value));
-  return [
-    element("p.hint", t(trust.seals ? "signerSet" : "founders", { version, members })),
-    fingerprint("fingerprint", toHex(trust.channel)),
-    ...(trust.seals ? [fingerprint("trustFingerprint", trustFingerprint(trust))] : []),
-  ];
-}
-
-function put(file: File | undefined, input: HTMLInputElement): void {
-  if (!file) return;
+function put(files: File[], input: HTMLInputElement): void {
   const transfer = new DataTransfer();
-  transfer.items.add(file);
+  for (const file of files) transfer.items.add(file);
   input.files = transfer.files;
 }
 
-function start(): void {
+/** Makes these the files to check, and clears the inputs other than `source`. */
+function choose(files: Chosen[], source?: HTMLInputElement): void {
+  chosen = files;
+  if (source !== directoryInput) directoryInput.value = "";
+  if (source !== proofInput) put(source ? [] : files.map((it) => it.file), proofInput);
+}
+
+/**
+ * Takes dropped files and directories. The sender of the proofs may have added a trust file, so one inside a
+ * directory never counts, and one among many files does not replace the reader's own.
+ */
+async function drop(items: DataTransferItem[], signal: AbortSignal): Promise<void> {
+  const mayTrust = items.length <= 2 || !trustInput.files?.length;
+  const [found, trustFiles] = [[] as Chosen[], [] as File[]];
+  // The items are readable only until the event ends, so all of them start at once.
+  await Promise.all(
+    items.map(async (item) => {
+      if (item.webkitGetAsEntry()?.isDirectory) return addDirectory(item, found);
+      const file = item.getAsFile();
+      const bytes = file && mayTrust && (await read(file));
+      if (bytes && unlessRefused(() => readTrust(bytes))) trustFiles.push(file);
+      else if (file) found.push(chosenOf(file));
+    }),
+  );
+  signal.throwIfAborted();
+  if (trustFiles.length > 0) put(trustFiles, trustInput);
+  if (found.length > 0) choose(found);
+}
+
+/** Cancels the running check, and starts another after `prepare`. */
+async function start(prepare?: (signal: AbortSignal) => unknown): Promise<void> {
   running.abort();
   running = new AbortController();
   const { signal } = running;
-  check(signal).catch((error: unknown) => {
-    if (!signal.aborted) show(result, () => [element("p.problem", t("failed")), details(error)]);
-  });
+  try {
+    await prepare?.(signal);
+    await check(signal);
+  } catch (error) {
+    if (!signal.aborted) show(result, (w) => [element("p.problem", w.t("failed")), problem(w, `${error}`)]);
+  }
 }
 
-language.append(...languages.map(({ tag, name }) => Object.assign(new Option(name, tag), { lang: tag })));
+for (const [tag, it] of Object.entries(LOCALES)) {
+  language.append(Object.assign(new Option(it["language.name"], tag), { lang: tag }));
+}
 language.addEventListener("change", () => translate([language.value]));
 translate(navigator.languages);
 
-for (const input of [trustInput, proofInput]) input.addEventListener("change", start);
+trustInput.addEventListener("change", () => start());
+for (const input of [proofInput, directoryInput]) {
+  input.addEventListener("change", () =>
+    start(() => choose([...(input.files ?? [])].map(chosenOf), input)),
+  );
+}
 document.querySelector("#verify-text")!.addEventListener("click", () => {
-  put(new File([scanned.value], t("scanned")), proofInput);
-  start();
+  void start(() => choose([chosenOf(new File([scanned.value], messages.scanned))]));
 });
 document.addEventListener("dragover", (event) => event.preventDefault());
 document.addEventListener("drop", (event) => {
   event.preventDefault();
-  const files = [...(event.dataTransfer?.files ?? [])];
-  const isProof = ({ name }: File): boolean => /\.(precinto|txt)$/i.test(name);
-  const others = files.filter((file) => !isProof(file));
-  put(files.find(isProof), proofInput);
-  put(others[0], trustInput);
-  start();
+  void start((signal) => drop([...(event.dataTransfer?.items ?? [])], signal));
 });
-// A browser may remember what was chosen before the page was loaded again.
-start();
+void start();

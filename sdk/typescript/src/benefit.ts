@@ -31,7 +31,7 @@ export const REASONS = [
 /** "due" means eligible; every other reason says why the operator is not. */
 export type BenefitReason = (typeof REASONS)[number];
 
-/** A proof does not contain its question. An absent field stands for any value. */
+/** An absent field stands for any value. */
 export interface BenefitQuestion {
   /** Id of the arrangement. */
   mra?: string;

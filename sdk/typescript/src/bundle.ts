@@ -3,10 +3,12 @@ import { compare, concat, equal, startsWith, tagged } from "./bytes.js";
 import { decode, encode, Reader } from "./cbor.js";
 import { checkSigners, readSeal, type Replacement, type Seal } from "./chain.js";
 import { type Disclosure, readDisclosure } from "./commitment.js";
+import { checkDetails, checkTag, type Holder } from "./details.js";
 import { applyRemovals, type Removal } from "./former.js";
 import { type Cosigner, type Head, readHead } from "./head.js";
 import { checkListing, type ListingClaim, type ProvenListing, readListingClaim } from "./listing.js";
 import { type RecordVersion, versionsOf } from "./notarized.js";
+import { type Answer, answerOf, type Question, readQuestion } from "./question.js";
 import { Refused } from "./refused.js";
 import { type SignerSet, signerSetHash } from "./signers.js";
 import {
@@ -18,10 +20,12 @@ import {
 import type { Pin, Trust } from "./trust.js";
 
 const LARGEST = 4 * 1024 * 1024;
+const ANSWER = "precinto/answer/1";
 /** The tag of the hash for each label. Version 2 has the same body, and keeps earlier verifiers from a corrected first day. */
 const TAGS = new Map([
   ["precinto/proof/1", "precinto/proof"],
   ["precinto/proof/2", "precinto/proof/2"],
+  [ANSWER, "precinto/answer"],
 ]);
 
 /** What a bundle proves: what is said here, and nothing after `timeMs`. */
@@ -42,6 +46,12 @@ export interface Proven {
   claims: (ProvenTransaction | ProvenListing)[];
   /** Fields of a private record, and the version that they are of; null if none are shown. */
   disclosed: Disclosed | null;
+  /** What the officer asked, which no member signed; null if the file stores no question. */
+  question: Question | null;
+  /** The answer to `question`. */
+  answer: Answer | null;
+  /** The holders of authorizations, as far as their issuers' details are disclosed. */
+  holders: Holder[];
   /** Root of the log. */
   root: Uint8Array;
   /** With this in `Trust`, no older bundle is taken for the present. Its `size` is the log's. */
@@ -66,13 +76,26 @@ interface Bundle {
 /**
  * Checks a `.precinto` file, whole: either everything that it claims is proven, or it is refused.
  *
+ * @param options `lookupKey` is the channel's, which only members have. It ties the question to an unpublished identifier
  * @throws {Refused} with the reason
  */
-export function verify(file: Uint8Array, trust: Trust): Proven {
-  return checkBundle(decode(readFile(file), "the bundle", readBundle), trust);
+export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Uint8Array } = {}): Proven {
+  const { label, body } = unwrap(file);
+  if (label !== ANSWER) return checkBundle(decode(body, "the bundle", readBundle), [], trust);
+  const [question, bundle, details] = decode(body, "the proof", (reader) => {
+    reader.array(3);
+    return [readQuestion(reader), readBundle(reader), reader.list(() => readDisclosure(reader))] as const;
+  });
+  const [proven, { subject }, { lookupKey }] = [checkBundle(bundle, details, trust), question, options];
+  if (question.knownMs > proven.timeMs) {
+    throw new Refused("unproven", "the question's recorded time is later than the proof");
+  }
+  if (lookupKey && "tag" in subject) checkTag(lookupKey, subject.tag, subject.identifier);
+  return { ...proven, question, answer: answerOf(proven, question, lookupKey !== undefined) };
 }
 
-export function checkBundle({ seals, head, claims, disclosure }: Bundle, trust: Trust): Proven {
+export function checkBundle(bundle: Bundle, details: Disclosure[], trust: Trust): Proven {
+  const { seals, head, claims, disclosure } = bundle;
   const { signers, root, signedBy, replaced } = checkSigners(head, seals, trust);
   const pin = { version: signers.version, signers: signerSetHash(signers), size: head.size, root };
   const { block } = head;
@@ -94,6 +117,9 @@ export function checkBundle({ seals, head, claims, disclosure }: Bundle, trust: 
     ),
     claims: proven,
     disclosed: disclosure && { version: versionOf(disclosure, proven), disclosure },
+    question: null,
+    answer: null,
+    holders: checkDetails(details, proven, trust),
     root,
     pin,
   };
@@ -107,7 +133,13 @@ export function checkBundle({ seals, head, claims, disclosure }: Bundle, trust: 
 export function shorten(file: Uint8Array): Uint8Array {
   const { label, tag, body: whole } = unwrap(file);
   const reader = new Reader(whole, "the bundle", "malformed");
-  const [, start] = reader.encoded(() => reader.array(3, 4));
+  const [, start] = reader.encoded(() => {
+    if (label === ANSWER) {
+      reader.array(3);
+      readQuestion(reader);
+    }
+    reader.array(3, 4);
+  });
   const [, seals] = reader.encoded(() => reader.list(() => readSeal(reader)));
   const body = concat([start, encode([]), whole.subarray(start.length + seals.length)]);
   return encode([label, body, tagged(tag, body)]);
@@ -139,7 +171,7 @@ function unwrap(file: Uint8Array): { label: string; tag: string; body: Uint8Arra
       const beginning = (label: string): Uint8Array => Uint8Array.of(0x83, ...encode(label));
       const [label, tag] =
         [...TAGS].find((it) => startsWith(file, beginning(it[0]))) ??
-        reader.fail("a proof bundle of version 1 or 2 is expected");
+        reader.fail("the label of a proof is expected");
       reader.literal(beginning(label), "a label");
       const body = reader.bytes();
       const hash = reader.bytes(32);

@@ -24,6 +24,11 @@ export {
   type RecordType,
   verifyDisclosure,
 } from "./commitment.js";
+export { describe } from "./describe/index.js";
+export type { Asked, Cell, Description, Fact, Section, Table, Tone } from "./describe/model.js";
+export { fieldPath } from "./describe/records.js";
+export { type MessageKey, type Messages, type Names, Words } from "./describe/words.js";
+export type { Holder } from "./details.js";
 export { readFields, RefusedDocument, type Unfit } from "./document.js";
 export { type EventSubject, eventSubject } from "./events.js";
 export {
@@ -33,6 +38,7 @@ export {
   listedVersions,
   verifyExported,
 } from "./exported.js";
+export { type Checked, checkFile, type FileKind } from "./file.js";
 export type { FormerMember, IssuerStanding, Removal } from "./former.js";
 export type { Cosigner } from "./head.js";
 export {
@@ -48,6 +54,7 @@ export { isListProof, type ListOptions, MAX_LIST_BYTES, type ProvenList, verifyL
 export { describeKey, type LogEntry, type ProvenListing, type StateRecord } from "./listing.js";
 export type { Facts, RecordVersion } from "./notarized.js";
 export { fromQrText, toQrText, toQrTexts, unscanned } from "./qr.js";
+export { type Answer, answerOf, type Question, type Subject } from "./question.js";
 export { BrokenScan, NeedsSeals, type Reason, Refused } from "./refused.js";
 export { type ListQuestion, type ProvenRow, ROW_OUTCOMES, rowOutcome, type RowReason } from "./rows.js";
 export { FIRST_ROOT_SIGNER, type Signer, type SignerSet } from "./signers.js";

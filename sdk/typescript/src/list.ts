@@ -1,10 +1,12 @@
 /** List proofs: the rows of a checked list, with the bundles from which their results follow. */
-import { hmac } from "@noble/hashes/hmac";
 import { SUPPLY_CHAIN_ROLES, TYPES } from "./aeo.js";
 import { checkBundle, type Proven, readBundle } from "./bundle.js";
-import { concat, equal, sha256, startsWith, toHex, uint, utf8 } from "./bytes.js";
+import { equal, sha256, startsWith, toHex, uint, utf8 } from "./bytes.js";
 import { decode, encode, Reader } from "./cbor.js";
+import { readDisclosure } from "./commitment.js";
+import { checkTag } from "./details.js";
 import type { Removal } from "./former.js";
+import { LATEST_MS } from "./question.js";
 import { Refused } from "./refused.js";
 import { type ListQuestion, type ProvenRow, type Row, rowDecider } from "./rows.js";
 import type { Trust } from "./trust.js";
@@ -12,18 +14,21 @@ import type { Trust } from "./trust.js";
 export const MAX_LIST_BYTES = 128 * 1024 * 1024;
 const MAX_ROWS = 10_000;
 const MAX_SUBJECTS = 8;
-/** The last millisecond of the year 9999. */
-const LATEST_MS = 253_402_300_799_999n;
-const TAG = "precinto/list";
-const BEGINNING = Uint8Array.of(0x83, ...encode(`${TAG}/1`));
+const VERSIONS = [
+  { label: "precinto/list/1", tag: "precinto/list", hasDetails: false },
+  { label: "precinto/list/2", tag: "precinto/list/2", hasDetails: true },
+].map((it) => ({ ...it, beginning: Uint8Array.of(0x83, ...encode(it.label)) }));
 const HASHED_AT_ONCE = 1024 * 1024;
 const PAUSE_AFTER_MS = 50;
+
+/** What a proof shows about the ledger and its signers, apart from any content. */
+export type ProvenHead = Omit<Proven, "claims" | "disclosed" | "question" | "answer" | "holders">;
 
 /**
  * What a list proof proves. The time, height, signers and pin are those of its earliest part; `knownMs` is the
  * least of all parts, and `epoch` the greatest.
  */
-export interface ProvenList extends ListQuestion, Omit<Proven, "claims" | "disclosed"> {
+export interface ProvenList extends ListQuestion, ProvenHead {
   rows: ProvenRow[];
 }
 
@@ -37,7 +42,7 @@ export interface ListOptions {
 
 /** Whether a file, or its first 32 bytes, is for `verifyList` instead of `verify`. */
 export function isListProof(file: Uint8Array): boolean {
-  return startsWith(file, BEGINNING);
+  return VERSIONS.some((it) => startsWith(file, it.beginning));
 }
 
 /**
@@ -51,18 +56,21 @@ export async function verifyList(
   { lookupKey, onProgress, signal }: ListOptions = {},
 ): Promise<ProvenList> {
   const pause = pacer(signal);
-  const reader = new Reader(await readBody(file, pause), "the list", "malformed");
+  const { body, hasDetails } = await readBody(file, pause);
+  const reader = new Reader(body, "the list", "malformed");
   const question = readQuestion(reader);
   const total = reader.array(1, MAX_ROWS);
   const [rows, removals] = [[] as ProvenRow[], new Map<string, Removal>()];
-  const heads: Omit<Proven, "claims" | "disclosed">[] = [];
+  const heads: ProvenHead[] = [];
   // One part at a time, so that the decoded listings of only one part are in memory.
   while (heads.length < total) {
-    reader.array(2);
+    const fields = reader.array(2, hasDetails ? 3 : 2);
     const part = Array.from({ length: reader.array(1, MAX_ROWS) }, () => readRow(reader, lookupKey));
     if (rows.length + part.length > MAX_ROWS) reader.fail(`at most ${MAX_ROWS} rows are expected`);
-    const proven = checkBundle(readBundle(reader), trust);
-    const { claims, disclosed, ...head } = proven;
+    const bundle = readBundle(reader);
+    const details = reader.optional(2, fields, () => reader.list(() => readDisclosure(reader)));
+    const proven = checkBundle(bundle, details ?? [], trust);
+    const { claims, disclosed, question: none, answer, holders, ...head } = proven;
     const asked = { ...question, knownMs: least(question.knownMs, head.timeMs) };
     rows.push(...part.map(rowDecider(proven, asked, trust.contracts.get("aeo"), lookupKey !== undefined)));
     head.removals.forEach((removal, member) => removals.set(member, removal));
@@ -97,23 +105,29 @@ function pacer(signal: AbortSignal | undefined): () => Promise<void> {
   };
 }
 
-async function readBody(file: Uint8Array, pause: () => Promise<void>): Promise<Uint8Array> {
+async function readBody(
+  file: Uint8Array,
+  pause: () => Promise<void>,
+): Promise<{ body: Uint8Array; hasDetails: boolean }> {
   if (file.length > MAX_LIST_BYTES) {
     throw new Refused("malformed", `the file is larger than ${MAX_LIST_BYTES} bytes`);
   }
+  const version = VERSIONS.find((it) => startsWith(file, it.beginning));
+  if (!version) throw new Refused("damaged", "the file: a list proof of version 1 or 2 is expected");
+  const { beginning, tag, hasDetails } = version;
   const read = (reader: Reader): [Uint8Array, Uint8Array] => {
-    reader.literal(BEGINNING, "a list proof of version 1");
+    reader.literal(beginning, "a label");
     return [reader.bytes(), reader.bytes(32)];
   };
   const [body, expected] = decode(file, "the file", read, "damaged");
   // `tagged` in steps, because the body of a long list takes seconds.
-  const hash = sha256.create().update(uint(TAG.length, 1)).update(utf8(TAG));
+  const hash = sha256.create().update(uint(tag.length, 1)).update(utf8(tag));
   for (let at = 0; at < body.length; at += HASHED_AT_ONCE) {
     hash.update(body.subarray(at, at + HASHED_AT_ONCE));
     await pause();
   }
   if (!equal(hash.digest(), expected)) throw new Refused("damaged", "the file: hash mismatch");
-  return body;
+  return { body, hasDetails };
 }
 
 function readQuestion(reader: Reader): ListQuestion {
@@ -138,20 +152,9 @@ function readRow(reader: Reader, lookupKey: Uint8Array | undefined): Row {
   const [entry, match] = [reader.text(), reader.text()];
   const subjects = Array.from({ length: reader.array(0, MAX_SUBJECTS) }, () => {
     const length = reader.array(1, 2);
-    const [tag, identifier] = [reader.bytes(32), reader.optional(1, length, pair)];
-    if (lookupKey && identifier && !equal(tag, lookupTag(lookupKey, ...identifier))) {
-      throw new Refused("unproven", `the lookup tag ${toHex(tag)} is not that of the row's identifier`);
-    }
-    return { tag: toHex(tag), identifier };
+    const [tag, identifier] = [toHex(reader.bytes(32)), reader.optional(1, length, pair)];
+    if (lookupKey && identifier) checkTag(lookupKey, tag, identifier);
+    return { tag, identifier };
   });
   return { entry, match, subjects, only: reader.optional(3, fields, pair) };
-}
-
-function lookupTag(key: Uint8Array, scheme: string, identifier: string): Uint8Array {
-  const name = utf8(scheme);
-  return hmac(
-    sha256,
-    key,
-    concat([utf8("precinto/lookup-tag"), uint(name.length, 4), name, utf8(identifier)]),
-  );
 }

@@ -4,6 +4,7 @@ import { arrangements } from "./arrangement.js";
 import { acceptedMs, type BenefitReason, evaluate, inputsOf, leads, REASONS } from "./benefit.js";
 import type { Proven } from "./bundle.js";
 import { compare, equal, utf8 } from "./bytes.js";
+import { type Holder, holderOf, type Identifier, spellsDisclosed } from "./details.js";
 import { isNumber, spells } from "./spelling.js";
 import { stateKey } from "./state.js";
 
@@ -17,8 +18,6 @@ export interface ListQuestion {
   type: Terms["types"][number] | null;
   role: Terms["roles"][number] | null;
 }
-
-type Identifier = [scheme: string, identifier: string];
 
 export interface Row {
   entry: string;
@@ -45,15 +44,17 @@ export interface ProvenRow {
   reason: RowReason;
   /** The authorization that decides the result, with its status after removals. */
   authorization: { issuer: string; number: string; standing: Standing["standing"] } | null;
+  /** The holder of `authorization`; null unless the file has the issuer's details. */
+  holder: Holder | null;
   /** The evidence that the entry names `authorization`; null if the file has none. */
-  tie: "number" | "lookup-key" | "published" | null;
-  /** The identifiers for which the result is proven. Without the lookup key, only a published one can be. */
+  tie: "number" | "lookup-key" | "published" | "issuer-record" | null;
+  /** The identifiers for which the result is proven. Without the lookup key, only a published or disclosed one can be. */
   identifiers: Identifier[];
 }
 
 export const ROW_OUTCOMES = ["eligible", "untied", "ineligible", "unproven"] as const;
 
-/** Sorts a row for display. "untied": the authorization is eligible, but nothing proves that the entry names it. */
+/** Sorts a row by its evidence. "untied": the authorization is eligible, but nothing proves that the entry names it. */
 export function rowOutcome({ proven, reason, tie }: ProvenRow): (typeof ROW_OUTCOMES)[number] {
   if (!proven) return "unproven";
   if (reason !== "due") return "ineligible";
@@ -92,7 +93,7 @@ function order(a: Candidate, b: Candidate): number {
  * @param hasKey whether the subjects' identifiers were checked with the lookup key
  */
 export function rowDecider(
-  { claims, removals, signers }: Proven,
+  { claims, removals, signers, holders }: Proven,
   { party, effectiveMs, knownMs, type, role }: ListQuestion,
   aeo: number | undefined,
   hasKey: boolean,
@@ -130,7 +131,7 @@ export function rowDecider(
 
   return (row) => {
     const { entry, match, subjects, only } = row;
-    const none = { entry, match, authorization: null, tie: null, identifiers: [] };
+    const none = { entry, match, authorization: null, holder: null, tie: null, identifiers: [] };
     if (subjects.length === 0) return { ...none, proven: false, reason: "not-identified" };
     const all = subjects.map((it) => reached(it.tag));
     const candidates = all
@@ -150,13 +151,17 @@ export function rowDecider(
     if (!deciding) return { ...none, proven: true, reason: "no-authorization", ...keyed };
     const { of, stood, reason } = deciding;
     const authorization = { issuer: of.member, number: of.number, standing: stood.standing };
-    return { entry, match, proven: true, reason, authorization, ...tieOf(row, deciding, hasKey), ...keyed };
+    const holder = holderOf(holders, of);
+    const tied = tieOf(row, deciding, holder, hasKey);
+    const shown = tied.identifiers.length === 0 && keyed;
+    return { entry, match, proven: true, reason, authorization, holder, ...tied, ...shown };
   };
 }
 
 function tieOf(
   { entry, subjects, only }: Row,
   { of, stood }: Candidate,
+  holder: Holder | null,
   hasKey: boolean,
 ): Pick<ProvenRow, "tie" | "identifiers"> {
   if (only) return { tie: isNumber(entry, only[1]) ? "number" : null, identifiers: [] };
@@ -168,7 +173,7 @@ function tieOf(
   const published = spelled.find(
     ({ tag, identifier }) => tag === of.operator && identifier[0] === scheme && identifier[1] === value,
   );
-  return published
-    ? { tie: "published", identifiers: [published.identifier] }
-    : { tie: null, identifiers: [] };
+  if (published) return { tie: "published", identifiers: [published.identifier] };
+  const disclosed = holder?.identifiers.find((it) => spellsDisclosed(entry, it));
+  return disclosed ? { tie: "issuer-record", identifiers: [disclosed] } : { tie: null, identifiers: [] };
 }

@@ -1,6 +1,8 @@
 /** The verifying page as people use it: opened from a disk, in a real browser. */
 import assert from "node:assert/strict";
-import { accessSync, constants } from "node:fs";
+import { createHash } from "node:crypto";
+import { accessSync, constants, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { test } from "node:test";
 import { chromium, type Page } from "playwright-core";
@@ -52,10 +54,59 @@ const choose = (page: Page, input: string, file: Uint8Array): Promise<void> =>
     buffer: Buffer.from(file),
   });
 
-/** The answer, when its heading is this one. */
-async function answer(page: Page, heading: string): Promise<string> {
-  await page.locator("#result h2", { hasText: heading }).waitFor();
+/** The result, once it has this text. */
+async function answer(page: Page, text: string | RegExp): Promise<string> {
+  await page.locator("#result", { hasText: text }).waitFor();
   return (await page.innerText("#result")).replace(/\s+/g, " ");
+}
+
+/** Several files become a report that names those which need attention, and has each one's answer. */
+async function checkReport(page: Page): Promise<void> {
+  const revoked = bundle("a revoked authorization");
+  const files = {
+    "<b>status.precinto": revoked.bytes,
+    "altered.precinto": changed(revoked.bytes, 500),
+    "foreign.precinto": governed(governance.accepted[0]).bytes,
+    "receipt.cose": Uint8Array.of(0xd2, 0x84),
+    "trust.json": revoked.trustFile,
+  };
+  await choose(page, "#trust", revoked.trustFile);
+  await page.setInputFiles(
+    "#proof",
+    Object.entries(files).map(([name, it]) => ({ name, mimeType: "text/plain", buffer: Buffer.from(it) })),
+  );
+  assert.match(
+    await answer(page, "files verified"),
+    /^1 of 5 files verified; 1 refused; 1 of another network; 2 not checked altered.precinto – Refused foreign.precinto – Another network /,
+  );
+  await page.getByLabel("Checked by").fill("A. Auditor");
+  await page.emulateMedia({ media: "print" });
+  const printed = await answer(page, "A. Auditor");
+  assert.match(
+    printed,
+    /Checked by A. Auditor .* receipt.cose Receipt Not checked .* Use “precinto verify”/,
+  );
+  const digest = createHash("sha256").update(revoked.bytes).digest("hex");
+  assert.match(printed, new RegExp(`<b>status.precinto Proof Verified UY-REVOKED.* REVOKED .*${digest}`));
+  await page.emulateMedia({ media: "screen" });
+  await page.getByRole("button", { name: "<b>status.precinto" }).click();
+  assert.match(await answer(page, "Back to the report"), /Revocation 6 Jan 2026/);
+
+  // Only the browser itself can drop a directory.
+  const directory = mkdtempSync(join(tmpdir(), "precinto-page-"));
+  try {
+    mkdirSync(join(directory, "june"));
+    for (const name of ["a.precinto", "june/b.precinto"])
+      writeFileSync(join(directory, name), revoked.bytes);
+    const browser = await page.context().newCDPSession(page);
+    const data = { items: [], files: [directory], dragOperationsMask: 1 };
+    for (const type of ["dragEnter", "dragOver", "drop"] as const) {
+      await browser.send("Input.dispatchDragEvent", { type, x: 300, y: 100, data });
+    }
+    assert.match(await answer(page, "2 of 2 files verified"), /june\/b.precinto/);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
 }
 
 test("the page says what is proven, and what is refused", { skip, timeout: 300_000 }, async () => {
@@ -73,39 +124,46 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
 
     const revoked = bundle("a revoked authorization");
     await drop(page, revoked, revoked.bytes);
-    const genuine = await answer(page, "Genuine");
+    const genuine = await answer(page, "REVOKED");
     assert.match(
       genuine,
-      /br-rfb, cl-sna and pe-sunat signed the ledger's content as of 8 January 2026 at 00:00 UTC/,
+      /br-rfb, cl-sna and pe-sunat signed the ledger’s content as of 8 Jan 2026, 00:00 UTC/,
     );
-    assert.match(genuine, /UY-REVOKED, issued by uy-dna Revoked since 6 January 2026 at 00:00 UTC/);
+    assert.match(
+      genuine,
+      /^REVOKED Revoked since 6 Jan 2026, 00:00 UTC Subject UY-REVOKED, issued by uy-dna .* No question in this file/,
+    );
 
     assert.doesNotMatch(genuine, /Epoch/);
 
     await page.click("#result summary");
     await page.getByLabel("Status on (UTC)").fill("2026-01-04T12:00");
-    await page.getByText("Status on 4 January 2026").waitFor();
-    assert.match(await answer(page, "Genuine"), /UY-REVOKED, issued by uy-dna Valid since 1 January 2026/);
+    assert.match(
+      await answer(page, "on 4 Jan 2026"),
+      /^REVOKED .* Your own question VALID Valid since 1 Jan 2026/,
+    );
 
     const none = bundle("no authorization");
     await choose(page, "#proof", none.bytes);
-    await page.getByText("No such authorization was ever recorded").waitFor();
+    await answer(page, "No such authorization was ever recorded");
 
     const shown = bundle("fields of the newest version of a record");
     await drop(page, shown, shown.bytes);
-    await page.getByText("Disclosed fields, version 2").waitFor();
-    assert.match(await answer(page, "Genuine"), /\/finding discrepancy \/found 8528520000/);
+    assert.match(await answer(page, "these values in version 2"), /finding discrepancy found 8528520000/);
 
     const silent = bundle("h/silent i/silent m/south");
     await drop(page, silent, silent.bytes);
-    await page.locator(".ended", { hasText: "Not eligible. The holder has not consented" }).waitFor();
-    assert.match(await answer(page, "Genuine"), /abroad no .* consent required .* leaves from 26 January/);
-    const colour = (text: string) => page.getByText(text).evaluate((it) => getComputedStyle(it).color);
-    assert.equal(await colour("Valid since"), await colour("The result follows"));
+    assert.match(
+      await answer(page, "has not consented"),
+      /^NOT ELIGIBLE .* abroad no .* consent required .* leaves from 26 Jan/,
+    );
+    assert.equal(await page.locator(".valid").count(), 0);
     const eligible = bundle("h/valid i/valid m/south");
     await drop(page, eligible, eligible.bytes);
-    await page.getByText("Eligible at br-rfb and cl-sna,").waitFor();
-    assert.match(await answer(page, "Genuine"), /At pe-sunat Not eligible. The arrangement has ended/);
+    assert.match(
+      await answer(page, "Eligible at br-rfb and cl-sna,"),
+      /pe-sunat NOT ELIGIBLE The arrangement has ended/,
+    );
 
     const recovered = governed(governance.accepted.find((it: Json) => it.proves.epoch === 1));
     await drop(page, recovered, recovered.bytes);
@@ -113,27 +171,27 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
 
     for (const [name, text] of [
       ["a short proof", chain.trusts.current.fingerprint],
-      ["a short proof beyond the trust file", "Current trust file needed"],
+      ["a short proof beyond the trust file", "Obtain the current trust file"],
       ["a proof of the first day", "The signers of this proof were replaced on"],
       ["uy-dna is omitted: operator valid", "Not proven: the issuer may have left"],
-      ["uy-dna is removed: operator valid", "Not in force: the issuer left the network on 2 February"],
+      ["uy-dna is removed: operator valid", "Not in force: the issuer left the network on 2 Feb"],
     ]) {
       await drop(page, bundle(name), bundle(name).bytes);
-      await page.getByText(text).waitFor();
+      await answer(page, text);
     }
-    assert.equal(await page.locator(".valid, .genuine").count(), 0);
+    assert.equal(await page.locator(".valid").count(), 0);
 
     await drop(page, revoked, changed(revoked.bytes, 500));
     assert.match(
-      await answer(page, "Refused"),
+      await answer(page, "REFUSED"),
       /This file proves nothing. It is not a proof file, or it was modified/,
     );
 
     await page.getByText("Paste the text").click();
     const codes = toQrTexts(revoked.bytes, 1000);
     for (const [texts, heading] of [
-      [codes.slice(1), "Incomplete scan"],
-      [codes, "Genuine"],
+      [codes.slice(1), "A QR code is missing"],
+      [codes, "is genuine"],
     ] as const) {
       await page.getByLabel("Scanned text").fill(texts.join("\n"));
       await page.getByText("Verify the text").click();
@@ -143,27 +201,29 @@ test("the page says what is proven, and what is refused", { skip, timeout: 300_0
     await choose(page, "#trust", trustFile);
     await choose(page, "#proof", repeated(fileOf(lists.accepted[0]), 10_000));
     assert.match(
-      await answer(page, "in this list"),
-      /Rows 1 to 100 of 10,000 .* That the list is complete/,
+      await answer(page, "rows: 10,000"),
+      /^[\d,]+ eligible, .* the officer’s claim.* Rows 1 to 100 of 10,000 .* That the list is complete/,
     );
     await page.getByText("Next rows").click();
     await page.getByText("Rows 101 to 200 of 10,000").waitFor();
-    await page.getByLabel("Rows to show").selectOption("untied");
-    assert.match(await page.innerText("tbody tr"), /link to the entry not proven.*Not proven/s);
-    assert.equal(await page.locator(".valid, .genuine").count(), 0);
+    await page.getByLabel("Rows to show").selectOption({ index: 2 });
+    assert.match(await page.innerText("tbody tr"), /Not eligible/);
+    assert.equal(await page.locator(".valid").count(), 0);
+
+    await checkReport(page);
     assert.deepEqual(complaints, []);
 
-    // The browser's language applies until the user chooses another, and a genesis names the countries.
+    // The browser's language applies until the user chooses another, and a genesis names the members.
     const spanish = await browser.newPage({ locale: "es-UY" });
     await spanish.goto(PAGE);
     await choose(spanish, "#trust", Buffer.from(governance.genesis, "base64"));
     await choose(spanish, "#proof", governed(governance.accepted[0]).bytes);
-    assert.match(await answer(spanish, "Auténtico"), /Firmas de Brasil \(br-rfb\)/);
+    assert.match(await answer(spanish, "auténtico"), /firmas de .* \(Brasil\)/);
     await spanish.getByLabel("Idioma").selectOption("fr");
-    assert.match(await answer(spanish, "Authentique"), /Brésil \(br-rfb\)/);
+    assert.match(await answer(spanish, "authentique"), /\(Brésil\)/);
     assert.equal(await spanish.getAttribute("html", "lang"), "fr");
     await choose(spanish, "#proof", revoked.bytes);
-    assert.match(await answer(spanish, "Refusé"), /Il appartient à un autre réseau/);
+    assert.match(await answer(spanish, "AUTRE RÉSEAU"), /Il appartient à un autre réseau/);
   } finally {
     await browser.close();
   }

@@ -1,11 +1,11 @@
 /** A person's request for access, correction or erasure. The searched text stays in the tab's memory. */
 import { useQuery } from "@tanstack/react-query";
+import { fieldPath } from "precinto";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { queries } from "../../api/client";
 import { useSession } from "../../api/session";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
-import { fieldPath } from "../../records/Fields";
 import { textAt } from "../../records/json";
 import { recordPath } from "../../records/paths";
 import { documentOf } from "../../records/record";

@@ -1,6 +1,6 @@
 /** Takes a proof, an exported record or scanned text, and optionally a trust file. */
 import { useQuery } from "@tanstack/react-query";
-import { newestSigners, readTrust, Refused, toHex, type Trust } from "precinto";
+import { checkFile, newestSigners, readTrust, Refused, toHex, type Trust } from "precinto";
 import { type ReactElement, useEffect, useId, useMemo, useRef, useState } from "react";
 import { pinnedTrust, useTrust } from "../../proof/trust";
 import { DownloadTrust, useFingerprints } from "../../proof/TrustFile";
@@ -12,8 +12,7 @@ import { Columns, Facts, Stack } from "../../ui/layout";
 import { useMembers } from "../../ui/marks";
 import { useDraft } from "../../ui/state";
 import css from "./audit.module.css";
-import { check } from "./check";
-import { Result } from "./Result";
+import { Description, useWords } from "./Description";
 
 /** Of a larger trust file only the beginning is read, and refused. */
 const MAX_TRUST_BYTES = 8_000_000;
@@ -129,13 +128,14 @@ export function Verify(): ReactElement {
 
 /** Verifies one file against one trust file, and takes the focus so that the result is seen and read out. */
 function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: boolean }): ReactElement {
-  const t = useText("audit");
+  const w = useWords();
   const [progress, setProgress] = useState<{ done: number; total: number }>();
   const onProgress = (done: number, total: number): void => setProgress({ done, total });
   const query = useQuery({
     queryKey: ["check", useId()],
     // The signers may have changed since the page was opened.
-    queryFn: async ({ signal }) => check(file, isPinned ? (await pinnedTrust()).trust : trust, { onProgress, signal }),
+    queryFn: async ({ signal }) =>
+      checkFile(file, isPinned ? (await pinnedTrust()).trust : trust, { onProgress, signal }),
     structuralSharing: false,
     gcTime: 0,
   });
@@ -144,9 +144,9 @@ function Check({ file, trust, isPinned }: { file: File; trust: Trust; isPinned: 
   return (
     <div ref={frame} className={css.result} tabIndex={-1}>
       {query.isPending && progress ? (
-        <Progress label={t("list.progress")} {...progress} />
+        <Progress label={w.t("progress")} {...progress} />
       ) : (
-        <Loaded query={query}>{(checked) => <Result name={file.name} checked={checked} trust={trust} />}</Loaded>
+        <Loaded query={query}>{(checked) => <Description name={file.name} checked={checked} trust={trust} />}</Loaded>
       )}
     </div>
   );

@@ -170,7 +170,8 @@ function supports(proof: Proven, digest: string, shown: View | null): boolean {
 
 function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
   const [t, c, members] = [useText("documents"), useText("common"), useMembers()];
-  const params = { path: { document: digest }, query: { proof: "bundle" } } as const;
+  const at = found?.as_of ? String(found.as_of.time_ms) : undefined;
+  const params = { path: { document: digest }, query: { proof: "bundle", at } } as const;
   return (
     <>
       <Seal

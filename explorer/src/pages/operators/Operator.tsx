@@ -283,24 +283,26 @@ function supports({ claims }: Proven, { authorization: shown, asOf, history }: S
 
 function Provenance({ state }: { state: State }): ReactElement {
   const [t, c, person, members] = [useText("operators"), useText("common"), usePerson(), useMembers()];
-  const { member, number } = state.authorization;
+  const { member, number, standing, issuer_left_ms } = state.authorization;
   const last = state.history.at(-1);
+  const times = { effective: String(state.asOf.effective_ms), known: String(state.asOf.time_ms) };
+  const load = (names: boolean): Promise<unknown> =>
+    ok(
+      api.GET("/v1/aeo/numbers/{member}/{number}", {
+        params: { path: { member, number }, query: { proof: "bundle", ...times, names } },
+        parseAs: "arrayBuffer",
+      }),
+    );
   return (
     <>
       <Seal
-        queryKey={[member, number, last?.transaction, state.day, state.authorization.issuer_left_ms]}
+        queryKey={[member, number, last?.transaction, isoDay(state.asOf.effective_ms), standing, issuer_left_ms]}
         name={`${member}-${number}`}
         limits={t("proofLimits")}
         covers={t("proofCovers")}
         aboutMs={state.asOf.effective_ms}
-        load={() =>
-          ok(
-            api.GET("/v1/aeo/numbers/{member}/{number}", {
-              params: { path: { member, number }, query: { proof: "bundle" } },
-              parseAs: "arrayBuffer",
-            }),
-          )
-        }
+        load={() => load(false)}
+        loadNamed={() => load(true)}
         supports={(proven) => supports(proven, state)}
       />
       <Facts

@@ -142,7 +142,7 @@ interface InForce {
 function Provenance(shown: InForce): ReactElement {
   const { table, day, version } = shown;
   const [t, c] = [useText("tables"), useText("common")];
-  const params = { path: table, query: { proof: "bundle" } } as const;
+  const params = { path: table, query: { proof: "bundle", day } } as const;
   return (
     <>
       <Seal

@@ -1,0 +1,183 @@
+/** Lays out the verifier's description of a file. The file may be of another network, so nothing links to this node. */
+import {
+  type Asked,
+  type Cell,
+  type Checked,
+  describe,
+  type Description as Described,
+  type Fact,
+  type Section as Part,
+  type Table as Rows,
+  type Trust,
+  Words,
+} from "precinto";
+import { type ReactElement, useState } from "react";
+import { Ring } from "../../proof/Ring";
+import { usePredicate } from "../../shared/ledger";
+import { DAY_MS, isoDay } from "../../text";
+import { useLoaded } from "../../text/language";
+import { Note } from "../../ui/feedback";
+import { Button, DayInput, Select } from "../../ui/fields";
+import { Actions, Facts, Row, Section, Stack } from "../../ui/layout";
+import { Hash, Status, useMembers, Verdict } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import css from "./audit.module.css";
+
+const PAGE = 100;
+
+export function useWords(): Words {
+  const [{ verifier }, members, action] = [useLoaded(), useMembers(), usePredicate()];
+  return new Words(verifier, { member: (id) => members.find(id) && members.name(id), action });
+}
+
+export function Description({ name, checked, trust }: { name: string; checked: Checked; trust: Trust }): ReactElement {
+  const [w, [asked, setAsked]] = [useWords(), useState<Asked>({})];
+  const it = describe(checked, trust, w, asked);
+  const head = checked.result === "verified" && (checked.proven ?? checked.list);
+  const members = head ? [...new Set(head.signers.signers.map(({ member }) => member))] : [];
+  return (
+    <>
+      <Stack>
+        <small className={css.value}>{name}</small>
+        <Verdict tone={it.verdict.tone ?? "neutral"} then={it.verdict.detail}>
+          {it.verdict.text}
+        </Verdict>
+        {head && (
+          <Values
+            of={[
+              [w.t("subject"), { text: it.subject }],
+              [w.t("question"), { text: it.question }],
+            ]}
+          />
+        )}
+        <div className={css.signed} data-tone="neutral">
+          {head && <Ring arcs={members.map((id) => head.signedBy.some(({ member }) => member === id))} size={56} />}
+          <p>{it.signed}</p>
+        </div>
+        {it.notices.map((text) => (
+          <Note key={text} tone="suspended">
+            {text}
+          </Note>
+        ))}
+        {it.problem && (
+          <small lang="en" className={css.value}>
+            {it.problem}
+          </small>
+        )}
+        {(it.asks.effectiveMs !== undefined || it.asksScope) && <Ask of={it} asked={asked} onChange={setAsked} />}
+      </Stack>
+      {it.sections.map((part, at) => (
+        <Content key={at} of={part} />
+      ))}
+      {head && (
+        <Section title={w.t("limits")}>
+          <ul>
+            {it.limits.map((text) => (
+              <li key={text}>{text}</li>
+            ))}
+          </ul>
+          <Values of={it.fingerprints} />
+        </Section>
+      )}
+    </>
+  );
+}
+
+function Ask(props: { of: Described; asked: Asked; onChange: (asked: Asked) => void }): ReactElement {
+  const [w, { of, asked, onChange }] = [useWords(), props];
+  function set(name: keyof Asked, value: unknown): void {
+    onChange(Object.fromEntries(Object.entries({ ...asked, [name]: value }).filter(([, it]) => it)));
+  }
+  const days = (["effective", "known"] as const).map((name) => {
+    const own = of.asks[`${name}Ms`];
+    if (own === undefined) return null;
+    // A day stands for its end, but the file's own day stands for its exact time.
+    const end = (day: string) => day && day !== isoDay(Number(own)) && BigInt(Date.parse(day) + DAY_MS - 1);
+    const value = isoDay(Number(asked[`${name}Ms`] ?? own));
+    return <DayInput key={name} label={w.t(name)} value={value} onChange={(day) => set(`${name}Ms`, end(day))} />;
+  });
+  return (
+    <details className={css.ask}>
+      <summary>{w.t("otherQuestion")}</summary>
+      <Row>
+        {days}
+        {(of.asksScope ? (["type", "role"] as const) : []).map((name) => (
+          <Select
+            key={name}
+            label={w.t(name)}
+            blank={w.t("asInFile")}
+            options={w.options(name)}
+            value={asked[name] ?? ""}
+            onChange={(value) => set(name, value)}
+          />
+        ))}
+      </Row>
+    </details>
+  );
+}
+
+function Value({ of: { text, tone, detail, isCode }, whole }: { of: Cell; whole?: boolean }): ReactElement {
+  return (
+    <div className={css.cell}>
+      {isCode ? <Hash value={text} whole={whole} /> : tone ? <Status tone={tone}>{text}</Status> : <bdi>{text}</bdi>}
+      {detail && <small>{detail}</small>}
+    </div>
+  );
+}
+
+const Values = ({ of }: { of: Fact[] }): ReactElement => (
+  <Facts items={of.map(([label, it]) => [label, it.text && <Value of={it} whole />])} />
+);
+
+function Content({ of: { title, verdict, texts = [], facts, table } }: { of: Part }): ReactElement {
+  return (
+    <Section title={title}>
+      {verdict && <Value of={verdict} />}
+      {texts.map((text) => (
+        <p key={text}>{text}</p>
+      ))}
+      {facts && <Values of={facts} />}
+      {table && table.rows.length > 0 && <Pages label={title} of={table} />}
+    </Section>
+  );
+}
+
+/** A table, a page at a time. */
+function Pages({ label, of: { columns, rows: all, groups = [] } }: { label: string; of: Rows }): ReactElement {
+  const [w, [{ group, start }, setView]] = [useWords(), useState({ group: "", start: 0 })];
+  const rows = (group ? groups[Number(group)]?.rows : undefined) ?? all;
+  const shown = rows.slice(start, start + PAGE);
+  const range = { from: w.count(start + 1), to: w.count(start + shown.length), total: w.count(rows.length) };
+  return (
+    <>
+      {groups.length > 0 && (
+        <Select
+          label={w.t("list.show")}
+          blank={`${w.t("list.all")} (${w.count(all.length)})`}
+          options={groups.map((it, at) => [`${at}`, `${it.label} (${w.count(it.rows.length)})`])}
+          value={group}
+          onChange={(group) => setView({ group, start: 0 })}
+        />
+      )}
+      {(all.length > PAGE || start > 0) && rows.length > 0 && (
+        <>
+          <Actions>
+            <Button disabled={start === 0} onClick={() => setView({ group, start: start - PAGE })}>
+              {w.t("list.previous")}
+            </Button>
+            <Button disabled={start + PAGE >= rows.length} onClick={() => setView({ group, start: start + PAGE })}>
+              {w.t("list.next")}
+            </Button>
+          </Actions>
+          <p role="status">{w.t("list.range", range)}</p>
+        </>
+      )}
+      <Table
+        label={`${columns[0]}: ${label}`}
+        rows={shown}
+        empty={w.t("list.empty")}
+        columns={columns.map((title, at) => ({ title, cell: (row: Cell[]) => row[at] && <Value of={row[at]} /> }))}
+      />
+    </>
+  );
+}

@@ -1,0 +1,145 @@
+/** Lays out the description of one file. */
+import type { Asked, Cell, Description, Fact, Section, Table, Words } from "../src/index.js";
+import { element } from "./dom.js";
+
+const PAGE = 100;
+
+export function cell({ text, tone, detail, isCode }: Cell): HTMLElement[] {
+  const main = element(isCode ? "code" : tone ? `strong.${tone}` : "bdi", text);
+  return detail ? [main, element("div.hint", detail)] : [main];
+}
+
+export function facts(all: Fact[]): HTMLElement {
+  const rows = all.filter(([, value]) => value.text);
+  return element(
+    "dl",
+    ...rows.map(([label, it]) => element("div", element("dt", label), element("dd", ...cell(it)))),
+  );
+}
+
+/** A table cell. A phone shows each row as a card, with `title` in place of the table's headings. */
+export function titled(title: string | undefined, ...content: (Node | string)[]): HTMLElement {
+  const made = element("td", ...content);
+  made.dataset["title"] = title;
+  return made;
+}
+
+/** The library's own message, which is in English. */
+export function problem(w: Words, message: string): HTMLElement {
+  return element(
+    "p.hint",
+    `${w.t("details")} `,
+    Object.assign(element("span", `${message}.`), { lang: "en" }),
+  );
+}
+
+export function limits(w: Words, texts: string[]): HTMLElement[] {
+  const items = texts.map((it) => element("li", it));
+  return texts.length > 0 ? [element("h3", w.t("limits")), element("ul", ...items)] : [];
+}
+
+/** @param fingerprints those of the file and the network */
+export function description(
+  w: Words,
+  describe: (asked: Asked) => Description,
+  fingerprints: Fact[],
+): HTMLElement {
+  const it = describe({});
+  const sections = element("div", ...it.sections.map((each) => section(w, each)));
+  sections.ariaLive = "polite";
+  const ask = (asked: Asked): void =>
+    sections.replaceChildren(...describe(asked).sections.map((each) => section(w, each)));
+  return element(
+    "section",
+    element(
+      `div.verdict.${it.verdict.tone}`,
+      element("h2", it.verdict.text),
+      element("p.lead", it.verdict.detail ?? ""),
+      facts([
+        [w.t("subject"), { text: it.subject }],
+        [w.t("question"), { text: it.question }],
+      ]),
+    ),
+    element("p", it.signed),
+    ...it.notices.map((text) => element("p.notice", text)),
+    ...(it.problem ? [problem(w, it.problem)] : []),
+    ...(it.asks.effectiveMs !== undefined || it.asksScope ? [form(w, it, ask)] : []),
+    sections,
+    element("section.limits", ...limits(w, it.limits), facts([...it.fingerprints, ...fingerprints])),
+  );
+}
+
+function section(w: Words, it: Section): HTMLElement {
+  return element(
+    "article",
+    element("h3", it.title),
+    ...(it.verdict ? [element("div.standing", ...cell(it.verdict))] : []),
+    ...(it.texts ?? []).map((text) => element("p", text)),
+    facts(it.facts ?? []),
+    ...(it.table?.rows.length ? table(w, it.table) : []),
+  );
+}
+
+/** A table, a page at a time. */
+function table(w: Words, { columns, rows: all, groups = [] }: Table): HTMLElement[] {
+  const choices = [{ label: w.t("list.all"), rows: all }, ...groups];
+  const options = choices.map((it) => new Option(`${it.label} (${w.count(it.rows.length)})`));
+  const filter = element("select", ...options) as HTMLSelectElement;
+  const button = (key: "list.previous" | "list.next") => element("button", w.t(key)) as HTMLButtonElement;
+  const [previous, next] = [button("list.previous"), button("list.next")];
+  const [range, body] = [element("p"), element("tbody")];
+  range.role = "status";
+
+  function show(start: number): void {
+    const rows = choices[filter.selectedIndex]?.rows ?? all;
+    const shown = rows.slice(start, start + PAGE);
+    body.replaceChildren(
+      ...shown.map((row) => element("tr", ...row.map((it, at) => titled(columns[at], ...cell(it))))),
+    );
+    const values = {
+      from: w.count(start + 1),
+      to: w.count(start + shown.length),
+      total: w.count(rows.length),
+    };
+    range.textContent = w.t(rows.length > 0 ? "list.range" : "list.empty", values);
+    [previous.disabled, next.disabled] = [start === 0, start + PAGE >= rows.length];
+    [previous.onclick, next.onclick] = [() => show(start - PAGE), () => show(start + PAGE)];
+  }
+  filter.onchange = () => show(0);
+  show(0);
+  return [
+    ...(groups.length > 0 ? [element("label", w.t("list.show"), filter)] : []),
+    ...(all.length > PAGE ? [element("p.pager", previous, next), range] : []),
+    element("table", element("thead", element("tr", ...columns.map((it) => element("th", it)))), body),
+  ];
+}
+
+/** Asks another question than the file's. */
+function form(w: Words, { asks, asksScope }: Description, ask: (asked: Asked) => void): HTMLElement {
+  const asked = new Map<keyof Asked, unknown>();
+  function set(name: keyof Asked, value: unknown): void {
+    if (value === null) asked.delete(name);
+    else asked.set(name, value);
+    ask(Object.fromEntries(asked));
+  }
+  const times = (["effective", "known"] as const).flatMap((name) => {
+    const own = asks[`${name}Ms`];
+    if (own === undefined) return [];
+    // Minutes are enough to ask, but the file's own minute stands for its exact time.
+    const minute = Number(own - (own % 60_000n));
+    const input = Object.assign(document.createElement("input"), { type: "datetime-local" });
+    input.valueAsNumber = minute;
+    input.onchange = () => {
+      const ms = input.valueAsNumber;
+      set(`${name}Ms`, Number.isNaN(ms) || ms === minute ? null : BigInt(ms));
+    };
+    return element("label", w.t(name), input);
+  });
+  const scope = (asksScope ? (["type", "role"] as const) : []).map((name) => {
+    const options = w.options(name).map(([value, label]) => new Option(label, value));
+    const select = element("select", new Option(w.t("asInFile"), ""), ...options) as HTMLSelectElement;
+    select.onchange = () => set(name, select.value || null);
+    return element("label", w.t(name), select);
+  });
+  return element("details", element("summary", w.t("otherQuestion")), ...times, ...scope);
+}

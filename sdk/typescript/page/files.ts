@@ -1,0 +1,92 @@
+/** The chosen files: their paths, their digests and their results. */
+import { sha256 } from "../src/bytes.js";
+import { type Checked, checkFile, MAX_LIST_BYTES, toHex, type Trust } from "../src/index.js";
+
+export const MAX_FILES = 5_000;
+const HASHED_AT_ONCE = 1024 * 1024;
+
+export interface Chosen {
+  path: string;
+  file: File;
+}
+
+export interface Item {
+  path: string;
+  /** SHA-256, in hex; empty if the file is unreadable, or larger than any proof. */
+  digest: string;
+  checked: Checked;
+}
+
+export const chosenOf = (file: File): Chosen => ({ path: file.webkitRelativePath || file.name, file });
+
+/** The part of the File System Access API that only Chromium has. */
+interface Handle extends FileSystemFileHandle {
+  values?: () => AsyncIterable<Handle>;
+}
+
+/**
+ * Adds the files below a dropped directory to `found`, and stops once there are too many. The item is readable only
+ * during its event.
+ */
+export async function addDirectory(
+  item: DataTransferItem & { getAsFileSystemHandle?: () => Promise<Handle> },
+  found: Chosen[],
+): Promise<void> {
+  // Chromium cannot read a directory's entries in a page that was opened from a disk, but it can read its handles.
+  if (item.getAsFileSystemHandle) await walkHandle(await item.getAsFileSystemHandle(), "", found);
+  else await walk(item.webkitGetAsEntry() as FileSystemDirectoryEntry, found);
+}
+
+async function walkHandle(handle: Handle, parent: string, found: Chosen[]): Promise<void> {
+  const path = parent + handle.name;
+  if (!handle.values) return void found.push({ path, file: await handle.getFile() });
+  for await (const child of handle.values()) {
+    if (found.length > MAX_FILES) return;
+    await walkHandle(child, `${path}/`, found);
+  }
+}
+
+async function walk(directory: FileSystemDirectoryEntry, found: Chosen[]): Promise<void> {
+  const reader = directory.createReader();
+  for (;;) {
+    const entries = await new Promise<FileSystemEntry[]>((...settle) => reader.readEntries(...settle));
+    if (entries.length === 0) return;
+    for (const entry of entries) {
+      if (found.length > MAX_FILES) return;
+      if (entry.isDirectory) await walk(entry as FileSystemDirectoryEntry, found);
+      else {
+        const file = await new Promise<File>((...settle) => (entry as FileSystemFileEntry).file(...settle));
+        found.push({ path: entry.fullPath.slice(1), file });
+      }
+    }
+  }
+}
+
+async function digestOf(file: File): Promise<string> {
+  if (file.size > MAX_LIST_BYTES) return "";
+  const hash = sha256.create();
+  for (let at = 0; at < file.size; at += HASHED_AT_ONCE) {
+    hash.update(new Uint8Array(await file.slice(at, at + HASHED_AT_ONCE).arrayBuffer()));
+  }
+  return toHex(hash.digest());
+}
+
+/** Checks the files one at a time. Each read lets the page draw and take input. */
+export async function checkAll(
+  chosen: Chosen[],
+  trust: Trust,
+  signal: AbortSignal,
+  report: (share: number) => void,
+): Promise<Item[]> {
+  const items: Item[] = [];
+  const onProgress = (done: number, total: number): void =>
+    report((items.length + done / total) / chosen.length);
+  for (const { path, file } of chosen) {
+    const checked = await checkFile(file, trust, { signal, onProgress });
+    // `checked` has the cause if the file is unreadable.
+    items.push({ path, checked, digest: await digestOf(file).catch(() => "") });
+    signal.throwIfAborted();
+    onProgress(0, 1);
+  }
+  return items;
+}

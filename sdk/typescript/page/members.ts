@@ -1,0 +1,51 @@
+/** The names of the network and its members. A JSON trust file has none, and an id need not begin with a country. */
+import { Reader } from "../src/cbor.js";
+import type { Proven } from "../src/index.js";
+import { unlessRefused } from "../src/refused.js";
+
+export interface Member {
+  id: string;
+  name: string;
+  country: string;
+}
+
+function readMember(reader: Reader): Member {
+  reader.array(4);
+  const member = { id: reader.text(), name: reader.text(), country: reader.text() };
+  reader.bytes(32); // root key
+  return member;
+}
+
+/** Returns the network's name and its founders; null if the file is not a genesis. */
+export function readNames(file: Uint8Array): { network: string; founders: Member[] } | null {
+  const reader = new Reader(file, "the genesis", "trust");
+  return unlessRefused(() => {
+    reader.array(8);
+    reader.number(); // protocol version
+    const network = reader.text();
+    reader.u64(); // created_ms
+    return { network, founders: reader.list(() => readMember(reader)) };
+  });
+}
+
+/** The former members whose registry entries a proof lists. */
+export function formerMembers({ claims }: Proven): Member[] {
+  return claims.flatMap((claim) => {
+    const value = claim.kind === "listing" && claim.formerMember && claim.records[0]?.value;
+    if (!value) return [];
+    const reader = new Reader(value, "a former member", "malformed");
+    reader.array(2);
+    return unlessRefused(() => [readMember(reader)]) ?? [];
+  });
+}
+
+/** Returns each member's name with its country, by id. */
+export function memberNames(members: Member[], locale: string): Map<string, string> {
+  const regions = new Intl.DisplayNames(locale, { type: "region" });
+  return new Map(
+    members.map(({ id, name, country }) => [
+      id,
+      `${name || id} (${/^[A-Z]{2}$/.test(country) ? regions.of(country) : id})`,
+    ]),
+  );
+}

@@ -1,0 +1,155 @@
+/** The working paper: who checked which files, when, against which network, and with which results. */
+import { inert, joined } from "../src/describe/model.js";
+import { type Cell, describe, type Fact, type Trust, type Words } from "../src/index.js";
+import type { ProvenHead } from "../src/list.js";
+import { cell, facts, limits, titled } from "./description.js";
+import { element } from "./dom.js";
+import type { Item } from "./files.js";
+import { notesOf } from "./notes.js";
+
+/** `build.ts` inserts the package's version. */
+declare const VERSION: string;
+
+const TONES = { refused: "ended", "other-network": "suspended", "not-checked": "suspended" } as const;
+const COLUMNS = ["file", "list.result", "subject", "question", "answer"] as const;
+const LIMITS = [
+  "limit.question",
+  "report.limit.tie",
+  "report.limit.later",
+  "limit.true",
+  "report.limit.complete",
+] as const;
+/** How many of the files that need attention the head names. The table begins with all of them. */
+const MOST_NAMED = 20;
+const ROWS_AT_ONCE = 100;
+
+/** The name that the reader typed. It outlives a change of the language or the files. */
+let checker = "";
+
+export interface Run {
+  items: Item[];
+  trust: Trust;
+  checkedMs: bigint;
+  /** The network's name and fingerprints. */
+  network: Fact[];
+}
+
+/** @param open shows the full description of a file */
+export function report(
+  w: Words,
+  { items, trust, checkedMs, network }: Run,
+  open: (item: Item) => void,
+): HTMLElement {
+  const notes = notesOf(items, trust, w);
+  const needsAttention = (it: Item): boolean =>
+    it.checked.result !== "verified" || Boolean(notes.get(it)?.length);
+  // Many receipts must not push an altered file out of the head.
+  const rank = (it: Item): number =>
+    !needsAttention(it) ? 2 : it.checked.result === "not-checked" ? 1 : 0;
+  const sorted = [...items].sort((a, b) => rank(a) - rank(b) || (a.path < b.path ? -1 : 1));
+  const count = (result: string): number => items.filter((it) => it.checked.result === result).length;
+  const problems = (Object.keys(TONES) as (keyof typeof TONES)[]).filter(count);
+  const lead = [
+    w.t("report.verified", { count: w.count(count("verified")), total: w.count(items.length) }),
+    ...problems.map((it) => w.t(`report.${it}`, { count: w.count(count(it)) })),
+  ];
+  const named = sorted.filter(needsAttention).map((it) => {
+    const { result } = it.checked;
+    const why = result === "verified" ? joined(notes.get(it) ?? [], " ") : w.t(`result.${result}`);
+    return element("li", element("strong", inert(it.path)), ` – ${why}`);
+  });
+  const print = Object.assign(element("button", w.t("report.print")), { onclick: () => window.print() });
+  return element(
+    "section.report",
+    element(
+      `div.verdict.${problems[0] ? TONES[problems[0]] : "neutral"}`,
+      element("h2", lead.join("; ")),
+      element(
+        "ul",
+        ...named.slice(0, MOST_NAMED),
+        ...(named.length > MOST_NAMED ? [element("li", "…")] : []),
+      ),
+      element("p.hint", w.t("report.meaning")),
+    ),
+    checkedBy(w),
+    facts([
+      [w.t("report.time"), { text: w.time(checkedMs) }],
+      [w.t("report.program"), { text: `Precinto verify.html ${VERSION}` }],
+      ...network,
+    ]),
+    element("p", print),
+    table(w, sorted, (it) => row(w, it, trust, notes.get(it) ?? [], open)),
+    element(
+      "section.limits",
+      ...limits(
+        w,
+        LIMITS.map((it) => w.t(it)),
+      ),
+    ),
+  );
+}
+
+/** Adds the rows in steps, so that the page takes input meanwhile. Printing adds all that remain. */
+function table(w: Words, items: Item[], rowOf: (item: Item) => HTMLElement): HTMLElement {
+  const made = element(
+    "table",
+    element("thead", element("tr", ...COLUMNS.map((it) => element("th", w.t(it))))),
+  );
+  const remaining = [...items];
+  const add = (count: number): void => made.append(...remaining.splice(0, count).map(rowOf));
+  function step(): void {
+    add(ROWS_AT_ONCE);
+    if (remaining.length > 0) setTimeout(() => made.isConnected && step());
+  }
+  window.onbeforeprint = () => add(remaining.length);
+  step();
+  return made;
+}
+
+function checkedBy(w: Words): HTMLElement {
+  const printed = element("span.printed", checker);
+  const input = Object.assign(document.createElement("input"), {
+    type: "text",
+    value: checker,
+    maxLength: 200,
+  });
+  input.ariaLabel = w.t("report.by");
+  input.oninput = () => (printed.textContent = checker = input.value);
+  return element("dl", element("div", element("dt", w.t("report.by")), element("dd", input, printed)));
+}
+
+function signatures(w: Words, { signedBy, height, timeMs }: ProvenHead): string {
+  const members = w.list(signedBy.map((it) => w.member(it.member)));
+  return joined([`${w.t("signer")} ${members}`, `${w.t("block")} ${w.count(height)}`, w.time(timeMs)]);
+}
+
+function row(w: Words, item: Item, trust: Trust, notes: string[], open: (item: Item) => void): HTMLElement {
+  const { path, digest, checked } = item;
+  const it = describe(checked, trust, w);
+  const name = Object.assign(element("button", inert(path)), { onclick: () => open(item) });
+  const result = w.t(`result.${checked.result}`);
+  const head = checked.result === "verified" && (checked.proven ?? checked.list);
+  const values: Cell[] = head
+    ? [{ text: result }, { text: it.subject }, { text: it.question }, it.verdict]
+    : [
+        { text: result, tone: it.verdict.tone ?? "neutral" },
+        { text: joined([it.verdict.detail, it.signed], " "), detail: it.problem },
+      ];
+  const cells = values.map((value, at) =>
+    titled(head || at === 0 ? w.t(COLUMNS[at + 1] ?? "file") : "", ...cell(value)),
+  );
+  if (!head) cells.at(-1)?.setAttribute("colspan", "3");
+  const remarks = [...notes.map((text) => element("strong.suspended", text)), ...it.notices];
+  const below = titled(
+    "",
+    ...remarks.map((text) => element("div.notice", text)),
+    element("div.hint", head ? signatures(w, head) : ""),
+    element("code.hint", digest && `SHA-256 ${digest}`),
+  );
+  below.setAttribute("colspan", `${COLUMNS.length}`);
+  return element(
+    "tbody",
+    element("tr", titled(w.t("file"), name, element("div.hint", w.t(`file.${checked.kind}`))), ...cells),
+    element("tr", below),
+  );
+}

@@ -1,0 +1,271 @@
+/** The one description of a checked file, which the offline page and the explorer render. */
+import { type BenefitReason, benefits } from "../benefit.js";
+import type { Proven } from "../bundle.js";
+import { toHex } from "../bytes.js";
+import { AlteredRecord, type Exported } from "../exported.js";
+import { type Checked, MAX_MEGABYTES } from "../file.js";
+import type { DocumentStanding } from "../issued.js";
+import type { ProvenHead, ProvenList } from "../list.js";
+import { describeKey } from "../listing.js";
+import { type Answer, answerOf, authorizationsOf, type Question, type Subject } from "../question.js";
+import type { Trust } from "../trust.js";
+import { checkedList } from "./list.js";
+import {
+  type Asked,
+  type Cell,
+  clip,
+  code,
+  type Description,
+  facts,
+  joined,
+  type Section,
+} from "./model.js";
+import * as operators from "./operators.js";
+import * as records from "./records.js";
+import type { MessageKey, Words } from "./words.js";
+
+/** How many subjects and answers the head of a description names. */
+const MOST_NAMED = 3;
+
+const EMPTY = {
+  subject: "",
+  question: "",
+  notices: [],
+  problem: "",
+  asks: {},
+  asksScope: false,
+  sections: [],
+  limits: [],
+  fingerprints: [],
+};
+
+/**
+ * Puts a checked file into words.
+ *
+ * @param asked changes the sections only: the verdict always answers the file's own question
+ */
+export function describe(checked: Checked, trust: Trust, w: Words, asked: Asked = {}): Description {
+  if (checked.result === "verified") {
+    return checked.list
+      ? ofList(w, checked.list)
+      : ofProof(w, checked.proven, checked.exported, trust, asked);
+  }
+  const problem = checked.error?.message ?? "";
+  if (checked.result === "not-checked") {
+    const detail = w.t(`cause.${checked.cause}`, { size: MAX_MEGABYTES });
+    const signed = w.t(`advice.${checked.cause}`);
+    return { ...EMPTY, verdict: w.answer("result.not-checked", "suspended", detail), signed, problem };
+  }
+  const { result, error } = checked;
+  const { reason } = error;
+  const isRefused = result === "refused";
+  const advice =
+    reason === "malformed" || reason === "signatures" || reason === "unproven" ? "forged" : reason;
+  const cause = w.t(error instanceof AlteredRecord ? "cause.altered" : `cause.${reason}`);
+  const detail = joined([isRefused && w.t("provesNothing"), cause], " ");
+  return {
+    ...EMPTY,
+    verdict: w.answer(`result.${result}`, isRefused ? "ended" : "suspended", detail),
+    signed: w.t(`advice.${advice}`),
+    problem,
+    sections: error instanceof AlteredRecord ? [records.differences(w, error.differences)] : [],
+  };
+}
+
+/** What every verified file has: its signers, the warnings about them, and its limits. */
+function ofHead(w: Words, head: ProvenHead, effectiveMs: bigint, limits: MessageKey[]) {
+  const { epoch, signedBy, signersReplaced, removals, timeMs } = head;
+  const notices = [...removals].map(([id, removal]) =>
+    removal === "unproven"
+      ? w.t("memberUnproven", { member: w.member(id) })
+      : w.t("memberLeft", { member: w.member(id), time: w.time(removal) }),
+  );
+  if (signersReplaced) notices.unshift(w.t("signersReplaced", { time: w.time(signersReplaced.timeMs) }));
+  if (epoch > 0n) notices.push(w.t("recovered", { epoch }));
+  if (effectiveMs > timeMs) notices.push(w.t("future"));
+  const [members, time] = [w.list(signedBy.map((it) => w.member(it.member))), w.time(timeMs)];
+  return {
+    ...EMPTY,
+    signed: w.t("signedBy", { members, time }),
+    notices,
+    limits: [w.t("limit.later", { time }), w.t("limit.true"), ...limits.map((it) => w.t(it))],
+    fingerprints: facts([w.t("block"), w.count(head.height)], [w.t("root"), code(toHex(head.root))]),
+  };
+}
+
+/** The times of a question. The recorded time matters only if it is before that of the proof. */
+function when(w: Words, { effectiveMs, knownMs }: operators.Times, provenMs: bigint): string {
+  const times = { effective: w.time(effectiveMs), known: w.time(knownMs) };
+  return w.t(knownMs < provenMs ? "when.known" : "when", times);
+}
+
+function ofList(w: Words, list: ProvenList): Description {
+  const { party, type, role, rows } = list;
+  const head = ofHead(w, list, list.effectiveMs, [
+    "limit.question",
+    "list.limit.reading",
+    "list.limit.complete",
+  ]);
+  const { verdict, notices, section } = checkedList(w, list);
+  return {
+    ...head,
+    verdict,
+    subject: w.t("list.subject", { count: w.count(rows.length) }),
+    question: w.t("question.list", {
+      party: w.member(party),
+      type: type ?? w.t("any"),
+      role: w.t(role ? `role.${role}` : "any"),
+      when: when(w, list, list.timeMs),
+    }),
+    notices: [...head.notices, ...notices],
+    sections: [section],
+  };
+}
+
+function ofProof(
+  w: Words,
+  proven: Proven,
+  exported: Exported | undefined,
+  trust: Trust,
+  asked: Asked,
+): Description {
+  const { question, answer, timeMs } = proven;
+  const listings = proven.claims.filter((it) => it.kind === "listing");
+  const own = { effectiveMs: question?.effectiveMs ?? timeMs, knownMs: question?.knownMs ?? timeMs };
+  const limits: MessageKey[] = question ? ["limit.question"] : [];
+  if (listings.some((it) => it.authorizations)) limits.push("limit.tag");
+  const head = ofHead(w, proven, own.effectiveMs, limits);
+  const sections = sectionsOf(w, proven, exported, trust, { ...question?.subject, ...own });
+  const lead =
+    question && answer ? stored(w, proven, question, answer) : inferred(w, proven, sections.answers);
+  const hasTimes = listings.some(
+    (it) => it.authorizations?.found.length || it.documents?.found.length || it.table,
+  );
+  const description = {
+    ...head,
+    ...lead,
+    // Retired keys could have signed anything.
+    ...(proven.signersReplaced && { verdict: withoutGreen(lead.verdict) }),
+    notices: [...head.notices, ...lead.notices],
+    asks: hasTimes ? own : {},
+    asksScope: listings.some((it) => it.arrangement),
+    sections: sections.all,
+  };
+  if (Object.keys(asked).length === 0) return description;
+
+  const scope = question?.subject.kind === "benefit" && {
+    type: question.subject.type,
+    role: question.subject.role,
+  };
+  const other = { ...own, ...scope, ...asked };
+  if (other.knownMs > timeMs) other.knownMs = timeMs;
+  const { all, answers } = sectionsOf(w, proven, exported, trust, other);
+  const again = question && { ...other, subject: { ...question.subject, ...other } };
+  const reply = again ? stored(w, proven, again, answerOf(proven, again)) : inferred(w, proven, answers);
+  const texts = [again ? reply.question : when(w, other, timeMs)];
+  if (other.effectiveMs > timeMs) texts.push(w.t("future"));
+  return {
+    ...description,
+    sections: [{ title: w.t("yourQuestion"), verdict: reply.verdict, texts }, ...all],
+  };
+}
+
+const withoutGreen = (cell: Cell): Cell => (cell.tone === "valid" ? { ...cell, tone: "neutral" } : cell);
+
+type Lead = Pick<Description, "verdict" | "subject" | "question" | "notices">;
+
+function stored(w: Words, proven: Proven, question: Question, answer: Answer): Lead {
+  const [{ subject }, { authorization, tie }] = [question, answer];
+  const named = subjectOf(w, subject);
+  const values = {
+    subject: named,
+    when: when(w, question, proven.timeMs),
+    ...("party" in subject && { party: w.member(subject.party) }),
+    ...(subject.kind === "benefit" && {
+      mra: clip(subject.mra),
+      issuer: w.member(subject.issuer),
+      type: subject.type,
+      role: w.t(`role.${subject.role}`),
+    }),
+  };
+  const isStatus = subject.kind === "authorization" || subject.kind === "document";
+  return {
+    verdict: verdictOf(w, question, answer),
+    subject: authorization ? operators.operatorName(w, proven, authorization, question) : named,
+    question: w.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
+    notices: "tag" in subject && !tie ? [w.t("untied", { identifier: named })] : [],
+  };
+}
+
+function subjectOf(w: Words, subject: Subject): string {
+  if ("tag" in subject) return w.identifier(subject.identifier);
+  if (subject.kind === "table") return records.tableName(w, subject);
+  if (subject.kind === "document") return `${w.t("file.document")} ${subject.digest}`;
+  return w.t("authorization", { number: clip(subject.number), member: w.member(subject.issuer) });
+}
+
+function verdictOf(w: Words, { subject, effectiveMs, knownMs }: Question, answer: Answer): Cell {
+  const { result, authorization, version } = answer;
+  if (result === "unproven") return w.answer("unproven", "suspended", w.t("lacksData"));
+  if (subject.kind === "benefit") return operators.eligibility(w, result as BenefitReason);
+  if (subject.kind === "table") return records.inForce(w, version);
+  if (subject.kind === "document")
+    return records.documentStatus(w, result as DocumentStanding | "no-document");
+  return authorization
+    ? operators.status(w, authorization.standing(effectiveMs, knownMs))
+    : w.answer("noAuthorization", "ended");
+}
+
+/** The head of a file without a question: what its sections say at the time of the proof. */
+function inferred(w: Words, proven: Proven, answers: Section[]): Lead {
+  const brief = (all: string[]): string =>
+    joined([...all.slice(0, MOST_NAMED), all.length > MOST_NAMED && "…"], "; ");
+  const verdicts = answers.flatMap((it) => it.verdict ?? []);
+  const present = { effectiveMs: proven.timeMs, knownMs: proven.timeMs };
+  const names = authorizationsOf(proven).map((it) => operators.operatorName(w, proven, it, present));
+  const digests = proven.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []);
+  const subjects = new Set([...answers.map((it) => it.title), ...names, ...digests.map((it) => it.digest)]);
+  const several: Cell = { text: brief(verdicts.map((it) => it.text)), tone: "neutral" };
+  const none = w.answer("result.verified", "neutral", proven.claims.length > 0 ? "" : w.t("onlyLedger"));
+  return {
+    verdict: verdicts.length > 1 ? several : (verdicts[0] ?? none),
+    subject: brief([...subjects]),
+    question: w.t("noQuestion"),
+    notices: [],
+  };
+}
+
+/** Returns the sections of a proof, and those among them that hold its result. */
+function sectionsOf(
+  w: Words,
+  proven: Proven,
+  exported: Exported | undefined,
+  trust: Trust,
+  asked: operators.Times & Asked,
+): { all: Section[]; answers: Section[] } {
+  // The records in a proof with a question only support the issuers' details.
+  const shown = proven.question ? [] : records.recordsOf(proven, exported, trust);
+  const claims = proven.claims.flatMap((it): Section | Section[] => {
+    if (it.kind === "transaction") return records.transaction(w, it);
+    if (it.formerMember || it.versions?.length) return [];
+    if (it.arrangement) return operators.arrangement(w, it.arrangement, asked.knownMs);
+    if (it.aliases) return operators.aliases(w, it.aliases, asked.knownMs);
+    if (it.authorizations) return operators.authorizations(w, proven, it.authorizations, asked);
+    if (it.documents) return records.documents(w, it, asked, proven.timeMs);
+    if (it.movements) return records.movements(w, it.movements, asked.knownMs);
+    if (it.table) return records.table(w, it.table, asked);
+    const { contract, parts } = describeKey(it.prefix, trust);
+    const key = code(joined([contract, ...parts], " / "));
+    return {
+      title: w.t("otherRecords"),
+      texts: contract ? [] : [w.t("unknownContract")],
+      facts: facts([w.t("key"), key], [w.t("recordCount"), w.count(it.records.length)]),
+    };
+  });
+  const inputs = [...shown.flatMap((it) => records.record(w, it, exported !== undefined)), ...claims];
+  const decisions = benefits(proven, asked).map((it) => operators.benefit(w, it));
+  if (decisions.length === 0) return { all: inputs, answers: inputs.filter((it) => it.verdict) };
+  // A valid authorization alone gives no benefit, so only eligibility is green.
+  const plain = inputs.map((it) => (it.verdict ? { ...it, verdict: withoutGreen(it.verdict) } : it));
+  return { all: [...decisions, ...plain], answers: decisions };
+}

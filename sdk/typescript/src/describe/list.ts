@@ -1,0 +1,77 @@
+/** A checked list in words. */
+import type { ProvenList } from "../list.js";
+import type { ProvenRow } from "../rows.js";
+import { type Cell, cells, clip, joined, type Section } from "./model.js";
+import type { Words } from "./words.js";
+
+const TONES = { eligible: "valid", ineligible: "ended", unproven: "neutral" } as const;
+const GROUPS = ["eligible", "ineligible", "unproven"] as const;
+
+/** An eligible authorization counts as eligible with or without a tie, as it does in the node's check. */
+const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
+  !proven ? "unproven" : reason === "due" ? "eligible" : "ineligible";
+
+function explanation(w: Words, { reason }: ProvenRow): string {
+  switch (reason) {
+    case "due":
+      return "";
+    case "not-identified":
+    case "unproven":
+    case "no-authorization":
+    case "own-authorization":
+    case "no-arrangement":
+      return w.t(`list.reason.${reason}`);
+    default:
+      return w.t(`reason.${reason}`);
+  }
+}
+
+function tableRow(w: Words, row: ProvenRow, at: number): Cell[] {
+  const { entry, authorization: of, holder, tie, identifiers } = row;
+  const group = groupOf(row);
+  const shown = identifiers.length > 0 ? identifiers : (holder?.identifiers ?? []);
+  const detail = of && [
+    w.member(of.issuer),
+    w.t(`standing.${of.standing}`),
+    ...shown.map((it) => w.identifier(it)),
+  ];
+  return cells(
+    `${at + 1}. ${clip(entry)}`,
+    { text: w.t(group), tone: TONES[group], detail: explanation(w, row) },
+    { text: joined([of?.number, holder?.name && clip(holder.name)]), detail: joined(detail ?? []) },
+    tie ? w.t(`list.tie.${tie}`) : row.proven ? "–" : "",
+  );
+}
+
+/** Returns the totals, what they need as explanation, and the rows. */
+export function checkedList(
+  w: Words,
+  list: ProvenList,
+): { verdict: Cell; notices: string[]; section: Section } {
+  const count = (test: (row: ProvenRow) => unknown): number => list.rows.filter(test).length;
+  const totals = Object.fromEntries(
+    GROUPS.map((group) => [group, w.count(count((it) => groupOf(it) === group))]),
+  );
+  const [untied, absent] = [
+    count((it) => it.proven && !it.tie),
+    count((it) => it.reason === "no-authorization"),
+  ];
+  const rows = list.rows.map((it, at) => tableRow(w, it, at));
+  const groups = GROUPS.map((group) => ({
+    label: w.t(group),
+    rows: rows.filter((_, at) => groupOf(list.rows[at] as ProvenRow) === group),
+  }));
+  const columns = (["entry", "result", "authorization", "tie"] as const).map((it) => w.t(`list.${it}`));
+  return {
+    verdict: { text: w.t("list.totals", totals), tone: "neutral" },
+    notices: untied > 0 ? [w.t("list.untied", { count: w.count(untied) })] : [],
+    section: {
+      title: w.t("list.title"),
+      texts:
+        absent > 0 || count((it) => !it.proven) > 0
+          ? [w.t("list.reconcile", { absent: w.count(absent) })]
+          : [],
+      table: { columns, rows, groups },
+    },
+  };
+}

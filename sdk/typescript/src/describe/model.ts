@@ -1,0 +1,85 @@
+/** The description of a checked file: plain text in one language, which a page lays out and never reads as HTML. */
+import type { Terms } from "../aeo.js";
+
+/** Only an answer is `valid`. That a file is genuine has no tone, so that it cannot be mistaken for a yes. */
+export type Tone = "valid" | "ended" | "suspended" | "neutral";
+
+export interface Cell {
+  text: string;
+  tone?: Tone;
+  /** A second line. */
+  detail?: string;
+  /** Whether `text` is a hash or a key. */
+  isCode?: boolean;
+}
+
+export type Fact = [label: string, value: Cell];
+
+export interface Table {
+  columns: string[];
+  rows: Cell[][];
+  /** Subsets of the rows, by which a reader can filter. */
+  groups?: { label: string; rows: Cell[][] }[];
+}
+
+export interface Section {
+  title: string;
+  verdict?: Cell;
+  texts?: string[];
+  facts?: Fact[];
+  table?: Table;
+}
+
+/** Another question than the file's. An absent field is as in the stored question, or else any value. */
+export interface Asked {
+  effectiveMs?: bigint;
+  knownMs?: bigint;
+  type?: Terms["types"][number];
+  role?: Terms["roles"][number];
+}
+
+/** The fields are in the order in which a page shows them. */
+export interface Description {
+  /** The answer; for a file that is not verified, the result and its reason. */
+  verdict: Cell;
+  subject: string;
+  /** The stored question, or the statement that the file has none. */
+  question: string;
+  /** That the file is genuine, who signed it, and as of when; for another file, what to do. */
+  signed: string;
+  /** What the reader must know before relying on the verdict. */
+  notices: string[];
+  /** The library's own message, in English. */
+  problem: string;
+  /** The fields of `Asked` that can change the sections, with the values that apply otherwise. */
+  asks: Asked;
+  /** Whether `type` and `role` can change the sections too. */
+  asksScope: boolean;
+  sections: Section[];
+  /** What is not proven. */
+  limits: string[];
+  fingerprints: Fact[];
+}
+
+const LONGEST = 300;
+
+/** Replaces the characters with which text from a file could reorder or break the text around it. */
+export const inert = (text: string): string =>
+  text.replace(/[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, "\ufffd");
+
+/** Bounds a text that the author of a file chose. */
+export const clip = (text: string): string =>
+  inert(text.length > LONGEST ? `${text.slice(0, LONGEST)}…` : text);
+
+export const code = (text: string): Cell => ({ text, isCode: true });
+
+export const cells = (...row: (Cell | string)[]): Cell[] =>
+  row.map((it) => (typeof it === "string" ? { text: it } : it));
+
+/** Omits the facts without a value. */
+export function facts(...pairs: [label: string, value: Cell | string | null | undefined][]): Fact[] {
+  return pairs.flatMap(([label, value]): Fact[] => (value ? [[label, cells(value)[0] as Cell]] : []));
+}
+
+export const joined = (parts: (string | null | undefined | false)[], separator = " · "): string =>
+  parts.filter(Boolean).join(separator);

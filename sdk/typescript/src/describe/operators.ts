@@ -1,0 +1,164 @@
+/** Authorizations, benefits, arrangements and aliases in words. */
+import type { Authorization, Authorizations, Standing, Transition } from "../aeo.js";
+import type { Aliases, ListedArrangement } from "../arrangement.js";
+import type { Benefit, BenefitReason } from "../benefit.js";
+import type { Proven } from "../bundle.js";
+import { holderOf } from "../details.js";
+import type { Question } from "../question.js";
+import { type Cell, cells, clip, code, facts, joined, type Section } from "./model.js";
+import type { Words } from "./words.js";
+
+export type Times = Omit<Question, "subject">;
+
+/** Names an operator by its authorization, and by the legal name and the identifiers that the proof shows. */
+export function operatorName(w: Words, proven: Proven, of: Authorization, times: Times): string {
+  const holder = holderOf(proven.holders, of);
+  const published = of.standing(times.effectiveMs, times.knownMs)?.terms.identifier;
+  const identifiers = published ? [published] : (holder?.identifiers ?? []);
+  return joined([
+    holder?.name && clip(holder.name),
+    ...identifiers.map((it) => w.identifier(it)),
+    w.t("authorization", { number: of.number, member: w.member(of.member) }),
+  ]);
+}
+
+export function status(w: Words, stood: Standing | null): Cell {
+  if (!stood) return w.answer("noAuthorization", "ended", w.t("stood.unrecorded"));
+  const { standing, sinceMs } = stood;
+  const tone = standing === "valid" ? "valid" : standing === "issuer-unproven" ? "suspended" : "ended";
+  const detail = standing === "not-yet-valid" ? "" : w.t(`stood.${standing}`, { time: w.time(sinceMs) });
+  return w.answer(`standing.${standing}`, tone, detail);
+}
+
+export function eligibility(w: Words, reason: BenefitReason, scope = ""): Cell {
+  return reason === "due"
+    ? w.answer("eligible", "valid", scope)
+    : w.answer("ineligible", "ended", w.t(`reason.${reason}`));
+}
+
+export function authorizations(w: Words, proven: Proven, listed: Authorizations, times: Times): Section[] {
+  const { operator, member, number, found } = listed;
+  if (found.length > 0) return found.map((it) => authorization(w, proven, it, times));
+  return [
+    {
+      title: w.t("noAuthorization"),
+      verdict: w.answer("noAuthorization", "ended", w.t("neverAuthorized")),
+      facts: facts(
+        operator ? [w.t("tag"), code(operator)] : [w.t("operator"), w.t("anyOperator")],
+        [w.t("issuer"), member ? w.member(member) : w.t("anyMember")],
+        [w.t("number"), number],
+      ),
+    },
+  ];
+}
+
+function authorization(w: Words, proven: Proven, of: Authorization, times: Times): Section {
+  const stood = of.standing(times.effectiveMs, times.knownMs);
+  const { terms } = stood ?? (of.history[0] as Transition);
+  const known = of.history.filter((it) => it.recordedMs <= times.knownMs);
+  const rows = known.map((it, at) => {
+    const mark = markOf(known, at) ?? (it.effectiveMs > proven.timeMs ? "scheduled" : null);
+    return cells(
+      { text: w.t(`action.${it.action}`), detail: mark ? w.t(mark) : "" },
+      w.time(it.effectiveMs),
+      joined([it.reason && w.t(`class.${it.reason}`), it.reference], ", "),
+      w.time(it.recordedMs),
+    );
+  });
+  return {
+    title: operatorName(w, proven, of, times),
+    verdict: status(w, stood),
+    facts: facts(
+      [w.t("validity"), w.period(stood?.validFrom ?? of.validFrom, terms.validUntil)],
+      [w.t("scope"), w.scope(terms)],
+      [w.t("consent"), w.t(terms.consent ? "yes" : "no")],
+      [w.t("tag"), code(of.operator)],
+    ),
+    table: { columns: [w.t("history"), w.t("effectiveFrom"), w.t("reason"), w.t("recorded")], rows },
+  };
+}
+
+/** Whether an entry of a history no longer counts, or only repeats one to cancel a scheduled change. */
+function markOf(history: readonly Transition[], at: number): "overridden" | "repeats" | null {
+  const entry = history[at] as Transition;
+  const gives = (it: Transition, terms: boolean): boolean =>
+    it.action === "certify" || (it.action === "amend") === terms;
+  const repeats = (later: Transition, earlier: Transition): boolean =>
+    later.effectiveMs === earlier.effectiveMs &&
+    gives(earlier, later.action === "amend") &&
+    (later.action === "amend"
+      ? JSON.stringify([later.validFrom, later.terms]) ===
+        JSON.stringify([earlier.validFrom, earlier.terms])
+      : later.status === earlier.status);
+  const replaces = (it: Transition): boolean =>
+    gives(it, entry.action === "amend") && it.effectiveMs <= entry.effectiveMs && !repeats(it, entry);
+  if (at > 0 && history.slice(at + 1).some(replaces)) return "overridden";
+  return history.slice(0, at).some((it) => repeats(entry, it)) ? "repeats" : null;
+}
+
+export function benefit(w: Words, { mra, tag, reason, complete, results }: Benefit): Section {
+  const parties = new Set(results.filter((it) => it.reason === "due").map((it) => w.member(it.party)));
+  const scope = w.t("eligibleAt", { members: w.list(parties) });
+  const rows = results.map((it) =>
+    cells(w.member(it.party), eligibility(w, it.reason, w.scope(it)), {
+      text: it.number ?? "",
+      detail: w.member(it.issuer),
+    }),
+  );
+  return {
+    title: w.t("benefits", { id: mra }),
+    verdict:
+      complete || reason === "due" ? eligibility(w, reason, scope) : w.answer("unproven", "suspended"),
+    texts: [...(complete ? [] : [w.t("incomplete")]), w.t("inputs")],
+    facts: facts([w.t("tag"), code(tag)]),
+    table: { columns: [w.t("list.party"), w.t("list.result"), w.t("list.authorization")], rows },
+  };
+}
+
+export function arrangement(w: Words, { id, found }: ListedArrangement, knownMs: bigint): Section {
+  const title = w.t("arrangement", { id });
+  if (found === null) return { title, texts: [w.t("noArrangement")] };
+  const parties = found.parties.map((party): [string, string] => {
+    const accepted = found.acceptances.find((it) => it.member === party && it.acceptedMs <= knownMs);
+    const left = found.departures.find((it) => it.member === party && it.recordedMs <= knownMs);
+    const state = accepted
+      ? w.t(left ? "leaves" : "accepted", {
+          time: w.time(accepted.acceptedMs),
+          left: left ? w.time(left.effectiveMs) : "",
+        })
+      : w.t("notAccepted");
+    return [w.t("party", { member: w.member(party) }), state];
+  });
+  return {
+    title,
+    facts: facts(
+      [w.t("validity"), w.period(found.validFrom, found.validUntil)],
+      ...found.activations.map(({ a, b, from }): [string, string] => [
+        w.t("startsLater"),
+        w.t("between", { a: w.member(a), b: w.member(b), day: w.day(from) }),
+      ]),
+      [w.t("scope"), w.scope(found)],
+      [w.t("holderConsent"), w.t(found.needsConsent ? "required" : "notRequired")],
+      ...parties,
+      [w.t("legalText"), found.text && code(found.text)],
+    ),
+  };
+}
+
+export function aliases(w: Words, { tag, found }: Aliases, knownMs: bigint): Section[] {
+  const rows = found.flatMap(({ member, operator, periods }) =>
+    periods
+      .filter((it) => it.fromMs <= knownMs)
+      .map(({ mode, fromMs, untilMs }) =>
+        cells(
+          { text: w.member(member), detail: w.t(`mode.${mode}`) },
+          code(operator),
+          untilMs !== null && untilMs <= knownMs
+            ? w.t("period", { from: w.time(fromMs), until: w.time(untilMs) })
+            : w.t("since", { time: w.time(fromMs) }),
+        ),
+      ),
+  );
+  const table = { columns: [w.t("administration"), w.t("aliasOf"), w.t("validity")], rows };
+  return rows.length > 0 ? [{ title: w.t("aliases"), facts: facts([w.t("tag"), code(tag)]), table }] : [];
+}

@@ -1,0 +1,75 @@
+/** What links an identifier to an operator: the lookup key, or the details that the issuer disclosed. */
+import { hmac } from "@noble/hashes/hmac";
+import type { Proven } from "./bundle.js";
+import { concat, equal, sha256, toHex, uint, utf8 } from "./bytes.js";
+import type { Disclosure } from "./commitment.js";
+import { describeKey } from "./listing.js";
+import { versionsOf } from "./notarized.js";
+import { Refused } from "./refused.js";
+import { spells } from "./spelling.js";
+import type { Trust } from "./trust.js";
+
+export type Identifier = [scheme: string, identifier: string];
+
+/** The holder of an authorization, according to the issuer's own record at the time of the proof. */
+export interface Holder {
+  issuer: string;
+  number: string;
+  /** The legal name; null if it is not disclosed. */
+  name: string | null;
+  identifiers: Identifier[];
+}
+
+/**
+ * Returns the holders that the disclosures describe.
+ *
+ * @throws {Refused} unless each disclosure is of a current record that the claims list
+ */
+export function checkDetails(details: Disclosure[], claims: Proven["claims"], trust: Trust): Holder[] {
+  if (details.length === 0) return [];
+  const listed = claims.flatMap((claim) => {
+    if (claim.kind !== "listing") return [];
+    const [{ contract, parts }, [record, ...more]] = [describeKey(claim.prefix, trust), claim.records];
+    if (parts[0] !== "r" || !record?.value || more.length > 0) return [];
+    const number = contract === "aeo-details" ? claim.versions?.[0]?.facts["number"] : undefined;
+    return versionsOf(record).flatMap((version) => (version.withdrawn ? [] : { version, number }));
+  });
+  return details.flatMap(({ recordType, commitment, fields }) => {
+    const found = listed.filter((it) => recordType === "aeo" && equal(it.version.commitment, commitment));
+    if (found.length === 0) {
+      throw new Refused("unproven", "the issuer's details do not belong to a current record in the bundle");
+    }
+    const text = (pointer: string): string | null => {
+      const value = fields.get(pointer);
+      return typeof value === "string" ? value : null;
+    };
+    const identifiers = [...fields.keys()].flatMap((pointer): Identifier[] => {
+      const item = /^(\/identifiers\/\d+)\/scheme$/.exec(pointer)?.[1];
+      const [scheme, value] = [text(pointer), text(`${item}/value`)];
+      return item && scheme !== null && value !== null ? [[scheme, value]] : [];
+    });
+    return found.flatMap(({ version, number }) =>
+      typeof number === "string"
+        ? { issuer: version.member, number, name: text("/names/0/name"), identifiers }
+        : [],
+    );
+  });
+}
+
+export function holderOf(holders: Holder[], of: { member: string; number: string }): Holder | null {
+  return holders.find((it) => it.issuer === of.member && it.number === of.number) ?? null;
+}
+
+/** Whether an entry spells a disclosed identifier, which its issuer may have written with separators. */
+export function spellsDisclosed(entry: string, [scheme, value]: Identifier): boolean {
+  return spells(entry, scheme, value.replace(/[ .-]/g, ""));
+}
+
+/** @throws {Refused} if the lookup key gives the identifier another tag */
+export function checkTag(key: Uint8Array, tag: string, [scheme, identifier]: Identifier): void {
+  const name = utf8(scheme);
+  const text = concat([utf8("precinto/lookup-tag"), uint(name.length, 4), name, utf8(identifier)]);
+  if (toHex(hmac(sha256, key, text)) !== tag) {
+    throw new Refused("unproven", `the lookup tag ${tag} is not that of the stated identifier`);
+  }
+}

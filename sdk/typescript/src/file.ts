@@ -1,0 +1,83 @@
+/** Recognizes the kind of a file, and verifies it. */
+import { type Proven, verify } from "./bundle.js";
+import { type Exported, verifyExported } from "./exported.js";
+import { isListProof, type ListOptions, MAX_LIST_BYTES, type ProvenList, verifyList } from "./list.js";
+import { unscanned } from "./qr.js";
+import { BrokenScan, NeedsSeals, Refused } from "./refused.js";
+import type { Trust } from "./trust.js";
+
+/** A proof has at most 4 MiB. An exported record also holds its document twice. A list proof has its own limit. */
+export const MAX_MEGABYTES = 20;
+
+/** Each kind of file, by its beginning in Latin-1. The first match applies. */
+const KINDS = [
+  ["proof", /^..precinto\/(proof\/[12]|answer\/1)(?!\d)|^\s*PRECINTO:/s],
+  ["list", /^..precinto\/list\/[12](?!\d)/s],
+  ["evidence", /^..precinto\/evidence\//s],
+  ["trace", /^..precinto\/trace\//s],
+  ["receipt", /^\xd2\x84/],
+  ["note", /^(precinto\/[0-9a-f]{64}\/|c2sp\.org\/)/],
+  ["audit", /^\s*\{\s*"format"\s*:\s*"precinto\/audit\//],
+  ["other", /^..precinto\/[a-z-]+\/\d/s],
+] as const;
+
+export type FileKind = (typeof KINDS)[number][0] | "record" | "unknown";
+
+/** The result for one file. `not-checked` says nothing about the file: it may be genuine. */
+export type Checked = { kind: FileKind } & (
+  | { result: "verified"; proven: Proven; exported?: Exported; list?: never }
+  | { result: "verified"; list: ProvenList; proven?: never; exported?: never }
+  | { result: "refused" | "other-network"; error: Refused }
+  | {
+      result: "not-checked";
+      cause: "unsupported" | "unknown" | "large" | "unreadable" | "needs-seals" | "scan";
+      error?: Error;
+    }
+);
+
+/**
+ * Verifies a proof, a list proof, an exported record or the scanned text of QR codes. Any content has a result.
+ *
+ * @throws the reason of `options.signal` after an abort
+ */
+export async function checkFile(
+  file: Blob & { name?: string },
+  trust: Trust,
+  options: ListOptions = {},
+): Promise<Checked> {
+  const first = async (length: number) => new Uint8Array(await file.slice(0, length).arrayBuffer());
+  let kind: FileKind = "unknown";
+  try {
+    const start = await first(256);
+    kind = KINDS.find(([, pattern]) => pattern.test(String.fromCharCode(...start)))?.[0] ?? "unknown";
+    if (isListProof(start)) {
+      const list = await verifyList(await first(MAX_LIST_BYTES + 1), trust, options);
+      return { kind, result: "verified", list };
+    }
+    if (!["proof", "list", "unknown"].includes(kind))
+      return { kind, result: "not-checked", cause: "unsupported" };
+    if (file.size > MAX_MEGABYTES * 1e6) return { kind, result: "not-checked", cause: "large" };
+    const bytes = await first(file.size);
+    const text = kind === "unknown" ? new TextDecoder().decode(bytes) : "";
+    if (/"format"\s*:\s*"precinto\/record\/1"/.test(text)) {
+      kind = "record";
+      return { kind, result: "verified", ...verifyExported(text, trust) };
+    }
+    const proof = unscanned(bytes);
+    // A file with the name of a proof is a damaged proof.
+    if (kind === "unknown" && proof === bytes && !/\.precinto$/i.test(file.name ?? "")) {
+      return { kind, result: "not-checked", cause: "unknown" };
+    }
+    kind = "proof";
+    return { kind, result: "verified", proven: verify(proof, trust, options) };
+  } catch (error) {
+    options.signal?.throwIfAborted();
+    if (error instanceof NeedsSeals) return { kind, result: "not-checked", cause: "needs-seals", error };
+    if (error instanceof BrokenScan) return { kind, result: "not-checked", cause: "scan" };
+    if (error instanceof Refused) {
+      return { kind, result: error.reason === "other-network" ? error.reason : "refused", error };
+    }
+    if (error instanceof DOMException) return { kind, result: "not-checked", cause: "unreadable", error };
+    throw error;
+  }
+}

@@ -1,0 +1,197 @@
+/** The question that a proof stores, and its answer. */
+import { type Authorization, DAY_MS, type Standing, SUPPLY_CHAIN_ROLES, type Terms, TYPES } from "./aeo.js";
+import { type BenefitReason, benefits, inputsOf, leads } from "./benefit.js";
+import type { Proven } from "./bundle.js";
+import { compare, toHex, utf8 } from "./bytes.js";
+import type { Reader } from "./cbor.js";
+import { type Holder, holderOf, type Identifier, spellsDisclosed } from "./details.js";
+import { documentAt, type DocumentStanding, documentStanding } from "./issued.js";
+import type { ProvenListing } from "./listing.js";
+import { parseKey } from "./state.js";
+import { type TableVersion, versionInForce } from "./tables.js";
+
+/** The last millisecond of the year 9999. */
+export const LATEST_MS = 253_402_300_799_999n;
+
+/** An operator as the officer named it, with the lookup tag in hex. */
+interface Named {
+  tag: string;
+  identifier: Identifier;
+}
+
+export type Subject =
+  | ({ kind: "operator"; party: string } & Named)
+  | { kind: "authorization"; issuer: string; number: string }
+  | ({
+      kind: "benefit";
+      party: string;
+      issuer: string;
+      mra: string;
+      type: Terms["types"][number];
+      role: Terms["roles"][number];
+    } & Named)
+  | { kind: "document"; digest: string }
+  | { kind: "table"; owner: string; name: string };
+
+/** What the officer asked. No member signed it. */
+export interface Question {
+  effectiveMs: bigint;
+  knownMs: bigint;
+  subject: Subject;
+}
+
+export interface Answer {
+  result:
+    | Standing["standing"]
+    | BenefitReason
+    | DocumentStanding
+    | "no-authorization"
+    | "no-document"
+    | "in-force"
+    | "no-version"
+    | "unproven";
+  /** Null if the proof shows neither yes nor no. */
+  yes: boolean | null;
+  /** The authorization that decides the answer. */
+  authorization: Authorization | null;
+  holder: Holder | null;
+  /** The evidence that the question names `authorization`; null if the file has none. */
+  tie: "number" | "lookup-key" | "published" | "issuer-record" | null;
+  /** The version of a table that is in force. */
+  version: TableVersion | null;
+}
+
+type Found = Pick<Answer, "result"> & { authorization?: Authorization | undefined; version?: TableVersion };
+
+export function readQuestion(reader: Reader): Question {
+  function named(): Named {
+    reader.array(2);
+    const tag = toHex(reader.bytes(32));
+    reader.array(2);
+    return { tag, identifier: [reader.text(), reader.text()] };
+  }
+  const benefit = (): Subject => ({
+    kind: "benefit",
+    ...named(),
+    party: reader.text(),
+    issuer: reader.text(),
+    mra: reader.text(),
+    type: reader.oneOf(TYPES),
+    role: reader.oneOf(SUPPLY_CHAIN_ROLES),
+  });
+  reader.array(2);
+  reader.array(2);
+  return {
+    effectiveMs: reader.u64(LATEST_MS),
+    knownMs: reader.u64(),
+    subject: reader.variant<Subject>(
+      [2, () => ({ kind: "operator", ...named(), party: reader.text() })],
+      [2, () => ({ kind: "authorization", issuer: reader.text(), number: reader.text() })],
+      [6, benefit],
+      [1, () => ({ kind: "document", digest: toHex(reader.bytes(32)) })],
+      // A node writes the owner as in its API, where "common" stands for the empty text of the state.
+      [2, () => ({ kind: "table", owner: reader.text().replace(/^common$/, ""), name: reader.text() })],
+    ),
+  };
+}
+
+/**
+ * Answers a question from a verified proof: the stored one, or any other.
+ *
+ * @param hasKey whether the question's tag was checked with the lookup key
+ */
+export function answerOf(proven: Proven, question: Question, hasKey = false): Answer {
+  const { result, authorization = null, version = null } = find(proven, question);
+  const isOpen = result === "unproven" || result === "issuer-unproven";
+  const holder = authorization && holderOf(proven.holders, authorization);
+  return {
+    result,
+    yes: isOpen ? null : ["valid", "due", "in-force"].includes(result),
+    authorization,
+    holder,
+    tie: authorization && tieOf(question, authorization, holder, hasKey),
+    version,
+  };
+}
+
+/** All authorizations that a proof lists. */
+export function authorizationsOf({ claims }: Proven): Authorization[] {
+  return claims.flatMap((it) => (it.kind === "listing" && it.authorizations?.found) || []);
+}
+
+function find(proven: Proven, question: Question): Found {
+  const { subject, effectiveMs, knownMs } = question;
+  const listings = proven.claims.filter((it) => it.kind === "listing");
+  const numbered = (issuer: string, number: string | null | undefined): Authorization | undefined =>
+    authorizationsOf(proven).find((it) => it.member === issuer && it.number === number);
+  switch (subject.kind) {
+    case "operator": {
+      const { histories, aliases } = inputsOf(listings);
+      const aliased = (aliases.get(subject.tag) ?? []).flatMap((alias) =>
+        (histories.get(alias.operator) ?? []).filter((it) => leads(alias, subject.party, it, knownMs)),
+      );
+      const own = histories.get(subject.tag);
+      return own ? greatest([...own, ...aliased], question) : { result: "unproven" };
+    }
+    case "authorization": {
+      const found = numbered(subject.issuer, subject.number);
+      return found ? greatest([found], question) : { result: "unproven" };
+    }
+    case "benefit": {
+      const [decision] = benefits(proven, { ...subject, effectiveMs, knownMs });
+      if (!decision || !(decision.complete || decision.reason === "due")) return { result: "unproven" };
+      const last = decision.results.filter((it) => it.reason === decision.reason).at(-1);
+      return { result: decision.reason, authorization: numbered(subject.issuer, last?.number) };
+    }
+    case "document": {
+      const listing = listings.find((it) => it.documents?.digest === subject.digest && isHistory(it));
+      if (!listing) return { result: "unproven" };
+      const document = documentAt(listing.records[0]?.entries ?? [], effectiveMs, knownMs);
+      return { result: document ? documentStanding(document, effectiveMs) : "no-document" };
+    }
+    case "table": {
+      const tables = listings.map((it) => it.table);
+      const table = tables.find((it) => it?.owner === subject.owner && it.name === subject.name);
+      if (!table) return { result: "unproven" };
+      const version = versionInForce(table, Number(effectiveMs / DAY_MS), knownMs);
+      return version ? { result: "in-force", version } : { result: "no-version" };
+    }
+  }
+}
+
+function isHistory({ prefix }: ProvenListing): boolean {
+  return new TextDecoder().decode(parseKey(prefix)?.components[0]) === "h";
+}
+
+function greatest(all: Authorization[], { effectiveMs, knownMs }: Question): Found {
+  const known = all.flatMap((of) => {
+    const stood = of.standing(effectiveMs, knownMs);
+    return stood ? { of, ...stood } : [];
+  });
+  known.sort(
+    (a, b) =>
+      Number(a.standing === "valid") - Number(b.standing === "valid") ||
+      a.validFrom - b.validFrom ||
+      compare(utf8(a.of.member), utf8(b.of.member)) ||
+      compare(utf8(a.of.number), utf8(b.of.number)),
+  );
+  const last = known.at(-1);
+  return last ? { result: last.standing, authorization: last.of } : { result: "no-authorization" };
+}
+
+function tieOf(
+  question: Question,
+  of: Authorization,
+  holder: Holder | null,
+  hasKey: boolean,
+): Answer["tie"] {
+  const { subject, effectiveMs, knownMs } = question;
+  if (!("tag" in subject)) return "number";
+  if (hasKey) return "lookup-key";
+  const [scheme, value] = subject.identifier;
+  const published = of.standing(effectiveMs, knownMs)?.terms.identifier;
+  if (of.operator === subject.tag && published?.[0] === scheme && published[1] === value)
+    return "published";
+  const isDisclosed = holder?.identifiers.some((it) => it[0] === scheme && spellsDisclosed(value, it));
+  return isDisclosed ? "issuer-record" : null;
+}
