@@ -3,6 +3,7 @@
 use std::{io, process::ExitCode};
 
 use precinto_client::ClientError;
+use precinto_protocol::proof::ProofError;
 use serde::Serialize;
 
 use super::output;
@@ -40,22 +41,46 @@ pub struct Failure {
     code: &'static str,
     hint: String,
     exit: Exit,
+    cause: Option<Box<ProofError>>,
 }
 
 impl Failure {
     /// The command line cannot be right: something it names does not exist.
     pub fn usage(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Self {
-        Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Usage }
+        Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Usage, cause: None }
     }
 
     /// Refused or failed, and would be again.
     pub fn failed(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Self {
-        Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Failed }
+        Failure {
+            message: message.into(),
+            code,
+            hint: hint.into(),
+            exit: Exit::Failed,
+            cause: None,
+        }
     }
 
     /// Not possible at the moment, or the outcome is not known yet.
     pub fn retry(code: &'static str, message: impl Into<String>, hint: impl Into<String>) -> Self {
-        Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Retry }
+        Failure { message: message.into(), code, hint: hint.into(), exit: Exit::Retry, cause: None }
+    }
+
+    /// Keeps the reason why a proof was refused, for a report that sorts the refusals.
+    pub(crate) fn because(self, cause: ProofError) -> Self {
+        Failure { cause: Some(Box::new(cause)), ..self }
+    }
+
+    pub(crate) fn cause(&self) -> Option<&ProofError> {
+        self.cause.as_deref()
+    }
+
+    pub(crate) fn code(&self) -> &'static str {
+        self.code
+    }
+
+    pub(crate) fn hint(&self) -> &str {
+        &self.hint
     }
 }
 

@@ -6,7 +6,7 @@ import type { Disclosure } from "./commitment.js";
 import { describeKey } from "./listing.js";
 import { versionsOf } from "./notarized.js";
 import { Refused } from "./refused.js";
-import { spells } from "./spelling.js";
+import { spells, textOf } from "./spelling.js";
 import type { Trust } from "./trust.js";
 
 export type Identifier = [scheme: string, identifier: string];
@@ -62,7 +62,7 @@ export function holderOf(holders: Holder[], of: { member: string; number: string
 
 /** Whether an entry spells a disclosed identifier, which its issuer may have written with separators. */
 export function spellsDisclosed(entry: string, [scheme, value]: Identifier): boolean {
-  return spells(entry, scheme, value.replace(/[ .-]/g, ""));
+  return spells(entry, scheme, textOf(value).replace(/[ .-]/g, ""));
 }
 
 /** @throws {Refused} if the lookup key gives the identifier another tag */

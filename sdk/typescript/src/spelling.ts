@@ -7,7 +7,7 @@ const LONGEST_PREFIX = 24;
 /** The end of a number that may lack its check digit, or have decimals. */
 const DOUBTFUL_END = /(-|\.0*|[0-9][ .-][0-9]{3})$/;
 
-function textOf(entry: string): string {
+export function textOf(entry: string): string {
   return entry
     .replace(/[\u00ad\u200b\u200e\u200f\u2060\ufeff]/g, "")
     .replace(/[\u2010-\u2015\u2212\ufe58\ufe63\uff0d]/g, "-")

@@ -135,7 +135,11 @@ impl Summary {
         Summary::check(&note).with_context(|| format!("{name} is not a valid signed audit summary"))
     }
 
-    fn check(note: &str) -> anyhow::Result<Summary> {
+    /// Checks the text of a signed summary.
+    ///
+    /// # Errors
+    /// What is wrong with the text.
+    pub fn check(note: &str) -> anyhow::Result<Summary> {
         let note = Note::parse(note)?;
         let summary: Summary = serde_json::from_str(&note.text)?;
         if summary.format != FORMAT {

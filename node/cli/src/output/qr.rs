@@ -9,7 +9,7 @@ use qrcode::{EcLevel, QrCode, QrResult, Version, bits::Bits, render::svg};
 use crate::{exit::Failure, output};
 
 /// What the text of a proof begins with.
-const PREFIX: &str = "PRECINTO:";
+pub(crate) const PREFIX: &str = "PRECINTO:";
 
 /// Pixels of the image along a side, at least.
 const SIDE: u32 = 600;

@@ -122,6 +122,22 @@ impl<W: Write + Send> TableWriter<W> {
         }
     }
 
+    /// Adds a sheet of names and values to a workbook. CSV has no place for it.
+    pub(crate) fn add_sheet(
+        &mut self,
+        name: &str,
+        rows: impl IntoIterator<Item = (&'static str, String)>,
+    ) -> anyhow::Result<()> {
+        let Encoder::Xlsx(sheet, _) = &mut self.encoder else {
+            anyhow::bail!("only a workbook has sheets")
+        };
+        let added = sheet.book.add_worksheet().set_name(name)?.set_column_width(0, 22)?;
+        for (at, (name, value)) in (0..).zip(rows) {
+            added.write_string(at, 0, name)?.write_string(at, 1, value)?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn finish(self) -> anyhow::Result<()> {
         self.encoder.finish()
     }

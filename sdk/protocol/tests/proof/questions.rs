@@ -47,7 +47,7 @@ fn record() -> commitment::Record {
         ("/identifiers/0/scheme", "duns"),
         ("/identifiers/0/value", "150000011"),
         ("/identifiers/1/scheme", "uy-rut"),
-        ("/identifiers/1/value", "21.777025.0014"),
+        ("/identifiers/1/value", "21.777025/0014"),
         ("/names/0/name", NAME),
         ("/number", "UY-RUT"),
     ];

@@ -1,10 +1,10 @@
 //! Seeded property test: for random histories, times and questions, a node and `precinto verify` agree
-//! on statuses and benefits. `PROPTEST_RNG_SEED` selects the history.
+//! on statuses and benefits, whether the file or the options hold the question. `PROPTEST_RNG_SEED` selects the history.
 
 use std::{cell::Cell, collections::BTreeSet, fs};
 
 use precinto_client::{
-    ProofOf,
+    ProofOf, ProofOptions,
     types::{Asked, BenefitQuestion},
 };
 use precinto_cluster_tests::Network;
@@ -172,11 +172,19 @@ impl History<'_> {
             ..BenefitQuestion::default()
         };
         let file = self.network.root().join("random.precinto");
-        fs::write(&file, client.proof(ProofOf::Benefit(&question)).await.unwrap()).unwrap();
-        let options = format!(
-            "--json --check --operator aeo {identifier} --mra {mra} --party {party} --issuer {issuer} \
-             --role {role} --type {aeo_type} --effective {effective} --known {known}"
-        );
+        let mut stored = ProofOptions::default();
+        (stored.effective, stored.known) = (Some(effective.clone()), Some(known.clone()));
+        let is_stored = self.below(2) == 0;
+        let (proof, options) = if is_stored {
+            (client.proof_with(ProofOf::Benefit(&question), &stored).await, "--json --check".into())
+        } else {
+            let options = format!(
+                "--json --check --operator aeo {identifier} --mra {mra} --party {party} --issuer {issuer} \
+                 --role {role} --type {aeo_type} --effective {effective} --known {known}"
+            );
+            (client.proof(ProofOf::Benefit(&question)).await, options)
+        };
+        fs::write(&file, proof.unwrap()).unwrap();
         let args: Vec<_> =
             ["verify", file.to_str().unwrap()].into_iter().chain(options.split(' ')).collect();
         let output = run(self.network, &args);
@@ -188,6 +196,7 @@ impl History<'_> {
         let proves = report["proves"].as_array().unwrap();
         let decision = &proves.last().unwrap()["eligibility"][0];
         assert!(decision["reason"] == answer.reason && decision["complete"] == true, "{context}");
+        assert!(!is_stored || report["answer"]["reason"] == answer.reason, "{context}");
         let is_same = |it: &Value| {
             it["explanation"] == answer.explanation && it["since_ms"].as_u64() == answer.since_ms
         };
@@ -204,6 +213,18 @@ impl History<'_> {
             &proves.iter().find(|it| it["operator"] == found.tag).unwrap()["authorizations"];
         let offline: Vec<_> = proven.as_array().unwrap().iter().map(status).collect();
         assert_eq!(online, offline, "{context}");
+        if is_stored && self.below(2) == 0 {
+            let status =
+                client.proof_with(ProofOf::Operator { scheme: "aeo", identifier }, &stored);
+            fs::write(&file, status.await.unwrap()).unwrap();
+            let output = run(self.network, &["verify", file.to_str().unwrap(), "--check"]);
+            let is_valid = found.authorizations().any(|it| it.standing == "valid");
+            assert_eq!(
+                output.status.code(),
+                Some(if is_valid { 0 } else { 5 }),
+                "{context}: {output:?}"
+            );
+        }
         answer.reason
     }
 }

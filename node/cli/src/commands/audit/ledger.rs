@@ -28,6 +28,8 @@ use crate::{
 
 /// File with the signed summary in the audit's directory.
 const SUMMARY_FILE: &str = "summary.note";
+/// File with the summary of an audit without a key.
+const UNSIGNED_FILE: &str = "summary.json";
 
 /// Which ledger, and where to.
 #[derive(Debug, Args)]
@@ -43,8 +45,8 @@ pub struct LedgerArgs {
     /// blocks
     #[arg(long, value_name = "DIR", required_unless_present = "check")]
     to: Option<PathBuf>,
-    /// Auditor's key file for signing the summary; the signed summary is written to summary.note in the audit's
-    /// directory
+    /// Auditor's key file, from `precinto identity enrol --new-key`, for signing the summary as summary.note in the audit's
+    /// directory; without a key, the audit writes summary.json
     #[arg(long, value_name = "FILE")]
     key: Option<PathBuf>,
     /// Verify the signature of an audit summary and show the summary, without running an audit
@@ -77,9 +79,7 @@ pub async fn run(args: LedgerArgs, target: &TargetArgs, json: bool) -> anyhow::R
         })
     };
     let summary = spawn_blocking(audit).await?.map_err(explained)?;
-    if let Some(key) = key {
-        sign(&summary, &key, &to.join(SUMMARY_FILE))?;
-    }
+    save(&summary, key.as_ref(), &to)?;
     print(&summary, json);
     match summary.verdict {
         Verdict::Clean => Ok(()),
@@ -135,11 +135,15 @@ pub(crate) fn explained(error: anyhow::Error) -> anyhow::Error {
     }
 }
 
-fn sign(summary: &Summary, key: &SigningKey, file: &Path) -> anyhow::Result<()> {
-    fs::write(file, summary.sign(key)).with_context(|| format!("cannot write {}", file.display()))
+fn save(summary: &Summary, key: Option<&SigningKey>, directory: &Path) -> anyhow::Result<()> {
+    let (file, text) = match key {
+        Some(key) => (directory.join(SUMMARY_FILE), summary.sign(key)),
+        None => (directory.join(UNSIGNED_FILE), serde_json::to_string_pretty(summary)? + "\n"),
+    };
+    fs::write(&file, text).with_context(|| format!("cannot write {}", file.display()))
 }
 
-fn print(summary: &Summary, json: bool) {
+pub(crate) fn print(summary: &Summary, json: bool) {
     if json {
         return output::json(summary);
     }

@@ -7,7 +7,8 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use crate::output::{self, short};
+use super::shown::Names;
+use crate::output;
 
 /// What members said of an identifier.
 #[derive(Debug, Serialize)]
@@ -48,20 +49,17 @@ pub(super) fn shown(tag: String, records: &[Record], as_of: AsOf) -> Option<Show
     Some(ShownAliases { tag, declarations })
 }
 
-/// Prints it for people. `name` is what the identifier is called, if its tag was checked.
-pub(super) fn print(aliases: &ShownAliases, name: Option<&str>) {
-    let name =
-        name.map_or_else(|| format!("the identifier {}", short(&aliases.tag)), str::to_owned);
+/// Prints it for people.
+pub(super) fn print(aliases: &ShownAliases, names: &Names) {
+    let name = names.of(&aliases.tag);
     output::line(format_args!("Members that declared {name} an alias of another operator:"));
     if aliases.declarations.is_empty() {
         output::line(format_args!("  none"));
     }
     for ShownDeclaration { member, operator, mode, from_ms, until_ms } in &aliases.declarations {
-        let (operator, from) = (short(operator), output::time(*from_ms));
+        let (operator, from) = (names.of(operator), output::time(*from_ms));
         let until = until_ms.map(|until| format!(" to {} UTC", output::time(until)));
         let until = until.unwrap_or_default();
-        output::line(format_args!(
-            "  {member} ({mode}): operator {operator}, from {from} UTC{until}"
-        ));
+        output::line(format_args!("  {member} ({mode}): {operator}, from {from} UTC{until}"));
     }
 }

@@ -10,35 +10,30 @@ use precinto_protocol::{
         proven::ProvenOperators,
     },
     hash::Hash,
-    proof::Removals,
+    proof::{Removals, question::Subject},
 };
 use serde::Serialize;
 
-use super::shown::Shown;
-use crate::{
-    commands::aeo::mra::print_mra,
-    exit::Failure,
-    named::Named,
-    output::{self, short},
-};
+use super::shown::{Names, Shown};
+use crate::{commands::aeo::mra::print_mra, exit::Failure, named::Named, output};
 
-/// The question about a benefit, which a proof does not contain.
-#[derive(Debug, Default, PartialEq, Args)]
+/// A question about a benefit. Each option replaces its part of a stored question.
+#[derive(Clone, Debug, Default, PartialEq, Args)]
 #[group(conflicts_with = "document")]
 pub(super) struct BenefitArgs {
     /// Arrangement that the proof must be about
     #[arg(long, value_name = "ID")]
     mra: Option<String>,
-    /// Member that would grant the benefit; default: each party other than the issuer
+    /// Member that would grant the benefit; default: as in the stored question, or else each party other than the issuer
     #[arg(long, value_name = "MEMBER")]
     party: Option<String>,
-    /// Member whose authorizations count for the benefit; default: any
+    /// Member whose authorizations count for the benefit; default: as in the stored question, or else any
     #[arg(long, value_name = "MEMBER")]
     issuer: Option<String>,
-    /// Role of the operator in the consignment; default: any
+    /// Role of the operator in the consignment; default: as in the stored question, or else any
     #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
-    /// Authorization type that the benefit requires; default: any
+    /// Authorization type that the benefit requires; default: as in the stored question, or else any
     #[arg(long = "type", value_name = "TYPE", value_parser = Named(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
 }
@@ -91,6 +86,29 @@ struct ShownResult {
 }
 
 impl BenefitArgs {
+    /// Returns the options that ask a stored question, if that is about a benefit.
+    pub(super) fn of(subject: &Subject) -> Option<BenefitArgs> {
+        let Subject::Benefit { party, issuer, mra, aeo_type, role, .. } = subject.clone() else {
+            return None;
+        };
+        Some(BenefitArgs {
+            mra: Some(mra),
+            party: Some(party),
+            issuer: Some(issuer),
+            role: Some(role),
+            aeo_type: Some(aeo_type),
+        })
+    }
+
+    /// Replaces the parts of a stored question that the options specify.
+    pub(super) fn change(&self, subject: &mut Subject) {
+        let Subject::Benefit { party, issuer, mra, aeo_type, role, .. } = subject else { return };
+        for (part, option) in [(party, &self.party), (issuer, &self.issuer), (mra, &self.mra)] {
+            option.iter().for_each(|it| part.clone_from(it));
+        }
+        (*aeo_type, *role) = (self.aeo_type.unwrap_or(*aeo_type), self.role.unwrap_or(*role));
+    }
+
     /// Fails if an option is specified. Call this for a file without a matching arrangement.
     pub(super) fn refuse(&self) -> Result<(), Failure> {
         if *self == BenefitArgs::default() {
@@ -205,15 +223,31 @@ pub(super) fn shown(id: String, mra: Option<Mra>, as_of: AsOf) -> Shown {
 }
 
 impl ShownArrangement {
-    fn id(&self) -> &str {
+    pub(super) fn id(&self) -> &str {
         match &self.terms {
             ShownTerms::Absent { id } => id,
             ShownTerms::Present { mra, .. } => &mra.proposal.id,
         }
     }
 
-    /// Prints the terms and the decisions. `name` is the operator's identifier, if it was specified.
-    pub(super) fn print(&self, name: Option<&str>) {
+    /// Sums up the decisions, which hold for any party, role and type.
+    pub(super) fn answer(&self) -> String {
+        let words = |it: &ShownDecision| match (it.due, it.complete) {
+            (true, _) => "ELIGIBLE at some party, in some role".to_owned(),
+            (false, true) => format!("NOT ELIGIBLE: {}", it.reason),
+            (false, false) => "NOT PROVEN".into(),
+        };
+        match (&self.terms, self.eligibility.as_slice()) {
+            (ShownTerms::Absent { .. }, []) => "DOES NOT EXIST".into(),
+            (ShownTerms::Present { accepted, .. }, []) => {
+                format!("accepted by {}", accepted.join(", "))
+            }
+            (_, all) => all.iter().map(words).collect::<Vec<_>>().join("; "),
+        }
+    }
+
+    /// Prints the terms and the decisions.
+    pub(super) fn print(&self, names: &Names) {
         let id = self.id();
         match &self.terms {
             ShownTerms::Absent { .. } => {
@@ -222,7 +256,7 @@ impl ShownArrangement {
             ShownTerms::Present { mra, .. } => print_mra(mra),
         }
         for ShownDecision { tag, due, reason, complete, results } in &self.eligibility {
-            let name = name.map_or_else(|| format!("operator {}", short(tag)), str::to_owned);
+            let name = names.of(tag);
             let verdict = if *due { "ELIGIBLE" } else { "NOT ELIGIBLE" };
             output::line(format_args!("{verdict} under {id}: {name} [{reason}]"));
             results.iter().for_each(ShownResult::print);

@@ -1,7 +1,5 @@
 //! Whom evidence convicts, and of what, in plain words.
 
-use std::path::Path;
-
 use precinto_protocol::{
     block::Block,
     evidence::{Evidence, Misconduct},
@@ -13,11 +11,7 @@ use precinto_protocol::{
 use precinto_server::genesis::read_genesis;
 use serde::Serialize;
 
-use super::{
-    refused,
-    signers::refused_by_chain,
-    trust::{self, TrustFile},
-};
+use super::{Form, Verifying, finding::Finding, refused, signers::refused_by_chain};
 use crate::{exit::Failure, output};
 
 /// What was found, for people and machines.
@@ -42,13 +36,11 @@ enum Owner {
 /// Verifies evidence and names the accused.
 pub(super) fn show(
     evidence: Result<Evidence, ProofError>,
-    trusted: &TrustFile,
-    genesis: &Path,
-    json: bool,
-) -> anyhow::Result<()> {
+    Verifying { trusted, verifier, genesis, form, .. }: &Verifying<'_>,
+) -> anyhow::Result<Finding> {
     let mut evidence = evidence.map_err(|error| refused(&error))?;
     let (channel, owner) = if trusted.seals.is_some() {
-        (trusted.channel.clone(), by_chain(&evidence, &trust::parse(trusted)?)?)
+        (trusted.channel.clone(), by_chain(&evidence, verifier)?)
     } else {
         let genesis = read_genesis(genesis)?;
         (genesis.hash().to_hex(), by_genesis(&mut evidence, &genesis)?)
@@ -70,9 +62,8 @@ pub(super) fn show(
             }
         },
     };
-    if json {
+    if *form == Form::Json {
         output::json(&report);
-        return Ok(());
     }
     let Report { node, key, shows, does_not_show, .. } = report;
     let who = match owner {
@@ -89,9 +80,12 @@ pub(super) fn show(
     };
     let is_outvoted = matches!(evidence.misconduct, Misconduct::Outvoted { .. });
     let finding = if is_outvoted { "Contradiction" } else { "Misconduct" };
-    output::line(format_args!("{finding} proven: {who} {shows}."));
-    output::line(format_args!("Not proven: {does_not_show}."));
-    Ok(())
+    let limit = format!("Not proven: {does_not_show}.");
+    if *form == Form::Text {
+        output::line(format_args!("{finding} proven: {who} {shows}.\n{limit}"));
+    }
+    let answer = format!("{}: {shows}", finding.to_uppercase());
+    Ok(Finding { kind: "evidence", subject: who, answer, notes: vec![limit], ..Finding::default() })
 }
 
 /// Verifies evidence against the signer sets that have the accused key. Keys that sign blocks are in no set.

@@ -8,7 +8,7 @@ use precinto_protocol::{
         self, DocumentAnswer, DocumentChange, DocumentStanding, HISTORY, MOVEMENTS, NOTES,
         title::ISSUER,
     },
-    proof::{Listing, RecordValue, Removals},
+    proof::{ISSUER_UNPROVEN, Listing, RecordValue, Removals},
     state::RecordLogEntry,
 };
 use serde::Serialize;
@@ -27,6 +27,9 @@ pub(super) struct ShownDocument {
     /// `revoked`, `replaced` or `surrendered`, if that happened after the requested time.
     #[serde(skip_serializing_if = "Option::is_none")]
     later_status: Option<&'static str>,
+    /// Its status when the proof was made, whatever its period.
+    #[serde(skip)]
+    pub(super) newest: Option<&'static str>,
     /// By whom it was held, and what ended it, the oldest first; what came after the asked time, too.
     changes: Vec<ShownChange>,
 }
@@ -76,6 +79,12 @@ impl ShownMovements {
 }
 
 impl ShownDocument {
+    /// Returns whether it was in force, unless that is not proven, and its status.
+    pub(super) fn answer(&self) -> (Option<bool>, String) {
+        let status = self.stood.as_ref().map_or("not-issued", |it| it.standing);
+        ((status != ISSUER_UNPROVEN).then(|| self.in_force()), status.into())
+    }
+
     /// Whether it was in force.
     pub(super) fn in_force(&self) -> bool {
         self.stood.as_ref().is_some_and(|it| it.standing == DocumentStanding::Valid.name())
@@ -128,6 +137,7 @@ fn history(
         .map(|(then, last)| (then.document.status, last.document.status));
     Some(ShownDocument {
         document: hex::encode(digest),
+        newest: changes.last().map(|it| it.document.status.name()),
         stood: then.map(|it| stood(&it, removals, as_of)),
         later_status: statuses.and_then(|(then, last)| (then != last).then(|| last.name())),
         changes: entries
@@ -162,7 +172,7 @@ fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
 
 /// Prints it for people.
 pub(super) fn print(shown: &ShownDocument) {
-    let ShownDocument { document, stood, later_status, changes } = shown;
+    let ShownDocument { document, stood, later_status, changes, .. } = shown;
     output::line(format_args!("Document with SHA-256 {document}:"));
     match stood {
         None => output::line(format_args!("  not issued by any member at that time")),

@@ -28,9 +28,12 @@ const MAX_SHOWN: usize = 50;
 pub(super) struct ShownRecord {
     #[serde(rename = "type")]
     record_type: String,
-    member: String,
-    id: String,
-    number: u32,
+    pub(super) member: String,
+    pub(super) id: String,
+    pub(super) number: u32,
+    /// The owner's reference of the record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) reference: Option<String>,
     /// Number of notarized fields.
     fields: usize,
     /// Whether this is the newest document of the record, and the record is not withdrawn.
@@ -67,10 +70,7 @@ pub(super) fn read(file: &[u8]) -> Result<Option<(ExportedRecord, ProofBundle)>,
     let exported: ExportedRecord = serde_json::from_slice(file)
         .map_err(|error| invalid(format!("the file is not a record with its proof ({error})")))?;
     if exported.format != FORMAT {
-        return Err(invalid(format!(
-            "the format {:?} is unknown to this release",
-            exported.format
-        )));
+        return Err(super::later_format(&exported.format));
     }
     let bundle = ProofBundle::decode(&base64("proof", &exported.proof)?);
     Ok(Some((exported, bundle.map_err(|error| refused(&error))?)))
@@ -124,10 +124,17 @@ pub(super) fn compare(
         member: member.clone(),
         id: id.clone(),
         number: *number,
+        reference: reference(notarized.fields()),
         fields: notarized.fields().len(),
         current: newest.commitment == commitment && newest.withdrawn.is_none(),
         altered: differences(notarized.fields(), found.fields()),
     })
+}
+
+fn reference(fields: &[Field]) -> Option<String> {
+    let field =
+        fields.iter().find(|it| ["/reference", "/number"].contains(&it.pointer.as_str()))?;
+    record::json(&field.value).as_str().map(Into::into)
 }
 
 const HINT: &str = "do not rely on this document; ask the record's owner for a new export";

@@ -1,29 +1,29 @@
 //! Verifying the proof of a checked list.
 
-use anyhow::Context;
 use precinto_client::{Client, types::Identifier};
 use precinto_protocol::{
     aeo::{self, AeoType, PublicIdentifier, SupplyChainRole},
     proof::{
-        ChainError, ProofError,
-        list::{ListProof, ListRow, MAX_LIST_BYTES, ProvenRow, Tie, WRONG_TAG},
+        ProofError,
+        list::{ListProof, ListRow, MAX_LIST_BYTES, ProvenRow, Tie},
     },
+    records::details,
 };
-use precinto_server::keyfile;
 use serde::Serialize;
 
 use super::{
-    Verify,
+    Form, Verify, Verifying,
     benefit::BenefitArgs,
-    current, print, refused, report,
-    signers::{self, Replaced, refused_by_chain},
+    current,
+    finding::{Fact, Finding},
+    print, refused, report,
+    signers::{self, Replaced, refused_by_chain, refused_with_key},
     trust::{self, TrustFile},
 };
 use crate::{
     commands::aeo::check::clipped,
     exit::{Failure, Negative},
     output::{self, Table},
-    target::TargetArgs,
 };
 
 /// What a list proof proves.
@@ -50,6 +50,8 @@ struct ShownRow<'a> {
     reason: &'static str,
     issuer: Option<&'a str>,
     number: Option<&'a str>,
+    /// The holder's legal name in the issuer's record.
+    name: Option<&'a str>,
     standing: Option<&'static str>,
     tie: Option<&'static str>,
     identifiers: Vec<Identifier>,
@@ -57,12 +59,7 @@ struct ShownRow<'a> {
 
 impl Verify {
     /// Verifies the proof of `precinto aeo check`.
-    pub(super) fn list(
-        &self,
-        file: &[u8],
-        (trusted, target): (&TrustFile, &TargetArgs),
-        json: bool,
-    ) -> anyhow::Result<()> {
+    pub(super) fn list(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Finding> {
         let about_more = self.operator.is_some()
             || self.document.is_some()
             || self.benefit != BenefitArgs::default();
@@ -79,25 +76,15 @@ impl Verify {
             }
             error => refused(&error),
         })?;
-        let (verifier, contract) =
-            (trust::parse(trusted)?, trust::contract_id(&trusted.contracts, aeo::CONTRACT)?);
-        let key_file =
-            self.lookup_key.clone().or_else(|| self.own_key(target, verifier.trust.channel));
-        let key = key_file
-            .as_deref()
-            .map(keyfile::read)
-            .transpose()
-            .context("cannot read the channel's lookup key")?;
-        let results = list.verify(&verifier, contract, key.as_deref()).map_err(|error| match error {
-            ChainError::Proof(error) if error == WRONG_TAG => {
-                let hint = "the file is forged, unless the lookup key belongs to another channel: see --lookup-key";
-                Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
-            }
-            error => refused_by_chain(error),
-        })?;
+        let (verifier, trusted, key) = (&with.verifier, with.trusted, with.key()?);
+        let contract = trust::contract_id(&trusted.contracts, aeo::CONTRACT)?;
+        let details = trusted.contracts.get(details::CONTRACT).copied();
+        let results =
+            list.verify_with_details(verifier, contract, details, key).map_err(refused_with_key)?;
         let (bundle, proven) = (&list.parts[results.earliest].bundle, &results.proven);
-        let replaced = Replaced::of(&verifier, &proven.signers);
-        signers::warn_of_departures(&verifier, bundle, &proven.signers);
+        let replaced = Replaced::of(verifier, &proven.signers);
+        let mut finding = signers::finding(verifier, bundle, proven);
+        with.warn(&finding);
         let shown = ShownList {
             kind: "list",
             party: &list.party,
@@ -110,11 +97,37 @@ impl Verify {
                 .map(|(row, result)| ShownRow::new(row, result))
                 .collect(),
         };
-        if json {
-            output::json(&report(bundle, proven, replaced, results.as_of, None, &[shown]));
-        } else {
-            print(bundle, proven, replaced, results.as_of);
-            shown.print();
+        match with.form {
+            Form::Json => {
+                output::json(&report(bundle, proven, replaced, results.as_of, None, &[shown]))
+            }
+            Form::Text => {
+                output::line(format_args!("{}", shown.totals()));
+                print(bundle, proven, replaced, results.as_of);
+                shown.print();
+            }
+            Form::Row => {
+                let effective_ms = results.as_of.effective_ms;
+                (finding.kind, finding.subject) =
+                    ("list", format!("list of {} entries", shown.rows.len()));
+                finding.question =
+                    format!("{}; on {} UTC", shown.question(), output::time(effective_ms));
+                finding.answer = shown.totals();
+                finding
+                    .notes
+                    .extend(shown.notes().chain(replaced.map(|it| it.words(&proven.signers))));
+                finding.facts.extend(results.rows.iter().filter_map(|row| {
+                    let stood = &row.verdict.as_ref()?.0.authorization;
+                    let (issuer, number) =
+                        (stood.authorization.member.clone(), stood.authorization.number.clone());
+                    Some(Fact::Status {
+                        issuer,
+                        number,
+                        effective_ms,
+                        status: stood.standing.name(),
+                    })
+                }));
+            }
         }
         if let Some(file) = &self.remember {
             trust::remember(trusted, &proven.pin(), file)?;
@@ -122,7 +135,7 @@ impl Verify {
         if self.check && !results.rows.iter().all(ProvenRow::is_due) {
             Err(Negative.into())
         } else {
-            Ok(())
+            Ok(finding)
         }
     }
 }
@@ -150,6 +163,7 @@ impl<'a> ShownRow<'a> {
             reason: result.reason,
             issuer: deciding.map(|it| it.member.as_str()),
             number: deciding.map(|it| it.number.as_str()),
+            name: result.name.as_deref(),
             standing: result.verdict.as_ref().map(|it| it.1),
             tie: result.tie.map(Tie::name),
             identifiers: result.identifiers.iter().cloned().map(identifier).collect(),
@@ -158,12 +172,47 @@ impl<'a> ShownRow<'a> {
 }
 
 impl ShownList<'_> {
-    fn print(&self) {
+    fn question(&self) -> String {
         let (aeo_type, role) = (self.aeo_type.unwrap_or("any"), self.role.unwrap_or("any"));
-        output::line(format_args!(
-            "Eligibility at {:?}; type: {aeo_type}; role: {role}",
-            self.party
-        ));
+        format!("Eligibility at {:?}; type: {aeo_type}; role: {role}", self.party)
+    }
+
+    fn count(&self, counts: impl Fn(&ShownRow<'_>) -> bool) -> usize {
+        self.rows.iter().filter(|it| counts(it)).count()
+    }
+
+    fn totals(&self) -> String {
+        let [eligible, refused, unproven] =
+            [Some(true), Some(false), None].map(|it| self.count(|row| row.eligible == it));
+        format!(
+            "Of {} rows: {eligible} eligible, {refused} not eligible, {unproven} not proven",
+            self.rows.len()
+        )
+    }
+
+    /// Returns the line that reconciles the totals with the officer's, and the line about the officer's claims.
+    fn notes(&self) -> impl Iterator<Item = String> {
+        let absent = self.count(|it| it.proven && it.number.is_none());
+        let open = self.count(|it| it.reason == "not-identified");
+        let totals = (absent + open > 0).then(|| {
+            format!(
+                "The officer's result counts {} rows as \"not identified\": {absent} here are not eligible because their \
+                 identifier has no authorization, and {open} are not proven because they name no operator.",
+                absent + open
+            )
+        });
+        let untied = self.count(|it| it.number.is_some() && it.tie.is_none());
+        let claim = (untied > 0).then(|| {
+            format!(
+                "The officer's claim in {untied} rows, not proven: that the entry means the holder of that authorization. \
+                 Compare the entry with the holder's name."
+            )
+        });
+        totals.into_iter().chain(claim)
+    }
+
+    fn print(&self) {
+        output::line(format_args!("Question in the file (not signed): {}", self.question()));
         // The texts that nobody signed come last, so that they cannot shift or imitate the proven columns.
         let mut table = Table::new([
             "ROW",
@@ -172,13 +221,14 @@ impl ShownList<'_> {
             "ISSUED BY",
             "AUTHORIZATION NO.",
             "STATUS",
-            "TIE",
+            "LINK TO ENTRY",
+            "HOLDER",
             "IDENTIFIER",
             "ENTRY (NOT SIGNED)",
         ]);
         for (at, row) in (1_usize..).zip(&self.rows) {
             let eligible = row.eligible.map_or("not proven", |it| if it { "yes" } else { "no" });
-            let tie = row.tie.or(row.number.map(|_| "NOT PROVEN"));
+            let tie = row.tie.or(row.number.map(|_| "officer's claim"));
             let proven =
                 [Some(eligible), Some(row.reason), row.issuer, row.number, row.standing, tie];
             let [eligible, reason, issuer, number, standing, tie] =
@@ -194,30 +244,13 @@ impl ShownList<'_> {
                 number,
                 standing,
                 tie,
+                clipped(row.name.unwrap_or_default()),
                 identifiers,
                 clipped(row.entry),
             ]);
         }
         output::table(&table);
-        let count =
-            |eligible: Option<bool>| self.rows.iter().filter(|it| it.eligible == eligible).count();
-        let [eligible, refused, unproven] = [Some(true), Some(false), None].map(count);
-        output::line(format_args!(
-            "Of {} rows: {eligible} eligible, {refused} not eligible, {unproven} not proven",
-            self.rows.len()
-        ));
-        let untied = self.rows.iter().filter(|it| it.number.is_some() && it.tie.is_none()).count();
-        if untied > 0 {
-            let remedy = if self.lookup_key {
-                ""
-            } else {
-                " The channel's lookup key (--lookup-key) can tie identifiers."
-            };
-            output::line(format_args!(
-                "Not proven for {untied} rows: that the entry names the authorization. No member signs names or privately \
-                 listed identifiers.{remedy}"
-            ));
-        }
+        self.notes().for_each(|it| output::line(format_args!("{it}")));
         output::line(format_args!(
             "Not proven: that the list is complete; that an entry has no other reading; later changes; that the data \
              recorded by members is true."

@@ -3,52 +3,60 @@
 
 mod aliases;
 mod benefit;
+mod bundle;
+mod call;
+mod claims;
 mod convicted;
 pub mod current;
 mod documents;
 mod exported;
+mod finding;
 pub(crate) mod list;
 mod lookup;
 mod note;
+mod question;
 mod receipts;
 mod record;
+mod report;
 mod shown;
 mod signers;
 mod subject;
+mod summary;
 mod tables;
 #[cfg(test)]
 mod tests;
 mod trace;
 mod trust;
 
-use std::path::{Path, PathBuf};
+use std::{
+    cell::OnceCell,
+    path::{Path, PathBuf},
+};
 
 use anyhow::Context;
 use clap::Args;
 use precinto_protocol::{
-    aeo::{self, AsOf, Scheme, Standing, proven::ProvenOperators},
+    aeo::{self, AsOf, PublicIdentifier, Scheme},
     checkpoint::VerifierKey,
     evidence::Evidence,
     hash::Hash,
     proof::{
-        ProofBundle, ProofError, Proven, Removals,
+        ProofBundle, ProofError, Proven, Verifier,
         list::{ListProof, MAX_LIST_BYTES},
+        question::{Named, ProofFile},
         trace::Trace,
     },
     receipt::SealedStatement,
     registry::FIRST_ROOT_SIGNER,
 };
 use serde::Serialize;
+use zeroize::Zeroizing;
 
 use self::{
-    benefit::BenefitArgs,
-    note::NoteFile,
-    shown::Shown,
-    signers::{Replaced, refused_by_chain},
-    subject::Subject,
-    trust::TrustFile,
+    benefit::BenefitArgs, finding::Finding, note::NoteFile, question::Answered, signers::Replaced,
+    subject::Subject, trust::TrustFile,
 };
-use super::{document::file::digest, record::export::ExportedRecord};
+use super::document::file::digest;
 use crate::{
     exit::{Failure, Negative},
     input,
@@ -61,8 +69,16 @@ use precinto_server::keyfile;
 #[derive(Debug, Args)]
 pub struct Verify {
     /// File to verify: a proof or evidence (a `.precinto` file, or the text of a QR code), a file from `record export`,
-    /// the receipts from `tx receipt`, a signed note or a tlog-proof; - for standard input
+    /// the receipts from `tx receipt`, an audit summary, a signed note or a tlog-proof; - for standard input. Or a
+    /// directory of such files
     file: PathBuf,
+    /// Write a working paper with the result of each file: FILE.html, FILE.xlsx or FILE.json. The exit code is 1 if a
+    /// proof is refused, is of another network or cannot be checked
+    #[arg(long, value_name = "FILE")]
+    report: Option<PathBuf>,
+    /// Name of the person who checks the files, for the report
+    #[arg(long, value_name = "NAME", requires = "report")]
+    by: Option<String>,
     /// Genesis file of the channel; default: the genesis in the network directory
     #[arg(long, value_name = "FILE")]
     genesis: Option<PathBuf>,
@@ -79,7 +95,7 @@ pub struct Verify {
     /// Operator that the proof must be about; needs the channel's lookup key
     #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
     operator: Option<Vec<String>>,
-    /// File with the channel's lookup key, for --operator or the proof of a list; default: the key of the proof's
+    /// File with the channel's lookup key, which confirms identifiers; default: the key of the proof's
     /// channel, beside the genesis or in the network directory
     #[arg(long, value_name = "FILE")]
     lookup_key: Option<PathBuf>,
@@ -87,10 +103,11 @@ pub struct Verify {
     #[arg(long, value_name = "FILE|SHA256", conflicts_with = "operator")]
     document: Option<PathBuf>,
     /// Show the status of authorizations or documents at this effective time: a date (end of that day) or a time;
-    /// default: the time of the proof
+    /// default: the time of the stored question, or else of the proof
     #[arg(long, value_name = "TIME")]
     effective: Option<String>,
-    /// Use only data recorded up to this time: a date (end of that day) or a time; default: all data in the proof
+    /// Use only data recorded up to this time: a date (end of that day) or a time; default: as in the stored question, or
+    /// else all data in the proof
     #[arg(long, value_name = "TIME")]
     known: Option<String>,
     #[command(flatten)]
@@ -98,7 +115,9 @@ pub struct Verify {
     /// Write a trust file; later verifications with that file refuse anything that contradicts this proof or is older
     #[arg(long, value_name = "FILE")]
     remember: Option<PathBuf>,
-    /// Exit with code 5 unless an authorization, or the document, is in force. If you name an operator, only that
+    /// Exit with code 5 unless the answer to the stored question is yes. Each option replaces its part of that question; with
+    /// options but no time, the answer must also be yes at the time of the proof. For a file without a question, exit with
+    /// code 5 unless an authorization, or the document, is in force. If you name an operator, only that
     /// operator's own authorizations count, not those of operators reached through an alias. For a proof from `model
     /// trace`, exit with code 5 unless the record is in the training set. For an exported record, exit with code 5
     /// unless the record is the newest version and is not withdrawn. For a proof with an arrangement, exit with code 5
@@ -126,6 +145,12 @@ struct Report<'a, T> {
     /// Lookup tag of the operator, or SHA-256 of the document, that was asked about: what else is proven is no answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     about: Option<&'a str>,
+    /// The answer to the question that the file stores.
+    #[serde(rename = "answer", skip_serializing_if = "Option::is_none")]
+    stored: Option<&'a Answered>,
+    /// The answer to that question after the options changed it.
+    #[serde(rename = "answer_to_options", skip_serializing_if = "Option::is_none")]
+    asked: Option<&'a Answered>,
     proves: &'a [T],
 }
 
@@ -136,17 +161,58 @@ struct SignedBy<'a> {
     time_s: u64,
 }
 
+/// The form of a file's result.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    Text,
+    Json,
+    /// A row of a report: nothing is printed.
+    Row,
+}
+
+/// What all files of one run are verified with.
+struct Verifying<'a> {
+    trusted: &'a TrustFile,
+    verifier: Verifier,
+    genesis: &'a Path,
+    target: &'a TargetArgs,
+    key_file: Option<PathBuf>,
+    key: OnceCell<Zeroizing<[u8; 32]>>,
+    form: Form,
+}
+
+impl Verifying<'_> {
+    /// Returns the channel's lookup key, if the user has it. Most kinds of file never read it.
+    fn key(&self) -> anyhow::Result<Option<&[u8; 32]>> {
+        if let (Some(file), None) = (&self.key_file, self.key.get()) {
+            let key = keyfile::read(file).context("cannot read the channel's lookup key")?;
+            self.key.get_or_init(|| key);
+        }
+        Ok(self.key.get().map(|it| &**it))
+    }
+
+    /// Prints the notes that a file has so far, unless a report shows them.
+    fn warn(&self, finding: &Finding) {
+        let notes = finding.notes.iter().filter(|_| self.form != Form::Row);
+        notes.for_each(|it| output::notice(format_args!("warning: {it}")));
+    }
+}
+
 impl Verify {
-    /// Verifies the file and says what it proves.
+    /// Verifies the file or directory, and says what it proves.
     pub fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
         let genesis = self.genesis.clone().unwrap_or_else(|| target.genesis_and_keys().0);
         let mut trusted = trust::read(self.trust.as_deref(), &genesis)?;
         trusted.members = self.members.or(trusted.members);
-        let file = read(&self.file)?;
-        let is_list = ListProof::has_label(&file);
-        if self.lookup_key.is_some() && self.operator.is_none() && !is_list {
-            let message =
-                "--lookup-key requires --operator, unless the file is the proof of a list";
+        if self.report.is_some() || self.file.is_dir() {
+            return self.many(&self.verifying(&trusted, &genesis, target, Form::Row)?, json);
+        }
+        let form = if json { Form::Json } else { Form::Text };
+        let (file, with) = (read(&self.file)?, self.verifying(&trusted, &genesis, target, form)?);
+        let has_identifiers = ListProof::has_label(&file)
+            || ProofFile::decode(&file).is_ok_and(|it| it.question.is_some());
+        if self.lookup_key.is_some() && self.operator.is_none() && !has_identifiers {
+            let message = "--lookup-key requires --operator, unless the file is the proof of a list or stores its question";
             return Err(Failure::usage(
                 "invalid-argument",
                 message,
@@ -154,30 +220,55 @@ impl Verify {
             )
             .into());
         }
-        if let Some(note) = NoteFile::read(&file)? {
+        self.one(&file, &with).map(drop)
+    }
+
+    fn verifying<'a>(
+        &self,
+        trusted: &'a TrustFile,
+        genesis: &'a Path,
+        target: &'a TargetArgs,
+        form: Form,
+    ) -> anyhow::Result<Verifying<'a>> {
+        let verifier = trust::parse(trusted)?;
+        // A key that the user cannot read is as good as none, unless the user named it.
+        let own =
+            || self.own_key(target, verifier.trust.channel).filter(|it| keyfile::read(it).is_ok());
+        // With --operator, the key may be of another channel, and its refusal says so.
+        let key_file = self.lookup_key.clone().filter(|_| self.operator.is_none()).or_else(own);
+        Ok(Verifying { trusted, verifier, genesis, target, key_file, key: OnceCell::new(), form })
+    }
+
+    /// Verifies one file of any kind.
+    fn one(&self, file: &[u8], with: &Verifying<'_>) -> anyhow::Result<Finding> {
+        if let Some(note) = NoteFile::read(file)? {
             self.refuse_questions("a signed note proves only the state of the log")?;
-            return Ok(note.verify(&trust::parse(&trusted)?, &self.witnesses, json)?);
+            return Ok(note.verify(&with.verifier, &self.witnesses, with.form)?);
         }
         if !self.witnesses.is_empty() {
             let message = "only signed notes and tlog-proofs have cosignatures of witnesses";
             let hint = "leave out --witness, or request /tlog/checkpoint from a node";
             return Err(Failure::failed("no-proof", message, hint).into());
         }
-        if is_list {
-            return self.list(&file, (&trusted, target), json);
+        if ListProof::has_label(file) {
+            return self.list(file, with);
         }
-        if let Some((exported, bundle)) = exported::read(&file)? {
-            return self.bundle(&bundle, Some(&exported), (&trusted, target), json);
+        if summary::is_one(file) {
+            self.refuse_questions("an audit summary states only the result of that audit")?;
+            return Ok(summary::verify(file, with)?);
         }
-        if let Ok(receipts) = SealedStatement::decode(&file) {
+        if let Some((exported, bundle)) = exported::read(file)? {
+            return self.bundle(&bundle.into(), Some(&exported), with);
+        }
+        if let Ok(receipts) = SealedStatement::decode(file) {
             self.refuse_questions("receipts prove only that a transaction was committed")?;
-            return Ok(receipts::verify(&receipts, &trust::parse(&trusted)?, json)?);
+            return Ok(receipts::verify(&receipts, &with.verifier, with.form)?);
         }
-        match Trace::decode(&file) {
+        match Trace::decode(file) {
             Err(ProofError::UnknownFormat) => {}
-            trace => return self.trace(&trace.map_err(|error| refused(&error))?, trusted, json),
+            trace => return self.trace(&trace.map_err(|error| refused(&error))?, with),
         }
-        match Evidence::decode(&file) {
+        match Evidence::decode(file) {
             Err(ProofError::UnknownFormat) => {}
             _ if self.check || self.operator.is_some() || self.document.is_some() => {
                 let message = "the file is evidence against a node, and proves nothing else";
@@ -190,11 +281,13 @@ impl Verify {
             }
             evidence => {
                 self.benefit.refuse()?;
-                return convicted::show(evidence, &trusted, &genesis, json);
+                return convicted::show(evidence, with);
             }
         }
-        let bundle = ProofBundle::decode(&file).map_err(|error| refused(&error))?;
-        self.bundle(&bundle, None, (&trusted, target), json)
+        match ProofFile::decode(file) {
+            Err(ProofError::UnknownFormat) => Err(unknown(file).into()),
+            read => self.bundle(&read.map_err(|error| refused(&error))?, None, with),
+        }
     }
 
     /// Fails with `message` if an option needs a proof bundle.
@@ -209,96 +302,8 @@ impl Verify {
         self.benefit.refuse()
     }
 
-    /// Verifies a proof bundle, and the exported record that it belongs to.
-    fn bundle(
-        &self,
-        bundle: &ProofBundle,
-        exported: Option<&ExportedRecord>,
-        (trusted, target): (&TrustFile, &TargetArgs),
-        json: bool,
-    ) -> anyhow::Result<()> {
-        let verifier = trust::parse(trusted)?;
-        let proven = verifier.bundle(bundle).map_err(refused_by_chain)?;
-        let replaced = Replaced::of(&verifier, &proven.signers);
-        let removals = Removals::proven(bundle, &proven.signers);
-        signers::warn_of_departures(&verifier, bundle, &proven.signers);
-        let subject = self.subject(target, proven.checkpoint.genesis)?;
-        let subject = subject.as_ref();
-        let as_of = self.as_of(bundle.head.block.time_ms)?;
-        let mut shown = Shown::all(bundle, &trusted.contracts, &removals, as_of);
-        let record = exported
-            .map(|it| exported::compare(it, (bundle, &shown), &trusted.contracts))
-            .transpose()?;
-        let (unaltered, is_current) = match &record {
-            Some(record) => (record.check(), record.current),
-            None => (Ok(()), true),
-        };
-        shown.extend(record.map(Shown::Record));
-        let about = subject.map_or(Ok(()), |subject| subject.check(&shown));
-        if let Some(id) = trust::unnamed_contract(trusted, bundle) {
-            // The answer may be in the records that cannot be interpreted, so "no" would be a guess.
-            if about.is_err() || (self.check && !shown.iter().any(Shown::has_status)) {
-                return Err(trust::unknown_contract(&format!("with id {id}")).into());
-            }
-            output::notice(format_args!(
-                "the records of the contract with id {id} are not interpreted: {}",
-                trust::CONTRACT_HINT
-            ));
-        }
-        about?;
-        let operators =
-            trusted.contracts.get(aeo::CONTRACT).map(|id| ProvenOperators::read(bundle, *id));
-        let operators = operators.unwrap_or_default().with_removals(removals);
-        let in_force = self.answer(&mut shown, &operators, subject, as_of)? && is_current;
-        if json {
-            output::json(&report(bundle, &proven, replaced, as_of, subject, &shown));
-        } else {
-            print(bundle, &proven, replaced, as_of);
-            for shown in &shown {
-                shown::print(shown, subject.and_then(|subject| subject.name(shown)));
-            }
-            output::line(format_args!(
-                "Not proven: later changes; that the data recorded by members is true."
-            ));
-        }
-        unaltered?;
-        if let Some(file) = &self.remember {
-            trust::remember(trusted, &proven.pin(), file)?;
-        }
-        if self.check && !in_force { Err(Negative.into()) } else { Ok(()) }
-    }
-
-    /// Adds the eligibility under each arrangement to `shown`, and returns the result of `--check`.
-    fn answer(
-        &self,
-        shown: &mut [Shown],
-        operators: &ProvenOperators,
-        subject: Option<&Subject>,
-        as_of: AsOf,
-    ) -> anyhow::Result<bool> {
-        let counts = |shown: &Shown| subject.is_none_or(|subject| subject.has(shown));
-        let in_force = shown.iter().any(|shown| counts(shown) && shown.in_force());
-        let tags = match subject {
-            Some(Subject::Document { .. }) => return Ok(in_force),
-            Some(Subject::Operator { tag, .. }) => vec![tag.parse()?],
-            None => operators.identifiers(),
-        };
-        if let Some(due) = self.benefit.decide(shown, operators, &tags, as_of) {
-            return Ok(due);
-        }
-        self.benefit.refuse()?;
-        if subject.is_none() && shown.iter().any(|it| matches!(it, Shown::Aliases(_))) {
-            // The proof lists all authorizations of an alias's operator, also those that the alias does not lead to.
-            let mut reached =
-                tags.iter().flat_map(|tag| operators.authorizations(*tag, None, as_of));
-            let status = |it| operators.removals().authorization(&it, as_of).0;
-            return Ok(reached.any(|it| status(it) == Standing::Valid.name()));
-        }
-        Ok(in_force)
-    }
-
     /// Verifies the proof of `precinto model trace`.
-    fn trace(&self, trace: &Trace, trusted: TrustFile, json: bool) -> anyhow::Result<()> {
+    fn trace(&self, trace: &Trace, with: &Verifying<'_>) -> anyhow::Result<Finding> {
         let about_more = self.operator.is_some() || self.document.is_some();
         if about_more || self.effective.is_some() || self.known.is_some() {
             let message = "the file is a proof about a model's training set";
@@ -306,20 +311,24 @@ impl Verify {
             return Err(Failure::failed("no-proof", message, hint).into());
         }
         self.benefit.refuse()?;
-        let verifier = trust::parse(&trusted)?;
-        let (traced, proven) = trace::verify(trace, &verifier, &trusted)?;
-        let replaced = Replaced::of(&verifier, &proven.signers);
-        let as_of = self.as_of(trace.model.head.block.time_ms)?;
-        if json {
-            output::json(&report(&trace.model, &proven, replaced, as_of, None, &[&traced]));
-        } else {
-            print(&trace.model, &proven, replaced, as_of);
-            traced.print(trace);
+        let (traced, proven) = trace::verify(trace, &with.verifier, with.trusted)?;
+        let replaced = Replaced::of(&with.verifier, &proven.signers);
+        let as_of = self.as_of(trace.model.head.block.time_ms, None)?;
+        let mut finding = signers::finding(&with.verifier, &trace.model, &proven);
+        match with.form {
+            Form::Json => {
+                output::json(&report(&trace.model, &proven, replaced, as_of, None, &[&traced]))
+            }
+            Form::Text => {
+                print(&trace.model, &proven, replaced, as_of);
+                traced.print(trace);
+            }
+            Form::Row => traced.describe(trace, &mut finding),
         }
         if let Some(file) = &self.remember {
-            trust::remember(&trusted, &proven.pin(), file)?;
+            trust::remember(with.trusted, &proven.pin(), file)?;
         }
-        if self.check && !traced.included { Err(Negative.into()) } else { Ok(()) }
+        if self.check && !traced.included { Err(Negative.into()) } else { Ok(finding) }
     }
 
     /// What the proof must be about, if that is said.
@@ -345,10 +354,12 @@ impl Verify {
         let key = keyfile::read(&file)
             .context("cannot read the channel's lookup key; specify its file with --lookup-key")?;
         let unconfirmed_key = Some(file).filter(|file| Some(file) != own.as_ref());
-        let tag = aeo::lookup_tag(&key, scheme, &identifier).to_hex();
+        let tag = aeo::lookup_tag(&key, scheme, &identifier);
+        let public = PublicIdentifier { scheme: scheme.name().into(), value: identifier.clone() };
         let head_office = aeo::establishment::head_office(scheme, &identifier);
         Ok(Some(Subject::Operator {
-            tag,
+            tag: tag.to_hex(),
+            named: Box::new(Named::new(tag, public)),
             name: format!("{scheme} {identifier}"),
             unconfirmed_key,
             head_office,
@@ -361,8 +372,8 @@ impl Verify {
         beside.into_iter().chain([&*target.dir]).find_map(|dir| lookup::key_of(channel, dir))
     }
 
-    /// The times that are asked about; the proof's own where none is named.
-    fn as_of(&self, proven_ms: u64) -> anyhow::Result<AsOf> {
+    /// The times that are asked about; where none is named, those of the `stored` question, or else the proof's own.
+    fn as_of(&self, proven_ms: u64, stored: Option<AsOf>) -> anyhow::Result<AsOf> {
         let time = |text: &Option<String>| {
             let read = text.as_deref().map(precinto_api::read_time).transpose();
             read.map_err(|error| {
@@ -386,9 +397,12 @@ impl Verify {
             )
             .into());
         }
+        let stored = stored.unwrap_or(AsOf { effective_ms: proven_ms, recorded_ms: proven_ms });
+        // A question without a date of its own is about the time up to which data counts.
+        let known_only = known.filter(|_| stored.effective_ms == stored.recorded_ms);
         Ok(AsOf {
-            effective_ms: effective.or(known).unwrap_or(proven_ms),
-            recorded_ms: known.unwrap_or(proven_ms),
+            effective_ms: effective.or(known_only).unwrap_or(stored.effective_ms),
+            recorded_ms: known.unwrap_or(stored.recorded_ms),
         })
     }
 }
@@ -400,6 +414,29 @@ fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
         bytes.truncate(exported::MAX_BYTES + 1);
     }
     Ok(qr::unscanned(bytes)?)
+}
+
+/// Refuses a file of no known kind. A label of a later release is no sign of forgery.
+fn unknown(file: &[u8]) -> Failure {
+    let mut start = minicbor::Decoder::new(file);
+    let label = start.array().and_then(|_| start.str()).ok();
+    let is_label = |it: &&str| {
+        it.starts_with("precinto/")
+            && it.rsplit('/').next().is_some_and(|it| it.parse::<u8>().is_ok())
+    };
+    match label.filter(is_label) {
+        Some(label) => later_format(label),
+        None => refused(&ProofError::UnknownFormat),
+    }
+}
+
+fn later_format(label: &str) -> Failure {
+    let message = format!("NOT CHECKED: this release does not support the format {label:?}");
+    Failure::failed(
+        "proof-refused",
+        message,
+        "verify the file with a later release; until then, do not rely on it",
+    )
 }
 
 fn refused(error: &ProofError) -> Failure {
@@ -427,6 +464,7 @@ fn refused(error: &ProofError) -> Failure {
         _ => error.to_string(),
     };
     Failure::failed("proof-refused", format!("PROVES NOTHING: {reason}"), hint)
+        .because(error.clone())
 }
 
 /// Tells people that the channel was recovered, if it was.
@@ -495,6 +533,8 @@ fn report<'a, T>(
         effective_ms: as_of.effective_ms,
         known_ms: as_of.recorded_ms,
         about: subject.map(Subject::key),
+        stored: None,
+        asked: None,
         proves: shown,
     }
 }

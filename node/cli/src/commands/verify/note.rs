@@ -12,7 +12,9 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::{
-    receipts::committed,
+    Form,
+    finding::Finding,
+    receipts::{self, committed},
     refused,
     signers::{self, refused_signatures},
 };
@@ -72,8 +74,8 @@ impl NoteFile {
         &self,
         verifier: &Verifier,
         witnesses: &[VerifierKey],
-        json: bool,
-    ) -> Result<(), Failure> {
+        form: Form,
+    ) -> Result<Finding, Failure> {
         let (checkpoint, attested) = verifier.note(&self.note).map_err(refused_signatures)?;
         let Checkpoint { size, root, .. } = checkpoint;
         if let Some(Included { statement, index, path }) = &self.included {
@@ -88,7 +90,17 @@ impl NoteFile {
             .filter(|name| !name.starts_with(&own) && witnesses.iter().all(|it| it.name != *name))
             .collect();
         let (proves, text) = self.included.as_ref().map(|it| committed(&it.statement)).unzip();
-        if json {
+        let mut finding = signers::attested(verifier, &attested);
+        finding = match &self.included {
+            Some(it) => receipts::describe(&it.statement, finding),
+            None => Finding {
+                kind: "checkpoint",
+                subject: "the log".into(),
+                answer: format!("{size} entries, with the root {root}"),
+                ..finding
+            },
+        };
+        if form == Form::Json {
             let mut report = signers::report(verifier, &attested);
             report["log_size"] = size.into();
             report["log_root"] = root.to_hex().into();
@@ -96,7 +108,9 @@ impl NoteFile {
             report["unchecked_witnesses"] = json!(unchecked);
             report["proves"] = proves.into_iter().collect();
             output::json(&report);
-            return Ok(());
+        }
+        if form != Form::Text {
+            return Ok(finding);
         }
         signers::print(verifier, &attested);
         output::line(format_args!("The log had {size} entries, with the root {root}"));
@@ -118,7 +132,7 @@ impl NoteFile {
             "Not proven: the status of any authorization or record; that this is the newest log. Witnesses do not see \
              or check the entries."
         ));
-        Ok(())
+        Ok(finding)
     }
 
     fn witnessed<'k>(
@@ -180,7 +194,7 @@ mod tests {
         let verify = |signatures, witnesses: &[VerifierKey]| {
             let text = Note { text: checkpoint.body(), signatures }.to_string();
             let file = NoteFile::read(text.as_bytes()).unwrap().unwrap();
-            file.verify(&verifier, witnesses, true).map_err(|it| it.to_string())
+            file.verify(&verifier, witnesses, Form::Row).map(drop).map_err(|it| it.to_string())
         };
         assert_eq!(verify(vec![line(1), as_witness(2)], &[witness(2)]), Ok(()));
         for (signatures, witnesses, cause) in [

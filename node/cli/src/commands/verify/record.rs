@@ -13,6 +13,7 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
+use super::finding::RecordVersion;
 use crate::output;
 
 type Facts = BTreeMap<&'static str, String>;
@@ -20,6 +21,8 @@ type Facts = BTreeMap<&'static str, String>;
 /// A version of a record that its owner keeps.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownVersion {
+    #[serde(skip)]
+    pub(super) contract: String,
     pub(super) member: String,
     pub(super) id: String,
     pub(super) number: u32,
@@ -32,12 +35,25 @@ pub(super) struct ShownVersion {
     pub(super) withdrawn: Option<&'static str>,
 }
 
+impl From<&ShownVersion> for RecordVersion {
+    fn from(it: &ShownVersion) -> RecordVersion {
+        RecordVersion {
+            contract: it.contract.clone(),
+            member: Some(it.member.clone()),
+            id: it.id.clone(),
+            number: it.number,
+            commitment: it.commitment.clone(),
+            withdrawn: it.withdrawn,
+        }
+    }
+}
+
 /// Fields of a record, and of which version.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownFields {
     pub(super) member: String,
     pub(super) id: String,
-    number: u32,
+    pub(super) number: u32,
     /// By JSON pointer.
     pub(super) fields: BTreeMap<String, serde_json::Value>,
 }
@@ -61,7 +77,8 @@ pub(super) fn versions(listing: &Listing, contract: &str) -> Option<Vec<ShownVer
         model::CONTRACT => |value: &[u8]| Some(version(cbor::decode(value).ok()?, model_facts)),
         _ => return None,
     };
-    listing.records().iter().flat_map(values).map(shown).collect()
+    let in_contract = |value| Some(ShownVersion { contract: contract.into(), ..shown(value)? });
+    listing.records().iter().flat_map(values).map(in_contract).collect()
 }
 
 fn values(record: &Record) -> Vec<&[u8]> {
@@ -73,6 +90,7 @@ fn values(record: &Record) -> Vec<&[u8]> {
 
 fn version<F>(it: Version<F>, facts: fn(&F) -> Facts) -> ShownVersion {
     ShownVersion {
+        contract: String::new(),
         facts: facts(&it.facts),
         member: it.member,
         id: it.id.to_string(),

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::{
-    aeo::{self, AsOf, proven::read_history},
+    aeo::{self, AsOf, proven::read_history, standing::Recorded},
     cbor, documents,
     outcome::Outcome,
-    proof::{Claim, Listing, ProofBundle, RecordValue, Removals, TransactionClaim},
+    proof::{
+        Claim, Listing, ProofBundle, RecordValue, Removals, TransactionClaim, details::Details,
+    },
     statement::Statement,
     tables,
 };
@@ -15,14 +17,17 @@ use serde::Serialize;
 use super::{
     aliases::{self, ShownAliases},
     benefit::{self, ShownArrangement},
+    call::About,
     documents::{ShownDocument, ShownMovements},
     exported::ShownRecord,
+    question,
     record::{self, ShownFields, ShownVersion},
+    subject::Subject,
     tables::ShownTable,
 };
 use crate::{
     members,
-    output::{self, Table, short},
+    output::{self, Table, plain as printable, short},
 };
 
 /// One thing that is proven.
@@ -62,14 +67,16 @@ pub(super) enum Shown {
 /// A proven transaction.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownTransaction {
-    id: String,
-    contract: String,
-    method: String,
-    member: String,
+    pub(super) id: String,
+    pub(super) contract: String,
+    pub(super) method: String,
+    pub(super) member: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) about: Option<About>,
     roles: Vec<String>,
     status: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    code: Option<String>,
+    pub(super) code: Option<String>,
     height: u64,
     time_ms: u64,
 }
@@ -88,17 +95,25 @@ pub(super) struct ShownAuthorizations {
     /// How many are proven, recorded by then or later.
     recorded: usize,
     /// As they stood; those that were not recorded yet are left out.
-    authorizations: Vec<ShownAuthorization>,
+    pub(super) authorizations: Vec<ShownAuthorization>,
 }
 
 #[derive(Debug, Serialize)]
-struct ShownAuthorization {
-    member: String,
-    number: String,
+pub(super) struct ShownAuthorization {
+    pub(super) member: String,
+    pub(super) number: String,
+    /// The holder's legal name in the issuer's record, if the proof discloses it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    /// The identifier that the authorization publishes, after its scheme.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    identifier: Option<String>,
+    #[serde(skip)]
+    pub(super) history: Vec<Recorded>,
     types: Vec<String>,
     roles: Vec<String>,
     consent: bool,
-    standing: String,
+    pub(super) standing: String,
     since_ms: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
@@ -110,7 +125,45 @@ struct ShownChange {
     action: String,
     recorded_ms: u64,
     effective_ms: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<String>,
+    /// The issuer's reference of its decision.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    reference: String,
     transaction: String,
+}
+
+impl ShownAuthorization {
+    /// Returns the number and the issuer, with the holder's name or identifier.
+    pub(super) fn title(&self) -> String {
+        let holder = self.name.as_ref().or(self.identifier.as_ref());
+        question::holder(&self.member, &self.number, holder.map(String::as_str))
+    }
+}
+
+/// The names of the operators of a proof, by lookup tag.
+pub(super) struct Names(BTreeMap<String, String>);
+
+impl Names {
+    /// Names the subject by its identifier, and each other operator by its first authorization.
+    pub(super) fn new(shown: &[Shown], subject: Option<&Subject>) -> Names {
+        let holders = shown.iter().filter_map(|it| match it {
+            Shown::Authorizations(it) => Some((
+                it.operator.clone(),
+                format!("the holder of {}", it.authorizations.first()?.title()),
+            )),
+            _ => None,
+        });
+        let own = subject.and_then(|it| match it {
+            Subject::Operator { tag, name, .. } => Some((tag.clone(), name.clone())),
+            Subject::Document { .. } => None,
+        });
+        Names(holders.chain(own).collect())
+    }
+
+    pub(super) fn of(&self, tag: &str) -> String {
+        self.0.get(tag).cloned().unwrap_or_else(|| format!("operator {}", short(tag)))
+    }
 }
 
 impl Shown {
@@ -155,6 +208,19 @@ impl Shown {
             .collect()
     }
 
+    /// Gives each authorization the disclosed name of its holder.
+    pub(super) fn add_names(&mut self, details: &Details) {
+        let Shown::Authorizations(all) = self else { return };
+        for it in &mut all.authorizations {
+            it.name = details.holder(&it.member, &it.number).and_then(|it| it.name.clone());
+        }
+    }
+
+    /// Whether another effective time could give another result.
+    pub(super) fn depends_on_time(&self) -> bool {
+        matches!(self, Shown::Authorizations(_) | Shown::Document(_) | Shown::Table(_))
+    }
+
     /// Whether `--check` can ask about it.
     pub(super) fn has_status(&self) -> bool {
         matches!(self, Shown::Authorizations(_) | Shown::Document(_) | Shown::Record(_))
@@ -183,6 +249,7 @@ fn transaction(claim: &TransactionClaim, bundle: &ProofBundle) -> ShownTransacti
         contract: statement.call().contract.clone(),
         method: statement.call().method.clone(),
         member: claim.outcome.member.clone(),
+        about: About::of(statement.call()),
         roles: claim.outcome.roles.iter().map(ToString::to_string).collect(),
         status,
         code,
@@ -249,14 +316,19 @@ fn history(
     let Some(stood) = aeo::standing(&all, as_of) else { return Some(None) };
     let (standing, since_ms) = removals.authorization(&stood, as_of);
     let authorization = stood.authorization;
-    let changes = entries.iter().zip(all).map(|(entry, recorded)| ShownChange {
+    let changes = entries.iter().zip(&all).map(|(entry, recorded)| ShownChange {
         action: recorded.transition.action.to_string(),
         recorded_ms: recorded.recorded_ms,
         effective_ms: recorded.transition.effective_ms,
+        reason: recorded.transition.class.map(|it| it.to_string()),
+        reference: recorded.transition.reference.clone(),
         transaction: entry.transaction.to_hex(),
     });
     Some(Some(ShownAuthorization {
         changes: changes.collect(),
+        history: all,
+        name: None,
+        identifier: authorization.terms.identifier.map(|it| format!("{} {}", it.scheme, it.value)),
         issuer_left_ms: removals.removed_ms(&authorization.member, as_of.recorded_ms),
         member: authorization.member,
         number: authorization.number,
@@ -268,8 +340,8 @@ fn history(
     }))
 }
 
-/// Prints it for people. `name` is what the operator is called, if its tag was checked.
-pub(super) fn print(shown: &Shown, name: Option<&str>) {
+/// Prints it for people.
+pub(super) fn print(shown: &Shown, names: &Names) {
     match shown {
         Shown::Transaction(it) => {
             let status = match &it.code {
@@ -286,13 +358,14 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
                 output::time(it.time_ms),
                 it.id
             ));
+            it.about.iter().for_each(|it| output::line(format_args!("  About: {it}")));
         }
-        Shown::Authorizations(all) => print_authorizations(all, name),
+        Shown::Authorizations(all) => print_authorizations(all, &names.of(&all.operator)),
         Shown::Document(document) => super::documents::print(document),
         Shown::Movements(movements) => movements.print(),
         Shown::Table(table) => super::tables::print(table),
-        Shown::Arrangement(it) | Shown::NoArrangement(it) => it.print(name),
-        Shown::Aliases(it) => aliases::print(it, name),
+        Shown::Arrangement(it) | Shown::NoArrangement(it) => it.print(names),
+        Shown::Aliases(it) => aliases::print(it, names),
         Shown::Versions { versions } => record::print_versions(versions),
         Shown::Record(record) => record.print(),
         Shown::Fields(fields) => record::print_fields(fields),
@@ -308,8 +381,7 @@ pub(super) fn print(shown: &Shown, name: Option<&str>) {
     }
 }
 
-fn print_authorizations(all: &ShownAuthorizations, name: Option<&str>) {
-    let operator = name.map_or_else(|| format!("operator {}", short(&all.operator)), str::to_owned);
+fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
     if all.authorizations.is_empty() {
         let what = format!("no {}", covered(all));
         if all.recorded > 0 {
@@ -326,12 +398,9 @@ fn print_authorizations(all: &ShownAuthorizations, name: Option<&str>) {
         .map(|member| format!(", only those issued by {member}"))
         .unwrap_or_default();
     output::line(format_args!("Authorizations of {operator}{by}:"));
-    let headings =
-        ["ISSUED BY", "AUTHORIZATION NO.", "TYPES", "ROLES", "STATUS", "SINCE (UTC)", "HISTORY"];
+    let headings = ["ISSUED BY", "AUTHORIZATION NO.", "TYPES", "ROLES", "STATUS", "SINCE (UTC)"];
     let mut table = Table::new(headings);
     for it in &all.authorizations {
-        let changes =
-            it.changes.iter().map(|it| format!("{} {}", output::time(it.recorded_ms), it.action));
         table.row([
             it.member.clone(),
             it.number.clone(),
@@ -339,10 +408,26 @@ fn print_authorizations(all: &ShownAuthorizations, name: Option<&str>) {
             it.roles.join("+"),
             it.standing.clone(),
             output::time(it.since_ms),
-            changes.collect::<Vec<_>>().join("; "),
         ]);
     }
     output::table(&table);
+    for it in &all.authorizations {
+        output::line(format_args!("History of {}:", it.title()));
+        let mut table =
+            Table::new(["CHANGE", "EFFECTIVE (UTC)", "RECORDED (UTC)", "REASON", "REFERENCE"]);
+        for ShownChange { action, recorded_ms, effective_ms, reason, reference, .. } in &it.changes
+        {
+            let [effective, recorded] = [*effective_ms, *recorded_ms].map(output::time);
+            table.row([
+                action.clone(),
+                effective,
+                recorded,
+                reason.clone().unwrap_or_default(),
+                printable(reference),
+            ]);
+        }
+        output::table(&table);
+    }
 }
 
 /// Of what there would be one more, if there was one: a bundle may list less than all of an operator's authorizations.

@@ -1,13 +1,13 @@
 //! Reports and refusals that concern the chain of signer sets.
 
 use precinto_protocol::{
-    proof::{Attested, ChainError, ProofBundle, ProofError, Verifier},
+    proof::{Attested, ChainError, ProofBundle, ProofError, Proven, Verifier, list::WRONG_TAG},
     registry::SignerSet,
 };
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{print_epoch, refused};
+use super::{finding::Finding, print_epoch, refused, signed_by};
 use crate::{commands::tx::receipt::Signed, exit::Failure, output};
 
 const CURRENT_HINT: &str = "use --trust with a current trust file, which any member writes with `precinto trust --to \
@@ -31,14 +31,18 @@ impl Replaced {
     }
 
     pub(super) fn print(self, signers: &SignerSet) {
+        output::line(format_args!("{}", self.words(signers)));
+    }
+
+    pub(super) fn words(self, signers: &SignerSet) -> String {
         let when = self.height.zip(self.time_ms);
         let when =
             when.map(|(height, ms)| format!(" at height {height}, {} UTC", output::time(ms)));
-        output::line(format_args!(
+        format!(
             "These signers (set {}) were replaced{}. The file says nothing about later times.",
             signers.version,
             when.unwrap_or_default()
-        ));
+        )
     }
 }
 
@@ -66,6 +70,28 @@ pub(super) fn print(verifier: &Verifier, attested: &Attested) {
     print_epoch(attested.epoch());
     if let Some(replaced) = Replaced::of_attested(verifier, attested) {
         replaced.print(&attested.signers);
+    }
+}
+
+/// Starts the finding of receipts or of a note.
+pub(super) fn attested(verifier: &Verifier, attested: &Attested) -> Finding {
+    Finding {
+        signers: attested.members().into_iter().map(Into::into).collect(),
+        notes: Vec::from_iter(
+            Replaced::of_attested(verifier, attested).map(|it| it.words(&attested.signers)),
+        ),
+        ..Finding::default()
+    }
+}
+
+/// Explains the refusal of a proof whose identifiers the lookup key may contradict.
+pub(super) fn refused_with_key(error: ChainError) -> Failure {
+    match error {
+        ChainError::Proof(error) if error == WRONG_TAG => {
+            let hint = "the file is forged, unless the lookup key belongs to another channel: see --lookup-key";
+            Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
+        }
+        error => refused_by_chain(error),
     }
 }
 
@@ -100,8 +126,9 @@ pub(super) fn refused_signatures(error: ChainError) -> Failure {
     Failure::failed("proof-refused", format!("PROVES NOTHING: {error}"), hint)
 }
 
-/// Warns of each issuer or party of an older proof that is no longer among the trust file's newest signers.
-pub(super) fn warn_of_departures(verifier: &Verifier, bundle: &ProofBundle, then: &SignerSet) {
+/// Starts the finding of a bundle, with a note on each issuer or party that is no longer among the trust file's newest signers.
+pub(super) fn finding(verifier: &Verifier, bundle: &ProofBundle, proven: &Proven) -> Finding {
+    let (then, mut notes) = (&proven.signers, Vec::new());
     for member in bundle.named_members() {
         let signs = |set: &SignerSet| set.signers.iter().any(|it| it.member == member);
         let later = verifier
@@ -110,10 +137,17 @@ pub(super) fn warn_of_departures(verifier: &Verifier, bundle: &ProofBundle, then
             .rev()
             .take_while(|it| it.seal.next.version > then.version && !signs(&it.seal.next));
         if let Some(first) = later.last().filter(|_| signs(then)) {
-            output::notice(format_args!(
-                "warning: {member} has not been a signer since {} UTC, and may have left the network. Request a new proof",
+            notes.push(format!(
+                "{member} has not been a signer since {} UTC, and may have left the network. Request a new proof",
                 output::time(first.time_ms)
             ));
         }
+    }
+    Finding {
+        signers: signed_by(bundle, proven).map(|it| it.member.into()).collect(),
+        height: Some(bundle.head.block.height),
+        time_ms: Some(bundle.head.block.time_ms),
+        notes,
+        ..Finding::default()
     }
 }

@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use precinto_protocol::proof::question::Named;
+
 use super::shown::Shown;
 use crate::exit::Failure;
 
@@ -14,6 +16,8 @@ pub(super) enum Subject {
     Operator {
         /// Its lookup tag, hexadecimal.
         tag: String,
+        /// The same in the form of a stored question.
+        named: Box<Named>,
         /// Its identifier, with the scheme.
         name: String,
         /// The file of the lookup key, if the key is not known to belong to the proof's channel.
@@ -45,21 +49,6 @@ impl Subject {
             (Subject::Operator { tag, .. }, Shown::Authorizations(it)) => it.operator == *tag,
             (Subject::Document { digest, .. }, Shown::Document(it)) => it.document == *digest,
             _ => false,
-        }
-    }
-
-    /// What people call the operator, where this is shown under its own identifier.
-    pub(super) fn name(&self, shown: &Shown) -> Option<&str> {
-        let tag: &str = match shown {
-            Shown::Authorizations(it) => &it.operator,
-            Shown::Aliases(it) => &it.tag,
-            // Eligibility is decided for the subject alone.
-            Shown::Arrangement(_) | Shown::NoArrangement(_) => self.key(),
-            _ => return None,
-        };
-        match self {
-            Subject::Operator { tag: own, name, .. } if own == tag => Some(name),
-            _ => None,
         }
     }
 

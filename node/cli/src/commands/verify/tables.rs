@@ -15,8 +15,8 @@ use crate::output;
 /// A table, and its versions.
 #[derive(Debug, Serialize)]
 pub(super) struct ShownTable {
-    owner: String,
-    name: String,
+    pub(super) owner: String,
+    pub(super) name: String,
     /// The day that is asked about.
     day: String,
     /// Number of the version that counted on that day; absent if there was none.
@@ -77,11 +77,20 @@ fn shown_version(version: TableVersion) -> ShownVersion {
     }
 }
 
+impl ShownTable {
+    /// Returns whether a version was in force, and which.
+    pub(super) fn answer(&self) -> (Option<bool>, String) {
+        let counted = self.versions.iter().find(|it| Some(it.number) == self.in_force);
+        (
+            Some(counted.is_some()),
+            counted.map_or("no version".into(), |it| format!("version {}", it.label)),
+        )
+    }
+}
+
 /// Prints it for people.
 pub(super) fn print(table: &ShownTable) {
-    let ShownTable { owner, name, day, in_force, versions } = table;
-    let counted = versions.iter().find(|it| Some(it.number) == *in_force);
-    let counted = counted.map_or("no version".into(), |it| format!("version {}", it.label));
+    let (ShownTable { owner, name, day, versions, .. }, (_, counted)) = (table, table.answer());
     output::line(format_args!("Table {owner}/{name}: {counted} was in force on {day}"));
     for ShownVersion { label, effective, digest, published_ms, withdrawn, .. } in versions {
         let published = output::time(*published_ms);

@@ -2,16 +2,23 @@
 
 use base64ct::{Base64, Encoding};
 use clap::Parser;
-use precinto_protocol::{cbor, genesis::Genesis, proof::ProofBundle};
+use precinto_protocol::{
+    cbor,
+    genesis::Genesis,
+    proof::{ProofBundle, question::ProofFile},
+};
 use precinto_server::keyfile;
 use serde_json::Value;
 
-use super::{Verify, current, refused_by_chain, trust, trust::TrustFile};
+use super::{
+    Form, Verify, current, finding::Finding, signers::refused_by_chain, trust, trust::TrustFile,
+};
 use crate::{exit::Negative, target::TargetArgs};
 
 const GOVERNANCE: &str = include_str!("../../../../../schemas/vectors/governance.json");
 const CHAIN: &str = include_str!("../../../../../schemas/vectors/chain.json");
 const LISTS: &str = include_str!("../../../../../schemas/vectors/list.json");
+const QUESTIONS: &str = include_str!("../../../../../schemas/vectors/question.json");
 const PROOFS: &str = include_str!("../../../../../schemas/vectors/proof.json");
 
 #[derive(Parser)]
@@ -20,6 +27,12 @@ struct Command {
     verify: Verify,
     #[command(flatten)]
     target: TargetArgs,
+}
+
+/// Runs `precinto verify` with options on the content of a file.
+fn verify(file: &[u8], trusted: &TrustFile, options: &[&str]) -> anyhow::Result<Finding> {
+    let Command { verify, target } = Command::parse_from([&["verify", "-"], options].concat());
+    verify.one(file, &verify.verifying(trusted, "".as_ref(), &target, Form::Row)?)
 }
 
 fn bytes(base64: &Value) -> Vec<u8> {
@@ -47,9 +60,7 @@ fn a_check_that_depends_on_an_unlisted_contract_is_an_error_not_a_no() {
     let revoked = &vectors["accepted"][0];
     let bundle = ProofBundle::decode(&bytes(&revoked["bundle"])).unwrap();
     let mut trusted: TrustFile = serde_json::from_value(revoked["trust"].clone()).unwrap();
-    let Command { verify, target } = Command::parse_from(["verify", "-", "--check"]);
-    let answer =
-        |trusted: &TrustFile| verify.bundle(&bundle, None, (trusted, &target), true).unwrap_err();
+    let answer = |trusted: &TrustFile| verify(&bundle.encode(), trusted, &["--check"]).unwrap_err();
     assert!(answer(&trusted).is::<Negative>());
     trusted.contracts.remove("aeo");
     assert!(answer(&trusted).to_string().contains("does not list the contract with id 2"));
@@ -64,9 +75,7 @@ fn a_check_fails_for_an_issuer_that_left_or_is_unproven() {
         let (mut bundle, now) =
             (ProofBundle::decode(&bytes(&proof["bundle"])).unwrap(), &proof["questions"][0]);
         let passes = |bundle: &ProofBundle, more: &[&str]| {
-            let Command { verify, target } =
-                Command::parse_from([&["verify", "-", "--check"], more].concat());
-            let result = verify.bundle(bundle, None, (&trusted, &target), true);
+            let result = verify(&bundle.encode(), &trusted, &[&["--check"], more].concat());
             result.inspect_err(|it| assert!(it.is::<Negative>(), "{it}")).is_ok()
         };
         assert_eq!(passes(&bundle, &[]), now["reason"] == "due", "{now}");
@@ -89,9 +98,7 @@ fn the_check_of_a_list_needs_every_row_and_the_right_key() {
     keyfile::create(&key, &keyfile::parse(vectors["lookup_key"].as_str().unwrap()).unwrap())
         .unwrap();
     let check = |vector: &Value, more: &[&str]| {
-        let Command { verify, target } =
-            Command::parse_from([&["verify", "-", "--check"], more].concat());
-        verify.list(&bytes(&vector["file"]), (&trusted, &target), false)
+        verify(&bytes(&vector["file"]), &trusted, &[&["--check"], more].concat()).map(drop)
     };
     let with_key = ["--lookup-key", key.to_str().unwrap()];
     for vector in vectors["accepted"].as_array().unwrap() {
@@ -123,4 +130,121 @@ fn an_update_of_a_trust_file_only_adds() {
     for other in ["set-2", "early-time", "version-3"] {
         assert_eq!(update(file("current"), other), None, "{other}");
     }
+}
+
+fn questions() -> (Value, TrustFile) {
+    let vectors: Value = serde_json::from_str(QUESTIONS).unwrap();
+    let trusted = serde_json::from_value(vectors["trust"].clone()).unwrap();
+    (vectors, trusted)
+}
+
+fn file_named(vectors: &Value, name: &str) -> Vec<u8> {
+    bytes(
+        &vectors["accepted"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap()["file"],
+    )
+}
+
+#[test]
+fn the_check_follows_the_stored_question_and_an_option_replaces_its_part() {
+    let (vectors, trusted) = questions();
+    let passes = |file: &[u8], more: &[&str]| {
+        let result = verify(file, &trusted, &[&["--check"], more].concat());
+        result.inspect_err(|it| assert!(it.is::<Negative>(), "{it}")).is_ok()
+    };
+    for it in vectors["accepted"].as_array().unwrap() {
+        let file = bytes(&it["file"]);
+        assert_eq!(passes(&file, &[]), it["yes"] == true, "{}", it["name"]);
+        let Finding { answer, subject, .. } = verify(&file, &trusted, &[]).unwrap();
+        assert_eq!(answer.starts_with("NOT "), it["yes"] != true, "{answer}");
+        assert!(
+            [&it["number"], &it["holder"]]
+                .iter()
+                .all(|it| subject.contains(it.as_str().unwrap_or(""))),
+            "{subject}"
+        );
+    }
+    assert!(passes(&file_named(&vectors, "a benefit in another role"), &["--role", "exporter"]));
+    assert!(!passes(&file_named(&vectors, "a benefit"), &["--role", "broker"]));
+    let earlier = file_named(&vectors, "the same number before its suspension");
+    let notes = verify(&earlier, &trusted, &[]).unwrap().notes;
+    assert_eq!(notes, ["At the time of the proof, the answer is: NOT VALID: suspended"]);
+}
+
+#[test]
+fn the_time_in_a_file_does_not_pass_the_question_of_the_options() {
+    let (vectors, trusted) = questions();
+    let time =
+        |name| ProofFile::decode(&file_named(&vectors, name)).unwrap().question.unwrap().as_of;
+    let mut file =
+        ProofFile::decode(&file_named(&vectors, "a benefit of a suspended operator")).unwrap();
+    let before = time("the same number before its suspension").effective_ms;
+    file.question.as_mut().unwrap().as_of.effective_ms = before;
+    let passes =
+        |more: &[&str]| verify(&file.encode(), &trusted, &[&["--check"], more].concat()).is_ok();
+    let (role, before) = (["--role", "exporter"], before.to_string());
+    assert_eq!(
+        [passes(&[]), passes(&role), passes(&[role, ["--effective", &before]].concat())],
+        [true, false, true]
+    );
+}
+
+#[test]
+fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
+    let ((vectors, trusted), directory) = (questions(), tempfile::tempdir().unwrap());
+    let at = |name: &str| directory.path().join(name);
+    let good = file_named(&vectors, "a status with the issuer's details");
+    let mut other = ProofFile::decode(&good).unwrap();
+    other.bundle.head.block.channel.0[0] ^= 1;
+    let later = [&good[..2], b"precinto/answer/9", &good[19..]].concat();
+    std::fs::create_dir(at("sub")).unwrap();
+    for (name, content) in [
+        ("sub/<i>good.precinto", &good[..]),
+        ("altered.bin", &bytes(&vectors["refused"][0]["file"])),
+        ("empty.precinto", b""),
+        ("other.precinto", &other.encode()),
+        ("later.precinto", &later),
+        ("notes.txt", b"TO DO"),
+        ("trust.json", &serde_json::to_vec(&trusted).unwrap()),
+    ] {
+        std::fs::write(at(name), content).unwrap();
+    }
+    let run = |report: &str| {
+        let [directory, trust, report] =
+            [at(""), at("trust.json"), at(report)].map(|it| it.display().to_string());
+        let Command { verify, target } =
+            Command::parse_from(["verify", &directory, "--trust", &trust, "--report", &report]);
+        (verify.run(&target, false).is_ok(), std::fs::read(report).unwrap())
+    };
+    let (is_clean, report) = run("report.json");
+    let report: Value = serde_json::from_slice(&report).unwrap();
+    let results = report["files"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| format!("{} {}", it["path"], it["result"]).replace('"', ""));
+    assert_eq!(
+        Vec::from_iter(results),
+        [
+            "altered.bin refused",
+            "empty.precinto refused",
+            "other.precinto other-network",
+            "later.precinto not-checked",
+            "notes.txt not-checked",
+            "sub/<i>good.precinto verified"
+        ]
+    );
+    assert!(!is_clean);
+    for name in ["altered.bin", "empty.precinto", "other.precinto", "later.precinto"] {
+        assert!(!run("report.json").0, "{name}");
+        std::fs::remove_file(at(name)).unwrap();
+    }
+    let (is_clean, page) = run("report.html");
+    let page = String::from_utf8(page).unwrap();
+    assert!(
+        is_clean
+            && page.contains("Lanas &lt;b&gt;del")
+            && page.contains("&lt;i&gt;good")
+            && !page.contains("<i>")
+    );
+    assert!(run("report.xlsx").1.starts_with(b"PK"));
 }

@@ -7,6 +7,7 @@ use precinto_protocol::{
 use serde::Serialize;
 
 use super::{
+    finding::Finding,
     record::{self, ShownVersion},
     refused,
     signers::refused_by_chain,
@@ -132,6 +133,18 @@ fn versions(
 }
 
 impl Traced {
+    pub(super) fn describe(&self, trace: &Trace, finding: &mut Finding) {
+        let record = &trace.membership;
+        finding.kind = "training set";
+        finding.subject = format!("{} {} of {}", self.record_type, record.id, record.owner);
+        finding.question = format!(
+            "Is the record in the training set of model {} of {}?",
+            self.model, self.model_versions[0].member
+        );
+        finding.answer =
+            self.version.map_or("NOT IN THE SET".into(), |it| format!("IN THE SET: version {it}"));
+    }
+
     pub(super) fn print(&self, trace: &Trace) {
         let (record, model) = (&trace.membership, &self.model);
         let model = format!("model {model} of {}", self.model_versions[0].member);

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from precinto.aeo_types import Identifier
 from precinto.verify.commitments import Disclosure, RecordType, read_disclosure
-from precinto.verify.entries import spells
+from precinto.verify.entries import spells, text_of
 from precinto.verify.listings import Listing
 from precinto.verify.notarized import RecordVersion, versions
 from precinto.verify.reader import ProofError, Reader
@@ -29,7 +29,8 @@ class Holder:
     def spelt_by(self, entry: str) -> Iterator[Identifier]:
         """Yields the identifiers that an entry spells."""
         for it in self.identifiers:
-            if spells(entry, Identifier(scheme=it.scheme, value=re.sub("[ .-]", "", it.value))):
+            value = re.sub("[ .-]", "", text_of(it.value))
+            if spells(entry, Identifier(scheme=it.scheme, value=value)):
                 yield it
 
 

@@ -21,18 +21,18 @@ _DAMAGED = re.compile(r"(-|\.0*|[0-9][ .-][0-9]{3})\Z")
 _MAX_PREFIX = 24
 
 
-def _text(entry: str) -> str:
+def text_of(entry: str) -> str:
     return entry.translate(_REPLACEMENTS).strip(" ")
 
 
 def is_number(entry: str, number: str) -> bool:
     """Whether an entry is this authorization number."""
-    return re.sub("[ -]+", lambda run: "-" if " " in run[0] else run[0], _text(entry)) == number
+    return re.sub("[ -]+", lambda run: "-" if " " in run[0] else run[0], text_of(entry)) == number
 
 
 def spells(entry: str, identifier: Identifier) -> bool:
     """Whether an entry consists of an identifier, perhaps after the names of its register and country."""
-    scheme, value, text = identifier.scheme, identifier.value, _text(entry)
+    scheme, value, text = identifier.scheme, identifier.value, text_of(entry)
     if scheme == Scheme.TIN and value[:2] in _NATIONAL:
         scheme, value = _NATIONAL[value[:2]], value[2:]
     is_national = scheme in _NATIONAL.values()

@@ -1,0 +1,115 @@
+//! The record, authorization or document that a transaction is about.
+
+use minicbor::{Decode, decode};
+use precinto_protocol::{
+    aeo::{self, pending::Decide},
+    documents,
+    hash::Hash,
+    records::{AnyFacts, Correct, Notarize, Withdraw, WithdrawNewest},
+    statement::Call,
+};
+use serde::Serialize;
+
+use super::finding::{Fact, RecordVersion, record_type};
+use crate::output;
+
+/// The subject of a call.
+#[derive(Debug, PartialEq, Serialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub(super) enum About {
+    /// A notarized record. A withdrawal has neither a version nor a commitment.
+    Record {
+        #[serde(rename = "type")]
+        record_type: &'static str,
+        id: String,
+        version: Option<u32>,
+        commitment: Option<String>,
+    },
+    Authorization {
+        number: String,
+    },
+    Document {
+        digest: String,
+    },
+}
+
+/// The first element of an array.
+#[derive(Decode)]
+struct First<T>(#[n(0)] T);
+
+/// The arguments of every change of an authorization start with the operator and the number.
+#[derive(Decode)]
+struct Numbered(#[n(1)] String);
+
+/// Reads arguments, which a newer method may have wrapped in an array with its conditions.
+fn arguments<T: for<'b> Decode<'b, ()>>(call: &Call) -> Option<T> {
+    decode(&call.args).or_else(|_| decode(&call.args).map(|First(it)| it)).ok()
+}
+
+impl About {
+    /// Returns `None` for a call of any other kind.
+    pub(super) fn of(call: &Call) -> Option<About> {
+        let number = |number| About::Authorization { number };
+        match (call.contract.as_str(), call.method.as_str()) {
+            (
+                aeo::CONTRACT,
+                "certify" | "amend" | "suspend" | "reinstate" | "withdraw" | "revoke" | "annul",
+            ) => arguments(call).map(|Numbered(it)| number(it)),
+            (aeo::CONTRACT, "approve" | "decline") => {
+                arguments(call).map(|it: Decide| number(it.number))
+            }
+            (documents::CONTRACT, _) => {
+                arguments(call).map(|First::<Hash>(it)| About::Document { digest: it.to_hex() })
+            }
+            (contract, method) => About::record(record_type(contract)?, method, &call.args),
+        }
+    }
+
+    fn record(record_type: &'static str, method: &str, args: &[u8]) -> Option<About> {
+        let notarized =
+            |version, it: Notarize<AnyFacts>| (it.id, Some(version), Some(it.commitment.to_hex()));
+        let (id, version, commitment) = match method {
+            "notarize" => notarized(1, decode(args).ok()?),
+            "correct" => {
+                let Correct { supersedes, version } = decode(args).ok()?;
+                notarized(supersedes.checked_add(1)?, version)
+            }
+            "withdraw" => {
+                let newest = |_| decode(args).map(|it: WithdrawNewest| it.withdrawal);
+                (decode::<Withdraw>(args).or_else(newest).ok()?.id, None, None)
+            }
+            _ => return None,
+        };
+        Some(About::Record { record_type, id: id.to_string(), version, commitment })
+    }
+
+    /// Returns the version that the call notarizes in `contract`.
+    pub(super) fn fact(&self, contract: &str) -> Option<Fact> {
+        let About::Record { id, version: Some(number), commitment: Some(commitment), .. } = self
+        else {
+            return None;
+        };
+        let (id, number, commitment) = (id.clone(), *number, commitment.clone());
+        Some(Fact::Version(RecordVersion {
+            contract: contract.into(),
+            member: None,
+            id,
+            number,
+            commitment,
+            withdrawn: None,
+        }))
+    }
+}
+
+impl std::fmt::Display for About {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            About::Record { record_type, id, version: None, .. } => write!(f, "{record_type} {id}"),
+            About::Record { record_type, id, version: Some(it), .. } => {
+                write!(f, "{record_type} {id}, version {it}")
+            }
+            About::Authorization { number } => write!(f, "authorization {}", output::plain(number)),
+            About::Document { digest } => write!(f, "document with SHA-256 {digest}"),
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! The question that a proof stores, and its answer.
+
+use precinto_protocol::{
+    aeo::{AsOf, Date, StandingAuthorization},
+    proof::{
+        list::Tie,
+        question::{Named, ProvenAnswer, Question, Subject},
+    },
+};
+use serde::Serialize;
+use serde_json::{Value, json};
+
+use super::{
+    finding::{Fact, Finding},
+    shown::Shown,
+};
+use crate::output::{self, plain};
+
+const UNPROVEN: &str = "unproven";
+
+/// A question, and the answer that the proof gives.
+#[derive(Serialize)]
+pub(super) struct Answered {
+    /// The question's parts. No member signed them.
+    question: Value,
+    /// Absent if the proof lacks data on which the answer depends.
+    pub(super) yes: Option<bool>,
+    pub(super) reason: String,
+    issuer: Option<String>,
+    number: Option<String>,
+    /// The holder's legal name in the issuer's record.
+    name: Option<String>,
+    tie: Option<&'static str>,
+    #[serde(skip)]
+    pub(super) asked: Question,
+    #[serde(skip)]
+    status: Option<&'static str>,
+}
+
+/// Names an authorization by its number, its issuer and its holder's disclosed name.
+pub(super) fn holder(issuer: &str, number: &str, name: Option<&str>) -> String {
+    plain(&format!("{number} of {issuer}{}", name.map(|it| format!(" ({it})")).unwrap_or_default()))
+}
+
+pub(super) fn identifier(operator: &Named) -> String {
+    plain(&format!("{} {}", operator.identifier.scheme, operator.identifier.value))
+}
+
+/// Returns the operator that a question names by an identifier.
+pub(super) fn operator(subject: &Subject) -> Option<&Named> {
+    match subject {
+        Subject::Operator { operator, .. } | Subject::Benefit { operator, .. } => Some(operator),
+        _ => None,
+    }
+}
+
+fn parts(Question { as_of, subject, .. }: &Question) -> Value {
+    let mut parts = match subject {
+        Subject::Operator { party, .. } => json!({ "kind": "operator", "party": party }),
+        Subject::Authorization { issuer, number } => {
+            json!({ "kind": "authorization", "issuer": issuer, "number": number })
+        }
+        Subject::Benefit { party, issuer, mra, aeo_type, role, .. } => json!({
+            "kind": "benefit", "party": party, "issuer": issuer, "mra": mra, "type": aeo_type.name(), "role": role.name(),
+        }),
+        Subject::Document(digest) => json!({ "kind": "document", "document": digest.to_hex() }),
+        Subject::Table { owner, name } => json!({ "kind": "table", "owner": owner, "name": name }),
+        _ => json!({}),
+    };
+    if let Some(Named { tag, identifier, .. }) = operator(subject) {
+        parts["tag"] = tag.to_hex().into();
+        parts["identifier"] = json!({ "scheme": identifier.scheme, "value": identifier.value });
+    }
+    (parts["effective_ms"], parts["known_ms"]) =
+        (as_of.effective_ms.into(), as_of.recorded_ms.into());
+    parts
+}
+
+impl Answered {
+    /// Combines the protocol's answer with `shown`, the proof's claims at the question's times.
+    pub(super) fn new(asked: &Question, proven: &ProvenAnswer, shown: &[Shown]) -> Answered {
+        let listed = shown.iter().find_map(|it| match (&asked.subject, it) {
+            (Subject::Document(digest), Shown::Document(it)) if it.document == digest.to_hex() => {
+                Some(it.answer())
+            }
+            (Subject::Table { owner, name }, Shown::Table(it))
+                if (owner, name) == (&it.owner, &it.name) =>
+            {
+                Some(it.answer())
+            }
+            _ => None,
+        });
+        let (yes, reason) =
+            listed.unwrap_or_else(|| (proven.is_yes(), proven.reason.unwrap_or(UNPROVEN).into()));
+        let deciding = proven
+            .authorization
+            .as_ref()
+            .map(|StandingAuthorization { authorization, .. }| authorization);
+        Answered {
+            question: parts(asked),
+            yes,
+            reason,
+            issuer: deciding.map(|it| it.member.clone()),
+            number: deciding.map(|it| it.number.clone()),
+            name: deciding
+                .and_then(|it| proven.details.holder(&it.member, &it.number)?.name.clone()),
+            tie: proven.tie.map(Tie::name),
+            asked: asked.clone(),
+            status: proven.authorization.as_ref().map(|it| it.standing.name()),
+        }
+    }
+
+    pub(super) fn verdict(&self) -> String {
+        let reason = plain(&self.reason);
+        match (&self.asked.subject, self.yes) {
+            (_, None) => {
+                format!("NOT PROVEN: the file lacks data on which the answer depends [{reason}]")
+            }
+            (Subject::Benefit { .. }, Some(true)) => "ELIGIBLE".into(),
+            (Subject::Benefit { .. }, Some(false)) => format!("NOT ELIGIBLE: {reason}"),
+            (Subject::Table { .. }, Some(true)) => format!("IN FORCE: {reason}"),
+            (Subject::Table { .. }, Some(false)) => "NO VERSION IN FORCE".into(),
+            (_, Some(true)) => "VALID".into(),
+            (_, Some(false)) => format!("NOT VALID: {reason}"),
+        }
+    }
+
+    /// Puts the question into words. The recorded time appears if it is more than a minute before the proof.
+    fn words(&self, proven_ms: u64) -> String {
+        let AsOf { effective_ms, recorded_ms } = self.asked.as_of;
+        let on = format!("on {} UTC", output::time(effective_ms));
+        let words = match &self.asked.subject {
+            Subject::Operator { operator, .. } => {
+                format!("Does {} have a valid authorization {on}", identifier(operator))
+            }
+            Subject::Authorization { issuer, number } => {
+                format!("Is {number} of {issuer} valid {on}")
+            }
+            Subject::Benefit { operator, party, issuer, mra, aeo_type, role } => format!(
+                "Does {party} owe {} the benefits of {mra} as {role}, with {aeo_type} of {issuer}, {on}",
+                identifier(operator)
+            ),
+            Subject::Document(_) => format!("Is the document in force {on}"),
+            Subject::Table { owner, name } => format!(
+                "Which version of {owner}/{name} is in force on {}",
+                Date::of_ms(effective_ms)
+            ),
+            _ => format!("A question that this release cannot show, {on}"),
+        };
+        let known = (recorded_ms + 60_000 < proven_ms)
+            .then(|| format!(", according to data recorded by {} UTC", output::time(recorded_ms)));
+        plain(&format!("{words}{}?", known.unwrap_or_default()))
+    }
+
+    fn subject(&self) -> String {
+        let deciding = self.issuer.as_ref().zip(self.number.as_ref());
+        match (&self.asked.subject, deciding) {
+            (_, Some((issuer, number))) => holder(issuer, number, self.name.as_deref()),
+            (Subject::Authorization { issuer, number }, _) => holder(issuer, number, None),
+            (Subject::Document(digest), _) => format!("document with SHA-256 {digest}"),
+            (Subject::Table { owner, name }, _) => plain(&format!("table {owner}/{name}")),
+            (subject, _) => operator(subject).map(identifier).unwrap_or_default(),
+        }
+    }
+
+    /// Says what remains the officer's claim, if nothing ties the question's identifier to the answer.
+    fn claim(&self, has_key: bool) -> Option<String> {
+        let identifier = identifier(operator(&self.asked.subject)?);
+        let claim = match self.number {
+            Some(_) => format!("that {identifier} belongs to the holder of this authorization"),
+            None => format!("that the node looked up {identifier}, and no other identifier"),
+        };
+        (self.tie.is_none() && !has_key)
+            .then(|| format!("The officer's claim, not proven: {claim}."))
+    }
+
+    /// Prints the verdict and then the question, whose origin `title` states.
+    pub(super) fn print(&self, title: &str, proven_ms: u64, has_key: bool) {
+        let (verdict, words, subject) = (self.verdict(), self.words(proven_ms), self.subject());
+        output::line(format_args!("{verdict}\n  {title}: {words}\n  About: {subject}"));
+        let link = match self.tie {
+            Some("published") => Some("The authorization publishes this identifier.".into()),
+            Some("issuer-record") => {
+                Some("The issuer's notarized record lists this identifier.".into())
+            }
+            Some("lookup-key") => Some("The lookup key confirms this identifier.".into()),
+            _ => self.claim(has_key),
+        };
+        link.iter().for_each(|it| output::line(format_args!("  {it}")));
+    }
+
+    pub(super) fn describe(&self, finding: &mut Finding, proven_ms: u64, has_key: bool) {
+        finding.kind = match self.asked.subject {
+            Subject::Benefit { .. } => "benefit",
+            Subject::Document(_) => "document",
+            Subject::Table { .. } => "table",
+            _ => "status",
+        };
+        (finding.subject, finding.question, finding.answer) =
+            (self.subject(), self.words(proven_ms), self.verdict());
+        finding.notes.extend(self.claim(has_key));
+        finding.facts.retain(|it| !matches!(it, Fact::Status { .. }));
+        if let (Some(issuer), Some(number), Some(status)) =
+            (self.issuer.clone(), self.number.clone(), self.status)
+        {
+            finding.facts.push(Fact::Status {
+                issuer,
+                number,
+                effective_ms: self.asked.as_of.effective_ms,
+                status,
+            });
+        }
+    }
+}

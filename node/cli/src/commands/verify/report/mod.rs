@@ -1,0 +1,298 @@
+//! The auditor's working paper: which files were checked, by whom, when, against which network, and with which result.
+
+mod notes;
+mod page;
+mod rows;
+
+use std::{
+    collections::BTreeMap,
+    fs,
+    io::Write,
+    path::{Path, PathBuf},
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use anyhow::{Context, ensure};
+use precinto_protocol::hash::sha256;
+use precinto_server::genesis::read_genesis;
+use serde::Serialize;
+
+use self::rows::{Outcome, Row};
+use super::{Verify, Verifying};
+use crate::{
+    exit::{Failure, Found},
+    input,
+    output::{
+        self, Table, plain,
+        progress::Progress,
+        table_writer::{Destination, TableWriter},
+    },
+};
+
+/// Files and directories below the directory.
+const MAX_ENTRIES: usize = 100_000;
+
+const NOT_PROVEN: &str = "\"Verified\" means that a file is genuine, not that its answer is yes. No member signs a question \
+    or the entries of a list, and a link between an identifier and an authorization is the officer's claim where a note \
+    says so. The files do not prove later changes, that the data recorded by members is true, or that this set of files is \
+    complete.";
+
+/// The formats of a report.
+#[derive(Clone, Copy)]
+enum Format {
+    Html,
+    Xlsx,
+    Json,
+}
+
+impl Format {
+    fn of(file: &Path) -> Result<Format, Failure> {
+        match file.extension().unwrap_or_default().to_ascii_lowercase().to_str() {
+            Some("html" | "htm") => Ok(Format::Html),
+            Some("xlsx") => Ok(Format::Xlsx),
+            Some("json") => Ok(Format::Json),
+            _ => {
+                let message =
+                    format!("the name {} does not state the report's format", file.display());
+                Err(Failure::usage("bad-file", message, "end the name with .html, .xlsx or .json"))
+            }
+        }
+    }
+}
+
+#[derive(Serialize)]
+struct Report {
+    format: &'static str,
+    checked_by: Option<String>,
+    /// By the verifier's clock.
+    checked_ms: u64,
+    program: String,
+    directory: String,
+    network: Option<String>,
+    channel: String,
+    trust_file_sha256: Option<String>,
+    /// The value of `--members`.
+    required_members: Option<usize>,
+    /// Names by id.
+    members: BTreeMap<String, String>,
+    counts: BTreeMap<Outcome, usize>,
+    /// The files that need attention come first.
+    files: Vec<Row>,
+    not_proven: &'static str,
+}
+
+/// Returns the files below a directory, without following links to directories.
+fn files(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let (mut files, mut directories, mut seen) = (Vec::new(), vec![root.to_owned()], 0);
+    while let Some(directory) = directories.pop() {
+        let context = || format!("cannot read {}", directory.display());
+        for entry in fs::read_dir(&directory).with_context(context)? {
+            let entry = entry.with_context(context)?;
+            seen += 1;
+            let message = || format!("{} has more than {MAX_ENTRIES} files", root.display());
+            ensure!(
+                seen <= MAX_ENTRIES,
+                Failure::failed("too-large", message(), "verify its directories one at a time")
+            );
+            let is_directory = entry.file_type().with_context(context)?.is_dir();
+            if is_directory { &mut directories } else { &mut files }.push(entry.path());
+        }
+    }
+    Ok(files)
+}
+
+impl Verify {
+    /// Verifies each file of a directory, or one file, and reports the results.
+    pub(super) fn many(&self, with: &Verifying<'_>, json: bool) -> anyhow::Result<()> {
+        let refusal = "a directory or a report answers only the questions that the files store";
+        let hint = "to ask another question, verify one file without --report";
+        let is_plain = self.refuse_questions(refusal).is_ok() && self.witnesses.is_empty();
+        ensure!(is_plain, Failure::usage("invalid-argument", refusal, hint));
+        let open =
+            |file: &Path| anyhow::Ok((Format::of(file)?, Destination::open(Some(file), false)?));
+        let (root, mut paths) = match self.file.is_dir() {
+            true => (&*self.file, files(&self.file)?),
+            false => (Path::new(""), vec![self.file.clone()]),
+        };
+        self.file.metadata().with_context(|| format!("cannot read {}", self.file.display()))?;
+        let own = [Some(with.genesis), self.trust.as_deref(), self.report.as_deref()];
+        let [genesis, trust, earlier] = own.map(|it| it?.canonicalize().ok());
+        if let Some(file) = earlier.as_deref().filter(|it| rows::is_evidence(it)) {
+            let message = format!("the report would replace the proof {}", file.display());
+            return Err(
+                Failure::usage("bad-file", message, "choose another name for the report").into()
+            );
+        }
+        let own = [genesis, trust, earlier];
+        paths.retain(|it| it.canonicalize().map_or(true, |it| !own.contains(&Some(it))));
+        let target = self.report.as_deref().map(open).transpose()?;
+        with.key()?;
+
+        let mut progress = Progress::new("Verifying files", Some(paths.len()), !json);
+        let row = |path: &PathBuf| {
+            progress.add(1);
+            self.row(path, path.strip_prefix(root).unwrap_or(path), with)
+        };
+        let mut rows: Vec<Row> = paths.iter().map(row).collect();
+        drop(progress);
+        rows.sort_by(|a, b| a.path.cmp(&b.path));
+        notes::add(&mut rows);
+        rows.sort_by_key(|it| (it.result, !it.is_overtaken));
+        let report = self.describe(rows, with)?;
+        if let Some((format, (destination, out))) = target {
+            report.write(format, out)?;
+            destination.publish()?;
+        }
+        if json {
+            output::json(&report);
+        } else {
+            report.print(self.report.as_deref());
+        }
+        let is_clean =
+            report.files.iter().all(|it| it.result == Outcome::Verified || it.is_foreign);
+        if is_clean && report.counts[&Outcome::Verified] > 0 { Ok(()) } else { Err(Found.into()) }
+    }
+
+    fn describe(&self, files: Vec<Row>, with: &Verifying<'_>) -> anyhow::Result<Report> {
+        // A trust file has no names, but a genesis of the same channel may be at hand.
+        let genesis =
+            read_genesis(with.genesis).ok().filter(|it| it.hash() == with.verifier.trust.channel);
+        let digest = |file| anyhow::Ok(sha256(&[&input::read(file, usize::MAX)?]).to_hex());
+        let count = |outcome| (outcome, files.iter().filter(|it| it.result == outcome).count());
+        Ok(Report {
+            format: "precinto/report/1",
+            checked_by: self.by.as_deref().map(plain),
+            checked_ms: SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis().try_into()?,
+            program: format!("precinto {}", env!("CARGO_PKG_VERSION")),
+            directory: plain(&self.file.to_string_lossy()),
+            network: genesis.as_ref().map(|it| plain(&it.name)),
+            channel: with.trusted.channel.clone(),
+            trust_file_sha256: self.trust.as_deref().map(digest).transpose()?,
+            required_members: with.trusted.members,
+            members: genesis
+                .iter()
+                .flat_map(|it| &it.members)
+                .map(|it| (it.id.clone(), plain(&it.name)))
+                .collect(),
+            counts: Outcome::ALL.map(count).into(),
+            files,
+            not_proven: NOT_PROVEN,
+        })
+    }
+}
+
+impl Report {
+    fn lead(&self) -> String {
+        let mut parts = vec![format!(
+            "{} of {} files verified",
+            self.counts[&Outcome::Verified],
+            self.files.len()
+        )];
+        let others =
+            self.counts.iter().filter(|(it, count)| **it != Outcome::Verified && **count > 0);
+        parts.extend(others.map(|(it, count)| format!("{count} {}", it.words())));
+        let overtaken = self.files.iter().filter(|it| it.is_overtaken).count();
+        parts.extend((overtaken > 0).then(|| format!("{overtaken} overtaken by a newer proof")));
+        parts.join("; ")
+    }
+
+    /// Returns each file that needs attention, with the reason.
+    fn attention(&self) -> impl Iterator<Item = (&Row, String)> {
+        let reason = |it: &Row| match &it.reason {
+            Some(reason) => Some(format!("{}: {reason}", it.result.words())),
+            None => it.is_overtaken.then(|| it.finding.notes[0].clone()),
+        };
+        self.files.iter().filter_map(move |it| Some((it, reason(it)?)))
+    }
+
+    /// Returns the circumstances of the check, fingerprints last.
+    fn head(&self) -> Vec<(&'static str, String)> {
+        let required = self
+            .required_members
+            .map_or("more than half of the members".into(), |it| format!("{it} members"));
+        let all = [
+            ("Checked by", self.checked_by.clone()),
+            ("Checked at (UTC)", Some(output::time(self.checked_ms))),
+            ("Files in", Some(self.directory.clone())),
+            ("Program", Some(self.program.clone())),
+            ("Network", self.network.clone()),
+            ("Required signatures", Some(required)),
+            ("Genesis hash", Some(self.channel.clone())),
+            ("Trust file, SHA-256", self.trust_file_sha256.clone()),
+        ];
+        all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect()
+    }
+
+    fn signers(&self, row: &Row) -> String {
+        let name = |id: &String| self.members.get(id).unwrap_or(id).clone();
+        row.finding.signers.iter().map(name).collect::<Vec<_>>().join("; ")
+    }
+
+    fn write(&self, format: Format, mut out: Box<dyn Write + Send>) -> anyhow::Result<()> {
+        match format {
+            Format::Html => out.write_all(page::page(self).into_string().as_bytes())?,
+            Format::Json => out.write_all(&serde_json::to_vec_pretty(self)?)?,
+            Format::Xlsx => {
+                let own = [
+                    "File",
+                    "Result",
+                    "Reason",
+                    "Kind",
+                    "Subject",
+                    "Question",
+                    "Answer",
+                    "Notes",
+                    "Signed by",
+                    "Height",
+                    "Time (UTC)",
+                    "SHA-256",
+                ];
+                let mut table = TableWriter::new(out, true, own.map(|it| (it, it == "Height")))?;
+                for row in &self.files {
+                    let (it, text) =
+                        (&row.finding, |it: &Option<String>| it.clone().unwrap_or_default());
+                    table.row([
+                        &*row.path,
+                        row.result.words(),
+                        &text(&row.reason),
+                        it.kind,
+                        &it.subject,
+                        &it.question,
+                        &it.answer,
+                        &it.notes.join(" "),
+                        &self.signers(row),
+                        &text(&it.height.map(|it| it.to_string())),
+                        &text(&it.time_ms.map(output::time)),
+                        &text(&row.sha256),
+                    ])?;
+                }
+                let about = [("Result", self.lead())]
+                    .into_iter()
+                    .chain(self.head())
+                    .chain([("Limits", NOT_PROVEN.into())]);
+                table.add_sheet("Check", about)?;
+                table.finish()?;
+            }
+        }
+        Ok(())
+    }
+
+    fn print(&self, written: Option<&Path>) {
+        output::line(format_args!("{}", self.lead()));
+        self.attention()
+            .for_each(|(it, reason)| output::line(format_args!("  {}: {reason}", it.path)));
+        if let Some(file) = written {
+            return output::notice(format_args!("Wrote the report to {}", file.display()));
+        }
+        let mut table = Table::new(["FILE", "KIND", "ANSWER", "SUBJECT"]);
+        for Row { path, finding: it, .. } in
+            self.files.iter().filter(|it| it.result == Outcome::Verified)
+        {
+            table.row([path.clone(), it.kind.into(), it.answer.clone(), it.subject.clone()]);
+        }
+        output::table(&table);
+        output::notice(format_args!(
+            "To get the questions, notes and signers too, add --report FILE.html"
+        ));
+    }
+}

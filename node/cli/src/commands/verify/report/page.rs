@@ -1,0 +1,71 @@
+//! The report as a self-contained HTML page. It loads nothing and runs no script.
+
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+
+use super::{
+    NOT_PROVEN, Report,
+    rows::{Outcome, Row},
+};
+use crate::output;
+
+const STYLE: &str = include_str!("page.css");
+
+/// Files that the head names. The table starts with all of them.
+const MAX_NAMED: usize = 20;
+
+pub(super) fn page(report: &Report) -> Markup {
+    let attention: Vec<_> = report.attention().collect();
+    html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'";
+                title { "Verification report: " (report.directory) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body {
+                h1 { "Verification report" }
+                p.lead { (report.lead()) }
+                @if !attention.is_empty() {
+                    ul.attention {
+                        @for (row, reason) in attention.iter().take(MAX_NAMED) { li { b { (row.path) } ": " (reason) } }
+                        @if attention.len() > MAX_NAMED { li { (attention.len() - MAX_NAMED) " more at the top of the table" } }
+                    }
+                }
+                dl { @for (name, value) in report.head() { dt { (name) } dd { (value) } } }
+                table {
+                    thead { tr { @for it in ["File", "Result", "Subject", "Question and answer", "Signed"] { th scope="col" { (it) } } } }
+                    tbody { @for it in &report.files { (row(report, it)) } }
+                }
+                h2 { "Limits" }
+                p { (NOT_PROVEN) }
+            }
+        }
+    }
+}
+
+fn row(report: &Report, row: &Row) -> Markup {
+    let it = &row.finding;
+    html! {
+        tr.failed[row.result != Outcome::Verified && !row.is_foreign].overtaken[row.is_overtaken] {
+            td { (row.path) @if let Some(digest) = &row.sha256 { code { "SHA-256 " (digest) } } }
+            td { b { (row.result.words()) } small { (it.kind) } }
+            @if let Some(reason) = &row.reason {
+                td colspan="3" { (reason) }
+            } @else {
+                td { (it.subject) }
+                td {
+                    @if !it.question.is_empty() { div { (it.question) } }
+                    b { (it.answer) }
+                    @for note in &it.notes { div.note { (note) } }
+                }
+                td {
+                    @if let Some((height, time_ms)) = it.height.zip(it.time_ms) { (output::time(time_ms)) " UTC, height " (height) }
+                    small { (report.signers(row)) }
+                }
+            }
+        }
+    }
+}

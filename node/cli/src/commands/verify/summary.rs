@@ -1,0 +1,79 @@
+//! Verification of the summary of `precinto audit`. The auditor signs it, and no member does.
+
+use precinto_admin::audit::{Summary, Verdict};
+use precinto_protocol::proof::ProofError;
+
+use super::{Form, Verifying, finding::Finding, refused};
+use crate::{
+    commands::audit::ledger,
+    exit::Failure,
+    output::{self, plain},
+};
+
+/// Error code of a summary without a signature.
+pub(super) const UNSIGNED: &str = "unsigned-summary";
+
+/// Returns whether a file starts as a summary does.
+pub(super) fn is_one(file: &[u8]) -> bool {
+    let start = String::from_utf8_lossy(&file[..file.len().min(64)]);
+    start.split_whitespace().collect::<String>().starts_with("{\"format\":\"precinto/audit/")
+}
+
+fn outcome(summary: &Summary) -> String {
+    let verdict = match summary.verdict {
+        Verdict::Clean => "NO DIFFERENCES",
+        Verdict::Unconfirmed => "NO DIFFERENCES, but the newest blocks are not confirmed,",
+        Verdict::Differs => "DIFFERENCES FOUND",
+    };
+    format!("{verdict} in {} transactions up to height {}", summary.transactions, summary.height)
+}
+
+/// Checks the auditor's signature and the network, and shows the summary.
+pub(super) fn verify(file: &[u8], with: &Verifying<'_>) -> Result<Finding, Failure> {
+    let unsigned = serde_json::from_slice::<Summary>(file).ok();
+    let summary = unsigned
+        .clone()
+        .map_or_else(|| Summary::check(&String::from_utf8_lossy(file)), Ok)
+        .map_err(|error| {
+            Failure::failed(
+                "proof-refused",
+                format!("PROVES NOTHING: {error:#}"),
+                "ask the auditor for the file summary.note",
+            )
+        })?;
+    if summary.channel != with.trusted.channel {
+        return Err(refused(
+            &summary.channel.parse().map_or(ProofError::Damaged, ProofError::WrongChannel),
+        ));
+    }
+    let Some(key) = summary.auditor_key().filter(|_| unsigned.is_none()) else {
+        let message =
+            format!("nobody signed this audit summary, which states: {}", outcome(&summary));
+        return Err(Failure::failed(
+            UNSIGNED,
+            message,
+            "run the audit with --key, and verify summary.note",
+        ));
+    };
+    let note = format!(
+        "Signed by the key {}, and by no member: compare the key with the auditor's.",
+        key.key_id()
+    );
+    match with.form {
+        Form::Json => ledger::print(&summary, true),
+        Form::Text => {
+            ledger::print(&summary, false);
+            output::line(format_args!("Not proven: whose key this is. No member signs a summary."));
+        }
+        Form::Row => {}
+    }
+    Ok(Finding {
+        kind: "audit summary",
+        subject: plain(&format!("the ledger from {}", summary.source)),
+        answer: outcome(&summary),
+        height: Some(summary.height),
+        time_ms: Some(summary.time_ms),
+        notes: vec![note],
+        ..Finding::default()
+    })
+}
