@@ -1,4 +1,4 @@
-/** What the verified files of a set show about each other: corrections, withdrawals and changed answers. */
+/** What the verified files of a set show about each other: corrections, withdrawals, ended documents and changed answers. */
 import { inert } from "../src/describe/model.js";
 import { fateOf, recordsOf, type ShownRecord } from "../src/describe/records.js";
 import type { Authorization, RecordVersion, Trust, Words } from "../src/index.js";
@@ -14,13 +14,27 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Map<Item, string
     if (checked.result !== "verified") return [];
     const { proven, exported, list } = checked;
     const records = proven ? recordsOf(proven, exported, trust) : [];
-    return { item, file: inert(item.path), proven, list, records, timeMs: (proven ?? list).timeMs };
+    const documents =
+      proven?.claims.flatMap((it) => (it.kind === "listing" && it.documents?.found) || []) ?? [];
+    return {
+      item,
+      file: inert(item.path),
+      proven,
+      list,
+      records,
+      documents,
+      timeMs: (proven ?? list).timeMs,
+    };
   });
   // The newest proof of each record and authorization comes last, and stays.
   verified.sort((a, b) => Number(a.timeMs - b.timeMs));
   const versions = new Map<string, { newest: RecordVersion; file: string }>();
   const histories = new Map<string, { newest: Authorization; file: string; timeMs: bigint }>();
-  for (const { file, proven, records, timeMs } of verified) {
+  const ended = new Map<string, { status: string; file: string }>();
+  for (const { file, proven, records, documents, timeMs } of verified) {
+    for (const { digest, status } of documents) {
+      if (status !== "valid") ended.set(digest, { status: w.t(`document.${status}`), file });
+    }
     for (const it of records)
       versions.set(recordKey(it), { newest: it.versions.at(-1) ?? it.version, file });
     for (const newest of proven ? authorizationsOf(proven) : []) {
@@ -29,13 +43,18 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Map<Item, string
   }
 
   return new Map(
-    verified.map(({ item, proven, list, records, timeMs }) => {
+    verified.map(({ item, proven, list, records, documents, timeMs }) => {
       const notes = records.flatMap((it) => {
         const later = versions.get(recordKey(it));
         const fate = later && fateOf(it.version, later.newest);
         const isKnown = fate === fateOf(it.version, it.versions.at(-1) ?? it.version);
         return later && fate && !isKnown ? w.t(`note.${fate}`, { file: later.file }) : [];
       });
+      // An end is final, so a proof that lacks the end is the older proof.
+      for (const { digest, status } of documents) {
+        const later = status === "valid" && ended.get(digest);
+        if (later) notes.push(w.t("note.ended", later));
+      }
       const { effectiveMs, knownMs } = list ?? proven?.question ?? { effectiveMs: timeMs, knownMs: timeMs };
       const answered = proven
         ? (proven.answer ? [proven.answer.authorization] : authorizationsOf(proven)).map(
@@ -59,4 +78,21 @@ export function notesOf(items: Item[], trust: Trust, w: Words): Map<Item, string
       return [item, [...new Set(notes)]];
     }),
   );
+}
+
+/** What needs the reader's attention, the most urgent first. */
+const FINDINGS = ["refused", "other-network", "not-checked", "overtaken"] as const;
+
+/** Returns the files of each finding that occurs, and then the other files. Each group is sorted by path. */
+export function grouped(
+  items: Item[],
+  notes: Map<Item, string[]>,
+): { findings: [(typeof FINDINGS)[number], Item[]][]; others: Item[] } {
+  const sorted = [...items].sort((a, b) => (a.path < b.path ? -1 : 1));
+  const of = (finding: string): Item[] =>
+    sorted.filter((it) => (notes.get(it)?.length ? "overtaken" : it.checked.result) === finding);
+  return {
+    findings: FINDINGS.flatMap((it) => (of(it).length > 0 ? [[it, of(it)]] : [])),
+    others: of("verified"),
+  };
 }

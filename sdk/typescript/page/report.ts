@@ -5,12 +5,17 @@ import type { ProvenHead } from "../src/list.js";
 import { cell, facts, limits, titled } from "./description.js";
 import { element } from "./dom.js";
 import type { Item } from "./files.js";
-import { notesOf } from "./notes.js";
+import { grouped, notesOf } from "./notes.js";
 
 /** `build.ts` inserts the package's version. */
 declare const VERSION: string;
 
-const TONES = { refused: "ended", "other-network": "suspended", "not-checked": "suspended" } as const;
+const TONES = {
+  refused: "ended",
+  "other-network": "suspended",
+  "not-checked": "suspended",
+  overtaken: "suspended",
+} as const;
 const COLUMNS = ["file", "list.result", "subject", "question", "answer"] as const;
 const LIMITS = [
   "limit.question",
@@ -41,19 +46,14 @@ export function report(
   open: (item: Item) => void,
 ): HTMLElement {
   const notes = notesOf(items, trust, w);
-  const needsAttention = (it: Item): boolean =>
-    it.checked.result !== "verified" || Boolean(notes.get(it)?.length);
-  // Many receipts must not push an altered file out of the head.
-  const rank = (it: Item): number =>
-    !needsAttention(it) ? 2 : it.checked.result === "not-checked" ? 1 : 0;
-  const sorted = [...items].sort((a, b) => rank(a) - rank(b) || (a.path < b.path ? -1 : 1));
-  const count = (result: string): number => items.filter((it) => it.checked.result === result).length;
-  const problems = (Object.keys(TONES) as (keyof typeof TONES)[]).filter(count);
+  const { findings, others } = grouped(items, notes);
+  const flagged = findings.flatMap(([, files]) => files);
+  const verified = items.filter((it) => it.checked.result === "verified").length;
   const lead = [
-    w.t("report.verified", { count: w.count(count("verified")), total: w.count(items.length) }),
-    ...problems.map((it) => w.t(`report.${it}`, { count: w.count(count(it)) })),
+    w.t("report.verified", { count: w.count(verified), total: w.count(items.length) }),
+    ...findings.map(([it, files]) => w.t(`report.${it}`, { count: w.count(files.length) })),
   ];
-  const named = sorted.filter(needsAttention).map((it) => {
+  const named = flagged.map((it) => {
     const { result } = it.checked;
     const why = result === "verified" ? joined(notes.get(it) ?? [], " ") : w.t(`result.${result}`);
     return element("li", element("strong", inert(it.path)), ` – ${why}`);
@@ -62,7 +62,7 @@ export function report(
   return element(
     "section.report",
     element(
-      `div.verdict.${problems[0] ? TONES[problems[0]] : "neutral"}`,
+      `div.verdict.${findings[0] ? TONES[findings[0][0]] : "neutral"}`,
       element("h2", lead.join("; ")),
       element(
         "ul",
@@ -78,7 +78,7 @@ export function report(
       ...network,
     ]),
     element("p", print),
-    table(w, sorted, (it) => row(w, it, trust, notes.get(it) ?? [], open)),
+    table(w, [...flagged, ...others], (it) => row(w, it, trust, notes.get(it) ?? [], open)),
     element(
       "section.limits",
       ...limits(

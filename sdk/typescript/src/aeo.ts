@@ -28,7 +28,7 @@ export const SUPPLY_CHAIN_ROLES = [
   "industrial-park",
 ] as const;
 const STATUSES = ["valid", "suspended", "revoked", "withdrawn", "annulled"] as const;
-const ACTIONS = ["certify", "amend", "suspend", "reinstate", "revoke", "withdraw", "annul"] as const;
+export const ACTIONS = ["certify", "amend", "suspend", "reinstate", "revoke", "withdraw", "annul"] as const;
 const REASONS = [
   "holder-request",
   "criteria",

@@ -74,3 +74,13 @@ test("the details of a list name its holders, and tie its entries", async () => 
   }));
   assert.deepEqual(found, questions.list.rows);
 });
+
+test("the description adds the answer at the time of the proof only if that answer differs", async () => {
+  const notices = async (vector: Json): Promise<string> => {
+    const checked = await checkFile(new Blob([Buffer.from(vector.file, "base64")]), trust);
+    return describe(checked, trust, english).notices.join("\n");
+  };
+  const before = questions.accepted.find((it: Json) => it.name === "the same number before its suspension");
+  assert.match(await notices(before), /^At the time of the proof, the answer is: SUSPENDED$/m);
+  assert.doesNotMatch(await notices(questions.accepted[0]), /At the time of the proof/);
+});

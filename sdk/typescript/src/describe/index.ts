@@ -190,11 +190,36 @@ function stored(w: Words, proven: Proven, question: Question, answer: Answer): L
   };
   const isStatus = subject.kind === "authorization" || subject.kind === "document";
   return {
-    verdict: verdictOf(w, question, answer),
+    verdict: verdictOf(w, proven, question, answer),
     subject: authorization ? operators.operatorName(w, proven, authorization, question) : named,
     question: w.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
-    notices: "tag" in subject && !tie ? [w.t("untied", { identifier: named })] : [],
+    notices: [
+      ...atProof(w, proven, question, answer),
+      ...("tag" in subject && !tie ? [w.t("untied", { identifier: named })] : []),
+    ],
   };
+}
+
+/** States the answer to the same question at the time of the proof, if that answer differs. */
+function atProof(w: Words, proven: Proven, { subject }: Question, answer: Answer): string[] {
+  const present = { subject, effectiveMs: proven.timeMs, knownMs: proven.timeMs };
+  const now = answerOf(proven, present);
+  if (now.result === answer.result && now.version?.number === answer.version?.number) return [];
+  const { text, detail } = verdictOf(w, proven, present, now);
+  // The detail of a status only repeats the status.
+  const hasReason = subject.kind === "benefit" || subject.kind === "table";
+  return [w.t("atProof", { answer: joined([text, hasReason && detail], " – ") })];
+}
+
+/** Whether the subject is a document, and the proof shows that no member issued it. */
+function isNeverIssued({ claims }: Proven, subject: Subject): boolean {
+  return (
+    subject.kind === "document" &&
+    claims.some(
+      (it) =>
+        it.kind === "listing" && it.documents?.digest === subject.digest && it.documents.found.length === 0,
+    )
+  );
 }
 
 function subjectOf(w: Words, subject: Subject): string {
@@ -204,11 +229,17 @@ function subjectOf(w: Words, subject: Subject): string {
   return w.t("authorization", { number: clip(subject.number), member: w.member(subject.issuer) });
 }
 
-function verdictOf(w: Words, { subject, effectiveMs, knownMs }: Question, answer: Answer): Cell {
+function verdictOf(
+  w: Words,
+  proven: Proven,
+  { subject, effectiveMs, knownMs }: Question,
+  answer: Answer,
+): Cell {
   const { result, authorization, version } = answer;
   if (result === "unproven") return w.answer("unproven", "suspended", w.t("lacksData"));
   if (subject.kind === "benefit") return operators.eligibility(w, result as BenefitReason);
   if (subject.kind === "table") return records.inForce(w, version);
+  if (isNeverIssued(proven, subject)) return w.answer("noDocument", "ended", w.t("neverIssued"));
   if (subject.kind === "document")
     return records.documentStatus(w, result as DocumentStanding | "no-document");
   return authorization
@@ -251,6 +282,8 @@ function sectionsOf(
     if (it.arrangement) return operators.arrangement(w, it.arrangement, asked.knownMs);
     if (it.aliases) return operators.aliases(w, it.aliases, asked.knownMs);
     if (it.authorizations) return operators.authorizations(w, proven, it.authorizations, asked);
+    // The verdict already says all that is known of the requested document.
+    if (proven.question && isNeverIssued({ ...proven, claims: [it] }, proven.question.subject)) return [];
     if (it.documents) return records.documents(w, it, asked, proven.timeMs);
     if (it.movements) return records.movements(w, it.movements, asked.knownMs);
     if (it.table) return records.table(w, it.table, asked);

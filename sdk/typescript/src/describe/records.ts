@@ -1,14 +1,15 @@
 /** Transactions, private records, documents and reference tables in words. */
-import { DAY_MS } from "../aeo.js";
+import { ACTIONS, DAY_MS } from "../aeo.js";
 import type { Proven } from "../bundle.js";
 import { equal } from "../bytes.js";
-import type { Scalar } from "../cbor.js";
+import { decode, type Scalar } from "../cbor.js";
 import { RECORD_TYPES, type RecordType } from "../commitment.js";
 import { type Difference, type Exported, listedVersions } from "../exported.js";
 import { documentAt, type DocumentStanding, documentStanding } from "../issued.js";
 import type { ProvenListing } from "../listing.js";
 import type { Movements } from "../movements.js";
 import type { RecordVersion } from "../notarized.js";
+import { unlessRefused } from "../refused.js";
 import { type TableHistory, type TableVersion, versionInForce } from "../tables.js";
 import type { ProvenTransaction } from "../transaction.js";
 import type { Trust } from "../trust.js";
@@ -16,13 +17,29 @@ import { type Cell, cells, clip, code, facts, joined, type Section } from "./mod
 import type { Times } from "./operators.js";
 import type { Words } from "./words.js";
 
+/** Returns the number of the authorization that a transaction changes, which follows the operator's tag. */
+function numberOf({ contract, method, args }: ProvenTransaction): string | null {
+  if (contract !== "aeo" || !ACTIONS.some((it) => it === method)) return null;
+  return unlessRefused(() =>
+    decode(args, "the arguments", (reader) => {
+      const fields = reader.array(2, 16);
+      reader.bytes(32);
+      const number = reader.text();
+      for (let at = 2; at < fields; at++) reader.skip();
+      return clip(number);
+    }),
+  );
+}
+
 export function transaction(w: Words, it: ProvenTransaction): Section {
   const roles = w.list(
     (it.onBehalf ? [it.onBehalf.role] : it.roles).map((role) => w.t(`accountRole.${role}`)),
   );
   const member = w.member(it.member);
   return {
-    title: w.names.action ? `${member} ${w.names.action(it)}` : `${member}: ${it.contract} / ${it.method}`,
+    title: w.names.action
+      ? `${member} ${w.names.action(it)}`
+      : joined([`${member}: ${it.contract} / ${it.method}`, numberOf(it)]),
     verdict:
       it.rejected === null ? w.answer("committed", "neutral") : w.answer("rejected", "ended", it.rejected),
     facts: facts(
@@ -144,10 +161,12 @@ export function documents(w: Words, listing: ProvenListing, times: Times, proven
     const it = history ? documentAt(history, times.effectiveMs, times.knownMs) : last;
     const title = w.t("document", { kind: w.t(`kind.${last.kind}`), member: w.member(last.issuer) });
     if (it === null) return { title, verdict: documentStatus(w, "no-document") };
+    const reason = last.reason && `(${w.t(`revocation.${last.reason}`)})`;
+    const later = joined([w.t(`document.${last.status}`), reason], " ");
     return {
       title,
       verdict: documentStatus(w, documentStanding(it, history ? times.effectiveMs : provenMs)),
-      texts: last.status === it.status ? [] : [w.t("later", { status: w.t(`document.${last.status}`) })],
+      texts: last.status === it.status ? [] : [w.t("later", { status: later })],
       facts: facts(
         [w.t("digest"), code(it.digest)],
         [w.t("issuedAt"), w.time(it.issuedMs)],
