@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from base64 import b64decode
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -143,3 +144,23 @@ def test_other_kinds_of_files_are_not_called_refused(run):
         assert (code, "REFUSED" in text) == (6, False)
         assert "not supported by this verifier; use precinto verify [not-supported]" in text
     assert run(b'{"format": "other"}')[0] == 1
+
+
+def test_the_text_relates_the_question_to_the_time_of_the_proof(
+    run: Callable[..., tuple[int, str]],
+) -> None:
+    present, future = "At the time of the proof, the answer is: ", "a time after the proof"
+    text = run(BEFORE)[1]
+    assert f"{present}NOT IN FORCE: the authorization is suspended [suspended]" in text
+    assert future not in text
+    assert present not in run(FILES[VECTORS["accepted"][0]["name"]])[1]
+    (times, subject), *rest = decode(decode(BEFORE)[1])
+    later = [[[times[1] + 86_400_000 * 365, times[1]], subject], *rest]
+    assert future in run(packed("precinto/answer/1", "precinto/answer", later))[1]
+
+
+def test_a_file_of_another_network_is_not_called_refused(run: Callable[..., tuple[int, str]]) -> None:
+    file = b64decode(json.loads((DIRECTORY / "governance.json").read_text())["accepted"][0]["bundle"])
+    code, text = run(file)
+    assert (code, text.startswith("FILE OF ANOTHER NETWORK"), "REFUSED" in text) == (1, True, False)
+    assert json.loads(run(file, "--json")[1])["reason"].startswith("the bundle belongs to another channel")

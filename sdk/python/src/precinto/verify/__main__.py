@@ -17,6 +17,7 @@ from precinto.aeo_types import AeoType, Role
 from precinto.signer import read_secret
 from precinto.verify import MAX_LIST_BYTES, BenefitQuestion, ProofError, Trust, verify, verify_list
 from precinto.verify.lists import is_list
+from precinto.verify.reader import OtherChannelError
 from precinto.verify.report import ListReport, Report, given_parts
 from precinto.verify.unsupported import UnsupportedError
 
@@ -66,13 +67,19 @@ def main(arguments: list[str]) -> int:
             print(f"{report.text() if report else ''}NOT CHECKED: {error} [{error.code}]")
         return 6
     except ProofError as error:
-        refusal = (
-            json.dumps({"verified": False, "reason": str(error)}) if asked.json else f"REFUSED: {error}"
-        )
-        print(refusal)
+        print(json.dumps({"verified": False, "reason": str(error)}) if asked.json else _refusal(error))
         return 1
     print(answer, end="")
     return code
+
+
+def _refusal(error: ProofError) -> str:
+    if isinstance(error, OtherChannelError):
+        return (
+            f"FILE OF ANOTHER NETWORK: {error}\n"
+            "The file proves nothing here. If you trust that network, pass its genesis or trust file."
+        )
+    return f"REFUSED: {error}"
 
 
 def _parser() -> argparse.ArgumentParser:

@@ -11,7 +11,7 @@ from typing import TypeVar
 
 from precinto.verify.ed25519 import SIGNATURE_BYTES, is_signed
 from precinto.verify.log import root_by_path
-from precinto.verify.reader import ProofError, Reader, moment
+from precinto.verify.reader import OtherChannelError, ProofError, Reader, moment
 from precinto.verify.trust import SignerSet, Trust, signer_name
 
 T = TypeVar("T")
@@ -34,7 +34,7 @@ class BlockLeaf:
     def check_channel(self, trust: Trust) -> None:
         """Refuses a block of another channel."""
         if self.channel != trust.channel:
-            raise ProofError(f"the bundle belongs to another channel, {self.channel.hex()}")
+            raise OtherChannelError(f"the bundle belongs to another channel, {self.channel.hex()}")
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -47,6 +47,10 @@ class ProofError(Exception):
     """Why something is refused: it is damaged, forged, or another thing than it should be."""
 
 
+class OtherChannelError(ProofError):
+    """The file names another genesis than the trusted one. The file may be genuine."""
+
+
 def moment(milliseconds: int) -> datetime:
     """A time of the ledger's; one after the year 9999 becomes the last moment that Python can tell."""
     return from_ms(min(milliseconds, _LAST_MS))

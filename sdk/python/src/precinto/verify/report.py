@@ -183,9 +183,21 @@ class Report:
             )
             if self.question and self.question != proof.question:
                 yield from _answer_lines("Question with your options", self.question, self.answer)
+            yield from self._present_lines()
             yield ""
         elif any(it.contract in ("aeo", "documents", "reference-tables") for it in proof.listings):
             yield "This file stores no question, so it does not show what the officer asked."
+
+    def _present_lines(self) -> Iterator[str]:
+        """Yields how the last question shown relates to the time of the proof."""
+        asked, now = self.question, self.proof.time
+        if asked is None:
+            return
+        if asked.effective > now:
+            yield "The question is about a time after the proof, so the answer can still change."
+        present = answer(self.proof, replace(asked, effective=now, known=now))
+        if present and self.answer and present.reason != self.answer.reason:
+            yield f"At the time of the proof, the answer is: {_verdict(asked, present)}"
 
     def _limit_lines(self) -> Iterator[str]:
         proof = self.proof
@@ -306,10 +318,7 @@ def _answer_lines(title: str, asked: Question, found: Answer | None) -> Iterator
     if found is None:
         yield f"NOT ANSWERED: {UnsupportedError(f'the answer about a {asked.subject}')}"
         return
-    word = "ELIGIBLE" if asked.subject is Subject.BENEFIT else "IN FORCE"
-    verdict = {True: word, False: f"NOT {word}", None: "NOT PROVEN"}[found.yes]
-    meaning = f": {REASONS[found.reason]}" if found.reason in REASONS else ""
-    yield f"{verdict}{meaning} [{found.reason}]"
+    yield _verdict(asked, found)
     if stood := found.authorization:
         yield f"  authorization {stood.member} {stood.number}: {stood.standing} since {_time(stood.since)}"
         if published := stood.identifier:
@@ -320,6 +329,13 @@ def _answer_lines(title: str, asked: Question, found: Answer | None) -> Iterator
         yield f"  holder, according to the issuer's record: {', '.join(parts)}"
     if found.tie:
         yield f"  tie between the question and the authorization: {found.tie}"
+
+
+def _verdict(asked: Question, found: Answer) -> str:
+    word = "ELIGIBLE" if asked.subject is Subject.BENEFIT else "IN FORCE"
+    verdict = {True: word, False: f"NOT {word}", None: "NOT PROVEN"}[found.yes]
+    meaning = f": {REASONS[found.reason]}" if found.reason in REASONS else ""
+    return f"{verdict}{meaning} [{found.reason}]"
 
 
 def _question_line(it: Question) -> str:
