@@ -22,6 +22,7 @@ _MAX_PREFIX = 24
 
 
 def text_of(entry: str) -> str:
+    """Returns an entry with its digits, separators and letter case normalized."""
     return entry.translate(_REPLACEMENTS).strip(" ")
 
 
