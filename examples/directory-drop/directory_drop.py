@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import json
 import sys
 import time
@@ -20,6 +21,8 @@ REST = 10
 """Times as long as a look took is the pause after it, so that many records do not keep a node busy."""
 
 READERS = (".csv", ".json", ".jsonl")
+UNFINISHED = (".part", ".tmp")
+"""Extensions of files that are still being written, and need no message."""
 
 
 def main() -> int:
@@ -36,11 +39,12 @@ def main() -> int:
     for name in ("in", "filed", "refused", "out"):
         (asked.folder / name).mkdir(parents=True, exist_ok=True)
     given = read_given(asked.folder / "out")
+    reported: set[Path] = set()
     with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
         while True:
             began = time.monotonic()
             try:
-                take_in(client, asked.folder)
+                take_in(client, asked.folder, reported)
                 give_out(client, asked.folder / "out", given)
             except PrecintoError as error:
                 # The node may be back at the next look.
@@ -52,15 +56,49 @@ def main() -> int:
             time.sleep(max(LOOK_EVERY, REST * (time.monotonic() - began)))
 
 
-def take_in(client: Client, folder: Path) -> None:
-    """Files what is in `in`: nothing of a file that has an invalid record."""
-    for file in sorted((folder / "in").iterdir()):
-        if file.suffix not in READERS:
-            continue
-        problems = file_whole(client, file)
+def take_in(client: Client, folder: Path, reported: set[Path]) -> None:
+    """Files what is in `in`, in the order of arrival: nothing of a file that has an invalid record."""
+    present = set((folder / "in").iterdir())
+    files = {it for it in present if it.suffix.lower() in READERS and it.is_file()}
+    skipped = {it for it in present - files if it.suffix.lower() not in UNFINISHED}
+    for file in sorted(skipped - reported):
+        print(f"{file}: not read, because it is not a .csv, .json or .jsonl file", file=sys.stderr)
+    reported.clear()
+    reported.update(skipped)
+    for file, conflicts in in_order(files).items():
+        problems = conflicts or file_whole(client, file)
         if problems:
             (folder / "refused" / f"{file.name}.problems.txt").write_text("\n".join(problems) + "\n")
         file.replace(folder / ("refused" if problems else "filed") / file.name)
+
+
+def in_order(files: set[Path]) -> dict[Path, list[str]]:
+    """Returns the files in the order of arrival, each with its conflicts.
+
+    A rename sets a file's change time, and a write also its modification time. Two files conflict if they
+    have different documents for one reference, and these times do not agree on which file is the later.
+    """
+    times = {it: (it.stat().st_ctime_ns, it.stat().st_mtime_ns) for it in files}
+    conflicts: dict[Path, list[str]] = {it: [] for it in sorted(files, key=times.__getitem__)}
+    seen: dict[str, list[tuple[Path, int]]] = {}
+    for file in conflicts:
+        # `file_whole` reports why a file cannot be read.
+        with contextlib.suppress(TableError, ValueError):
+            for _, document in read(file):
+                if not isinstance(document, dict) or "reference" not in document:
+                    continue
+                reference, content = str(document["reference"]), hash(json.dumps(document, sort_keys=True))
+                for other, theirs in seen.setdefault(reference, []):
+                    is_later = times[file] != times[other] and times[file][1] >= times[other][1]
+                    if other != file and theirs != content and not is_later:
+                        problem = (
+                            f"{other.name} and {file.name} differ in {reference}, and their times do not "
+                            "show which is later: return them one at a time [unknown-order]"
+                        )
+                        conflicts[file].append(problem)
+                        conflicts[other].append(problem)
+                seen[reference].append((file, content))
+    return conflicts
 
 
 def file_whole(client: Client, file: Path) -> list[str]:
@@ -72,7 +110,7 @@ def file_whole(client: Client, file: Path) -> list[str]:
     if not found:
         return ["the file has no records"]
     places, documents = zip(*found, strict=True)
-    checked = client.control_results.file(documents, mode=BatchMode.CHECK)
+    checked = client.control_results.file_each(list(documents), mode=BatchMode.CHECK, complete=True)
     problems = [
         f"{place}, {fault.pointer or 'the record'}: {fault.hint} [{fault.code}]"
         for place, filing in zip(places, checked, strict=True)
@@ -80,7 +118,7 @@ def file_whole(client: Client, file: Path) -> list[str]:
     ]
     if problems:
         return problems
-    filed = client.control_results.file(documents, mode=BatchMode.SKIP_BAD)
+    filed = client.control_results.file_each(list(documents), mode=BatchMode.SKIP_BAD, complete=True)
     return [
         f"{place}: {filing.error}"
         for place, filing in zip(places, filed, strict=True)
@@ -90,13 +128,13 @@ def file_whole(client: Client, file: Path) -> list[str]:
 
 def read(file: Path) -> Iterator[tuple[str, dict[str, Any]]]:
     """The documents of a file, each with its place."""
-    if file.suffix == ".csv":
+    if file.suffix.lower() == ".csv":
         for row in read_table(file):
             yield f"row {row.number}", row.document
-    elif file.suffix == ".json":
-        yield "document", json.loads(file.read_text(encoding="utf-8"))
+    elif file.suffix.lower() == ".json":
+        yield "document", json.loads(file.read_text(encoding="utf-8-sig"))
     else:
-        for number, line in enumerate(file.read_text(encoding="utf-8").splitlines(), 1):
+        for number, line in enumerate(file.read_text(encoding="utf-8-sig").split("\n"), 1):
             if line.strip():
                 yield f"line {number}", json.loads(line)
 

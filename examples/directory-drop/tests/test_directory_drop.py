@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import sys
+import time
 from pathlib import Path
 from typing import Any
 
@@ -16,12 +17,12 @@ RICE = ROOT / "schemas/records/control-result/examples/good/rice-as-declared.jso
 SHARE = ["--party", "uy-dna", "--party", "br-rfb", "--share", "control-result", "--from", "2026-01-01"]
 
 
-def look(network: Network, node: int, folder: Path) -> None:
+def look(network: Network, node: int, folder: Path, notice: str = "") -> None:
     arguments = ["--node", network.url(node), "--token-file", str(network.token_file(node)), "--once"]
     command: list[str | Path] = [sys.executable, PROGRAM, folder, *arguments]
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python/src")}
     ended = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    assert (ended.returncode, ended.stderr) == (0, "")
+    assert (ended.returncode, ended.stderr) == (0, notice)
 
 
 def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Path) -> None:
@@ -59,6 +60,7 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     assert file.stat().st_mtime_ns == written
 
     (ours / "in/1.json").write_text(json.dumps({**rice, "office": "OTHER"}))
+    time.sleep(0.02)
     (ours / "in/2.json").write_text(json.dumps(rice))
     look(network, 1, ours)
     assert "[earlier-version]" in (ours / "refused/2.json.problems.txt").read_text()
@@ -77,3 +79,31 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     )
     assert withdrawn.returncode == 0, withdrawn.stderr
     eventually("its removal", lambda: not arrived())
+
+
+def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: Path) -> None:
+    (tmp_path / "in").mkdir()
+    rice = json.loads(RICE.read_text())
+    del rice["entered"]
+    for name, reference in [
+        ("results-9.jsonl", "ORDER-1"),
+        ("RESULTS-10.JSONL", "ORDER-1"),
+        ("first.json", "ORDER-2"),
+        ("backdated.json", "ORDER-2"),
+        ("notes.txt", "ORDER-3"),
+    ]:
+        document = {**rice, "reference": reference, "office": name.split(".")[0].upper()}
+        (tmp_path / "in" / name).write_text(json.dumps(document), encoding="utf-8-sig")
+        time.sleep(0.02)
+    os.utime(tmp_path / "in/backdated.json", (0, 0))
+    notice = f"{tmp_path / 'in/notes.txt'}: not read, because it is not a .csv, .json or .jsonl file\n"
+    look(network, 1, tmp_path, notice)
+
+    def offices(reference: str) -> list[tuple[int, str]]:
+        found = network.run("--json", "record", "find", "control-result", "--reference", reference)
+        return [(it["version"], it["record"]["office"]) for it in json.loads(found.stdout)["records"]]
+
+    assert offices("ORDER-1") == [(2, "RESULTS-10")]
+    assert offices("ORDER-2") == []
+    for name in ("first", "backdated"):
+        assert "[unknown-order]" in (tmp_path / f"refused/{name}.json.problems.txt").read_text()
