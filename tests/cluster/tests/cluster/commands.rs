@@ -171,7 +171,7 @@ async fn arrangements_aliases_and_benefits_by_commands() {
     let aliases = json(&network, &["aeo", "alias", "list", "uy-rut", RUT]);
     assert_eq!(aliases["aliases"][0]["in_force"], true);
 
-    // The printed command repeats the question offline.
+    // The file repeats the question offline.
     let proof = network.root().join("benefit.precinto");
     let proof = proof.to_str().unwrap();
     for (role, exit, says) in [("importer", 0, "AEOS as importer"), ("carrier", 5, "NOT ELIGIBLE")]
@@ -179,11 +179,11 @@ async fn arrangements_aliases_and_benefits_by_commands() {
         let more = ["--proof", proof, "--known", "2999-01-01"];
         let notice = errors(&run(&network, &[&question(role)[..], &more].concat()));
         let command = notice.lines().find_map(|it| it.split_once("run: precinto ")).unwrap().1;
-        let verified = run(&network, &command.split(' ').collect::<Vec<_>>());
+        let verified = run(&network, &command.split(' ').chain(["--check"]).collect::<Vec<_>>());
         assert_eq!(verified.status.code(), Some(exit), "{verified:?}");
         assert!(String::from_utf8_lossy(&verified.stdout).contains(says), "{verified:?}");
     }
-    json(&network, &["verify", proof, "--check"]);
+    json(&network, &["verify", proof, "--check", "--role", "importer"]);
     assert_fails(&network, &["verify", proof, "--mra", "other"], 1, &["[another-arrangement]"]);
     // A valid authorization is no benefit under an arrangement that does not exist.
     let absent = ["aeo", "benefit", "absent", "uy-dna", "uy-rut", RUT, "--proof", proof];

@@ -27,7 +27,7 @@ const OPERATORS: [[&str; 4]; 6] = [
 const KINDS: [(&str, &str, &str, &str, Option<&str>); 10] = [
     ("RUT 217770250014", "identifier", "due", "due", Some("lookup-key")),
     ("uy-ns-1", "number", "due", "due", Some("number")),
-    ("150483782", "other-identifier", "due", "due", None),
+    ("150483782", "other-identifier", "due", "due", Some("issuer-record")),
     ("Cueros del Norte S.A.", "name", "due", "due", None),
     ("上海远洋国际货运代理有限公司", "name", "role-not-recognized", "role-not-recognized", None),
     ("lanaz del este", "similar", "similar", "not-identified", None),
@@ -109,7 +109,10 @@ async fn an_officer_checks_a_list_and_is_told_of_a_suspension() {
         network.kill(node);
     }
     let text = printed(&network, &["verify", &path(&network, "consignors.precinto"), "--check"], 0);
-    assert!(text.contains("Of 200 rows: 200 eligible") && !text.contains("NOT PROVEN"), "{text}");
+    assert!(
+        text.contains("Of 200 rows: 200 eligible") && !text.contains("officer's claim"),
+        "{text}"
+    );
     let proof = path(&network, "kinds.precinto");
     let verified = cli(&network, &["verify", &proof]);
     let rows = &verified["proves"][0]["rows"];

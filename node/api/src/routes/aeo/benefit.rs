@@ -164,7 +164,9 @@ pub(crate) async fn benefit(
         "operator": query.tag.to_hex(), "partner": query.partner,
         "mra": mra.is_some().then_some(&query.mra),
     });
-    let keys: Vec<_> = answer.authorization.iter().map(|it| key(&it.authorization)).collect();
+    // An arrangement can refuse before any authorization is examined, and the proof still names the operator.
+    let of_issuer = reached.iter().filter(|it| it.authorization.member == query.partner);
+    let keys: Vec<_> = of_issuer.map(|it| key(&it.authorization)).collect();
     let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
     let names = Names::read(&state, &caller, has_names, keys.clone()).await;
     reading.record(names.audited(asked), at.height, usize::from(answer.authorization.is_some()))?;

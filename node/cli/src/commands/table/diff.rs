@@ -107,7 +107,8 @@ impl Diff {
             output::line(format_args!("{owner}/{name}: from {} to {}", words(&was), words(&is)));
             print(&difference);
         }
-        self.proof.write(client, ProofOf::Table { owner, name }, started_ms).await
+        let times = [self.new.as_deref(), known];
+        self.proof.write_at(client, ProofOf::Table { owner, name }, started_ms, times).await
     }
 }
 

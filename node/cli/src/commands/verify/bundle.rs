@@ -1,7 +1,7 @@
 //! Verifying a file with one bundle: its stored question first, then the question of the options, then all its claims.
 
 use precinto_protocol::{
-    aeo::{self, AsOf, Standing, proven::ProvenOperators},
+    aeo::{self, AsOf, Date, PublicIdentifier, Standing, proven::ProvenOperators},
     hash::Hash,
     proof::{
         ProofBundle, Removals,
@@ -63,6 +63,31 @@ impl<'a> Opened<'a> {
         shown
     }
 
+    /// Returns the tag of the operator whose issuer published or disclosed an identifier in this file.
+    fn tag_of(&self, identifier: &PublicIdentifier) -> Option<Hash> {
+        let asked = self.file.question.as_ref().and_then(|it| operator(&it.subject));
+        if self.proven.tie.is_some() && asked.is_some_and(|it| it.identifier == *identifier) {
+            return self.proven.authorization.as_ref().map(|it| it.authorization.operator);
+        }
+        let (time_ms, text) = (
+            self.file.bundle.head.block.time_ms,
+            format!("{} {}", identifier.scheme, identifier.value),
+        );
+        self.shown(AsOf { effective_ms: time_ms, recorded_ms: time_ms }).iter().find_map(|it| {
+            match it {
+                Shown::Authorizations(all)
+                    if all
+                        .authorizations
+                        .iter()
+                        .any(|it| it.identifier.as_ref() == Some(&text)) =>
+                {
+                    all.operator.parse().ok()
+                }
+                _ => None,
+            }
+        })
+    }
+
     fn answer(&self, question: &Question) -> anyhow::Result<Answered> {
         let shown = self.shown(question.as_of);
         if self.file.question.as_ref() == Some(question) {
@@ -118,7 +143,8 @@ impl Verify {
         let (opened, bundle, trusted) = (Opened::new(file, with)?, &file.bundle, with.trusted);
         let (proven, proven_ms) = (&opened.proven.proven, bundle.head.block.time_ms);
         let mut finding = signers::finding(&with.verifier, bundle, proven);
-        let subject = self.subject(with.target, proven.checkpoint.genesis)?;
+        let subject =
+            self.subject(with.target, proven.checkpoint.genesis, |it| opened.tag_of(it))?;
         let subject = subject.as_ref();
         let as_of = self.as_of(proven_ms, file.question.as_ref().map(|it| it.as_of))?;
         let question = file.question.as_ref().map(|it| self.changed(it, subject, as_of));
@@ -168,6 +194,13 @@ impl Verify {
         let since = last.zip(present).filter(|(then, now)| then.reason != now.reason);
         let since = since
             .map(|(_, now)| format!("At the time of the proof, the answer is: {}", now.verdict()));
+        let is_forecast =
+            last.is_some() && Date::of_ms(as_of.effective_ms) > Date::of_ms(proven_ms);
+        let forecast = is_forecast.then(|| {
+            "The question is about a day after the proof, so the answer can still change."
+                .to_owned()
+        });
+        let since: Vec<_> = forecast.into_iter().chain(since).collect();
         let passes = match last {
             None => in_force,
             Some(answer) if subject.is_none() && self.benefit == BenefitArgs::default() => {
@@ -191,7 +224,12 @@ impl Verify {
                 output::json(&report);
             }
             Form::Text => {
-                let titles = ["Question in the file (not signed)", "Question of your options"];
+                unaltered.as_ref().err().iter().for_each(|it| output::line(format_args!("{it}")));
+                let lead = if other.is_some() { "The file's question: " } else { "" };
+                let titles = [
+                    (lead, "Question in the file (not signed)"),
+                    ("Your question: ", "Question of your options"),
+                ];
                 for (title, answer) in titles.into_iter().zip([&stored, &other]) {
                     answer.iter().for_each(|it| it.print(title, proven_ms, has_key));
                 }
@@ -212,6 +250,11 @@ impl Verify {
             }
         }
         unaltered?;
+        if self.check && last.is_none() && !passes && !shown.iter().any(Shown::has_status) {
+            output::notice(format_args!(
+                "--check fails, because the file has no authorization, document or exported record"
+            ));
+        }
         if let Some(file) = &self.remember {
             trust::remember(trusted, &proven.pin(), file)?;
         }

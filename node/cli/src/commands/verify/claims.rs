@@ -146,7 +146,9 @@ fn records(
             .map_or_else(|| newest.clone(), RecordVersion::from);
         let answer = own
             .fate(&newest)
-            .map_or("NOTARIZED and current".into(), |fate| format!("NOT CURRENT: {fate}"));
+            .map_or("NOTARIZED; the newest version at the time of the proof".into(), |fate| {
+                format!("NOT CURRENT: {fate}")
+            });
         let name = reference.map_or_else(|| own.id.clone(), |it| format!("{it} ({})", own.id));
         let subject = format!(
             "{} {name} of {}, version {number}",

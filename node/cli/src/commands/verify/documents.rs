@@ -51,6 +51,9 @@ struct ShownChange {
     action: &'static str,
     recorded_ms: u64,
     transaction: String,
+    /// Why the document was revoked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'static str>,
     /// Public key of who held the title from then on.
     #[serde(skip_serializing_if = "Option::is_none")]
     holder: Option<String>,
@@ -166,6 +169,7 @@ fn shown_change(entry: &RecordLogEntry, change: DocumentChange) -> ShownChange {
         action: change.action.name(),
         recorded_ms: entry.time_ms,
         transaction: entry.transaction.to_hex(),
+        reason: change.document.reason.map(|it| it.name()),
         holder: holder.map(hex::encode),
     }
 }
@@ -186,8 +190,12 @@ pub(super) fn print(shown: &ShownDocument) {
     if let Some(status) = later_status {
         output::line(format_args!("  {} after that time", status.to_uppercase()));
     }
-    for ShownChange { action, recorded_ms, holder, .. } in changes {
+    for ShownChange { action, recorded_ms, holder, reason, .. } in changes {
+        let reason = reason.map(|it| format!(" ({it})")).unwrap_or_default();
         let holder = holder.as_ref().map(|key| format!(", held by {key}")).unwrap_or_default();
-        output::line(format_args!("  {} UTC: {action}{holder}", output::time(*recorded_ms)));
+        output::line(format_args!(
+            "  {} UTC: {action}{reason}{holder}",
+            output::time(*recorded_ms)
+        ));
     }
 }

@@ -92,7 +92,7 @@ pub struct Verify {
     /// Verifier key (NAME+ID+BASE64) of a witness that must have cosigned the note or tlog-proof; can be repeated
     #[arg(long = "witness", value_name = "KEY", value_parser = note::witness_key)]
     witnesses: Vec<VerifierKey>,
-    /// Operator that the proof must be about; needs the channel's lookup key
+    /// Operator that the proof must be about; needs the channel's lookup key, unless the proof shows that identifier
     #[arg(long, num_args = 2, value_names = ["SCHEME", "IDENTIFIER"])]
     operator: Option<Vec<String>>,
     /// File with the channel's lookup key, which confirms identifiers; default: the key of the proof's
@@ -331,8 +331,13 @@ impl Verify {
         if self.check && !traced.included { Err(Negative.into()) } else { Ok(finding) }
     }
 
-    /// What the proof must be about, if that is said.
-    fn subject(&self, target: &TargetArgs, channel: Hash) -> anyhow::Result<Option<Subject>> {
+    /// What the proof must be about, if that is said. Without a lookup key, `in_file` finds an identifier's tag.
+    fn subject(
+        &self,
+        target: &TargetArgs,
+        channel: Hash,
+        in_file: impl Fn(&PublicIdentifier) -> Option<Hash>,
+    ) -> anyhow::Result<Option<Subject>> {
         if let Some(file) = &self.document {
             let (digest, file) = (digest(file)?.to_hex(), file.display().to_string());
             return Ok(Some(Subject::Document { digest, file }));
@@ -351,11 +356,14 @@ impl Verify {
         let own = self.own_key(target, channel);
         let file = self.lookup_key.clone().or_else(|| own.clone());
         let file = file.unwrap_or_else(|| target.genesis_and_keys().1.join("lookup.key"));
-        let key = keyfile::read(&file)
-            .context("cannot read the channel's lookup key; specify its file with --lookup-key")?;
-        let unconfirmed_key = Some(file).filter(|file| Some(file) != own.as_ref());
-        let tag = aeo::lookup_tag(&key, scheme, &identifier);
         let public = PublicIdentifier { scheme: scheme.name().into(), value: identifier.clone() };
+        let tag = match keyfile::read(&file) {
+            Ok(key) => aeo::lookup_tag(&key, scheme, &identifier),
+            Err(error) => in_file(&public).filter(|_| self.lookup_key.is_none()).ok_or(error).context(
+                "the proof does not show this identifier, and the channel's lookup key cannot be read; specify its file with --lookup-key",
+            )?,
+        };
+        let unconfirmed_key = Some(file).filter(|file| Some(file) != own.as_ref());
         let head_office = aeo::establishment::head_office(scheme, &identifier);
         Ok(Some(Subject::Operator {
             tag: tag.to_hex(),

@@ -33,6 +33,9 @@ pub(super) struct Answered {
     tie: Option<&'static str>,
     #[serde(skip)]
     pub(super) asked: Question,
+    /// The identifier that the authorization publishes.
+    #[serde(skip)]
+    published: Option<String>,
     #[serde(skip)]
     status: Option<&'static str>,
 }
@@ -105,6 +108,9 @@ impl Answered {
             name: deciding
                 .and_then(|it| proven.details.holder(&it.member, &it.number)?.name.clone()),
             tie: proven.tie.map(Tie::name),
+            published: deciding
+                .and_then(|it| it.terms.identifier.as_ref())
+                .map(|it| format!("{} {}", it.scheme, it.value)),
             asked: asked.clone(),
             status: proven.authorization.as_ref().map(|it| it.standing.name()),
         }
@@ -155,7 +161,9 @@ impl Answered {
     fn subject(&self) -> String {
         let deciding = self.issuer.as_ref().zip(self.number.as_ref());
         match (&self.asked.subject, deciding) {
-            (_, Some((issuer, number))) => holder(issuer, number, self.name.as_deref()),
+            (_, Some((issuer, number))) => {
+                holder(issuer, number, self.name.as_deref().or(self.published.as_deref()))
+            }
             (Subject::Authorization { issuer, number }, _) => holder(issuer, number, None),
             (Subject::Document(digest), _) => format!("document with SHA-256 {digest}"),
             (Subject::Table { owner, name }, _) => plain(&format!("table {owner}/{name}")),
@@ -174,10 +182,10 @@ impl Answered {
             .then(|| format!("The officer's claim, not proven: {claim}."))
     }
 
-    /// Prints the verdict and then the question, whose origin `title` states.
-    pub(super) fn print(&self, title: &str, proven_ms: u64, has_key: bool) {
+    /// Prints the verdict after `lead`, and then the question, whose origin `title` states.
+    pub(super) fn print(&self, (lead, title): (&str, &str), proven_ms: u64, has_key: bool) {
         let (verdict, words, subject) = (self.verdict(), self.words(proven_ms), self.subject());
-        output::line(format_args!("{verdict}\n  {title}: {words}\n  About: {subject}"));
+        output::line(format_args!("{lead}{verdict}\n  {title}: {words}\n  About: {subject}"));
         let link = match self.tie {
             Some("published") => Some("The authorization publishes this identifier.".into()),
             Some("issuer-record") => {

@@ -107,7 +107,7 @@ pub(super) struct ShownAuthorization {
     name: Option<String>,
     /// The identifier that the authorization publishes, after its scheme.
     #[serde(skip_serializing_if = "Option::is_none")]
-    identifier: Option<String>,
+    pub(super) identifier: Option<String>,
     #[serde(skip)]
     pub(super) history: Vec<Recorded>,
     types: Vec<String>,
@@ -127,6 +127,9 @@ struct ShownChange {
     effective_ms: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     reason: Option<String>,
+    /// The last day of validity that the change recorded.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    valid_until: Option<String>,
     /// The issuer's reference of its decision.
     #[serde(skip_serializing_if = "String::is_empty")]
     reference: String,
@@ -321,6 +324,7 @@ fn history(
         recorded_ms: recorded.recorded_ms,
         effective_ms: recorded.transition.effective_ms,
         reason: recorded.transition.class.map(|it| it.to_string()),
+        valid_until: recorded.transition.authorization.terms.valid_until.map(|it| it.to_string()),
         reference: recorded.transition.reference.clone(),
         transaction: entry.transaction.to_hex(),
     });
@@ -413,15 +417,24 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
     output::table(&table);
     for it in &all.authorizations {
         output::line(format_args!("History of {}:", it.title()));
-        let mut table =
-            Table::new(["CHANGE", "EFFECTIVE (UTC)", "RECORDED (UTC)", "REASON", "REFERENCE"]);
-        for ShownChange { action, recorded_ms, effective_ms, reason, reference, .. } in &it.changes
+        let mut table = Table::new([
+            "CHANGE",
+            "EFFECTIVE (UTC)",
+            "RECORDED (UTC)",
+            "LAST DAY",
+            "REASON",
+            "REFERENCE",
+        ]);
+        for ShownChange {
+            action, recorded_ms, effective_ms, valid_until, reason, reference, ..
+        } in &it.changes
         {
             let [effective, recorded] = [*effective_ms, *recorded_ms].map(output::time);
             table.row([
                 action.clone(),
                 effective,
                 recorded,
+                valid_until.clone().unwrap_or_default(),
                 reason.clone().unwrap_or_default(),
                 printable(reference),
             ]);

@@ -248,3 +248,16 @@ fn a_report_sorts_its_files_and_keeps_their_text_as_text() {
     );
     assert!(run("report.xlsx").1.starts_with(b"PK"));
 }
+
+#[test]
+fn an_operator_that_the_issuer_disclosed_needs_no_lookup_key() {
+    let (vectors, trusted) = questions();
+    let check = |name, rut| {
+        verify(&file_named(&vectors, name), &trusted, &["--check", "--operator", "uy-rut", rut])
+            .is_ok()
+    };
+    assert!(check("a status with the issuer's details", "217770250014"));
+    assert!(!check("a status with the issuer's details", "214033020011"));
+    assert!(!check("the same without them", "217770250014"));
+    assert!(!check("another identifier than the record lists", "214033020011"));
+}

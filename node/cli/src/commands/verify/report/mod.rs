@@ -253,7 +253,7 @@ impl Report {
                         (&row.finding, |it: &Option<String>| it.clone().unwrap_or_default());
                     table.row([
                         &*row.path,
-                        row.result.words(),
+                        row.result_words(),
                         &text(&row.reason),
                         it.kind,
                         &it.subject,

@@ -51,7 +51,7 @@ fn row(report: &Report, row: &Row) -> Markup {
     html! {
         tr.failed[row.result != Outcome::Verified && !row.is_foreign].overtaken[row.is_overtaken] {
             td { (row.path) @if let Some(digest) = &row.sha256 { code { "SHA-256 " (digest) } } }
-            td { b { (row.result.words()) } small { (it.kind) } }
+            td { b { (row.result_words()) } small { (it.kind) } }
             @if let Some(reason) = &row.reason {
                 td colspan="3" { (reason) }
             } @else {

@@ -63,6 +63,12 @@ pub(super) struct Row {
     pub(super) finding: Finding,
 }
 
+impl Row {
+    pub(super) fn result_words(&self) -> &'static str {
+        if self.is_overtaken { "verified, but overtaken" } else { self.result.words() }
+    }
+}
+
 /// Returns whether a file's name or start claims that it is a proof, a receipt, an exported record or a summary.
 pub(super) fn is_evidence(path: &Path) -> bool {
     /// A tagged COSE_Sign1.
@@ -106,7 +112,10 @@ fn sorted(error: &anyhow::Error) -> (Outcome, String) {
     }
     match ["PROVES NOTHING: ", "ALTERED: "].iter().find_map(|it| text.strip_prefix(it)) {
         Some(reason) => (Outcome::Refused, reason.into()),
-        None => (Outcome::NotChecked, format!("{}; {}", text.trim_start_matches("NOT CHECKED: "), failure.hint())),
+        None => (
+            Outcome::NotChecked,
+            format!("{}; {}", text.trim_start_matches("NOT CHECKED: "), failure.hint()),
+        ),
     }
 }
 
