@@ -81,7 +81,7 @@ def in_order(files: set[Path]) -> dict[Path, list[str]]:
     times = {it: (it.stat().st_ctime_ns, it.stat().st_mtime_ns) for it in files}
     conflicts: dict[Path, list[str]] = {it: [] for it in sorted(files, key=times.__getitem__)}
     seen: dict[str, list[tuple[Path, int]]] = {}
-    for file in conflicts:
+    for file, own in conflicts.items():
         # `file_whole` reports why a file cannot be read.
         with contextlib.suppress(TableError, ValueError):
             for _, document in read(file):
@@ -95,7 +95,7 @@ def in_order(files: set[Path]) -> dict[Path, list[str]]:
                             f"{other.name} and {file.name} differ in {reference}, and their times do not "
                             "show which is later: return them one at a time [unknown-order]"
                         )
-                        conflicts[file].append(problem)
+                        own.append(problem)
                         conflicts[other].append(problem)
                 seen[reference].append((file, content))
     return conflicts
