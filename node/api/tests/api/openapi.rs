@@ -52,3 +52,21 @@ fn no_two_types_have_the_same_schema_name() {
     let repeated: Vec<_> = names.windows(2).filter(|pair| pair[0] == pair[1]).collect();
     assert!(repeated.is_empty(), "{repeated:?}");
 }
+
+/// openapi-python-client omits any other array, and the generated client then fails on the response of a filing.
+#[test]
+fn every_array_states_its_items() {
+    let document = serde_json::to_value(precinto_api::openapi()).unwrap();
+    let mut open = vec![&document];
+    while let Some(it) = open.pop() {
+        let is_array = it["type"] == "array"
+            || it["type"].as_array().is_some_and(|all| all.contains(&"array".into()));
+        assert!(!is_array || it.get("items").is_some(), "{it}");
+        open.extend(
+            it.as_array()
+                .into_iter()
+                .flatten()
+                .chain(it.as_object().into_iter().flat_map(|it| it.values())),
+        );
+    }
+}

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{
     IntoParams, ToSchema,
-    openapi::schema::{ObjectBuilder, SchemaType, Type},
+    openapi::schema::{ArrayBuilder, ObjectBuilder, SchemaType, Type},
 };
 
 use super::{answers::RecordAnswer, check_reader, note_reads, read_id, read_type, unknown_record};
@@ -90,10 +90,15 @@ pub(super) struct ChangeAnswer {
 }
 
 /// Returns the schema of a value before or after a change, which can have any JSON type.
-fn changed_value() -> ObjectBuilder {
+fn changed_value() -> ArrayBuilder {
     let types = [Type::Object, Type::Array, Type::String, Type::Number, Type::Boolean, Type::Null];
     let description = "The value at the pointer in that version; absent if there is none.";
-    ObjectBuilder::new().schema_type(SchemaType::from_iter(types)).description(Some(description))
+    // Generators of clients drop a schema that allows an array and has no `items`.
+    let any = ObjectBuilder::new().schema_type(SchemaType::AnyValue);
+    ArrayBuilder::new()
+        .schema_type(SchemaType::from_iter(types))
+        .items(any)
+        .description(Some(description))
 }
 
 impl From<Change> for ChangeAnswer {
