@@ -23,6 +23,16 @@ async fn file(client: &Client, document: &str) -> Filing {
     filed.unwrap().results.remove(0)
 }
 
+/// Sends one document four times at once, as an impatient application does, and returns the attempt that filed it.
+async fn file_repeatedly(client: &Client, document: &str) -> Filing {
+    let mut all = futures::future::join_all([(); 4].map(|()| file(client, document))).await;
+    all.sort_by(|a, b| a.outcome.cmp(&b.outcome));
+    let outcomes: Vec<_> = all.iter().map(|it| it.outcome.as_str()).collect();
+    assert_eq!(outcomes, ["filed", "unchanged", "unchanged", "unchanged"], "{all:?}");
+    assert!(all.iter().all(|it| (&it.id, it.version) == (&all[0].id, all[0].version)), "{all:?}");
+    all.remove(0)
+}
+
 fn corrected() -> String {
     let mut record: Value = serde_json::from_str(COCAINE).unwrap();
     record["author"]["remarks"] = "Weighed again.".into();
@@ -34,7 +44,7 @@ fn corrected() -> String {
 async fn a_record_stays_private_and_is_proven_field_by_field() {
     let mut network = Network::start().await;
     let client = network.client(1);
-    let first = file(&client, COCAINE).await;
+    let first = file_repeatedly(&client, COCAINE).await;
     assert_eq!((first.outcome.as_str(), first.version), ("filed", Some(1)), "{first:?}");
     assert_eq!(file(&client, COCAINE).await.outcome, "unchanged");
 
@@ -43,7 +53,7 @@ async fn a_record_stays_private_and_is_proven_field_by_field() {
     network.boot(1);
     network.ready(&NODES).await;
     let client = network.client(1);
-    let second = file(&client, &corrected()).await;
+    let second = file_repeatedly(&client, &corrected()).await;
     assert_eq!((second.id.as_ref(), second.version), (first.id.as_ref(), Some(2)), "{second:?}");
     let words = |text: &str| RecordFilter { text: Some(text.into()), ..RecordFilter::default() };
     let found = client.find_records(TYPE, &words("weighed"), None, None).await.unwrap();

@@ -28,6 +28,9 @@ use crate::{
     },
 };
 
+/// A version that no record has. A document that follows it is either unchanged or refused.
+const NO_VERSION: u32 = u32::MAX;
+
 /// Options of a filing request.
 #[derive(Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -122,6 +125,13 @@ impl FilingAnswer {
         }
     }
 
+    /// Whether the record had changed before this document reached the ledger.
+    fn is_conflict(&self) -> bool {
+        self.error
+            .as_ref()
+            .is_some_and(|it| ["record-exists", "not-newest"].contains(&it.code.as_str()))
+    }
+
     /// Reports a record that had to be new as `not-newest`, also if only the contract noticed the conflict.
     fn report_conflict(&mut self) {
         if let Some(problem) = self.error.as_mut().filter(|it| it.code == "record-exists") {
@@ -189,9 +199,10 @@ pub(crate) async fn file(
         return Err(ApiError::field("follows", "must have one entry for each document"));
     }
     let completion = params.complete.then_some((now.as_str(), pseudonym.as_str()));
-    let documents = (form.records.iter().zip(&follows))
-        .map(|(text, follows)| Submission::new(record_type, text.get(), completion, *follows))
-        .collect();
+    let submission = |at: usize, follows| {
+        Submission::new(record_type, form.records[at].get(), completion, follows)
+    };
+    let documents = follows.iter().enumerate().map(|(at, it)| submission(at, *it)).collect();
     let results = if form.mode == BatchMode::Check {
         let checked = keeper.check(record_type, documents).await?;
         let shown = checked.iter().flatten().filter(|it| !it.changes.is_empty()).count();
@@ -203,6 +214,19 @@ pub(crate) async fn file(
         let strict = form.mode == BatchMode::Strict;
         let filed = keeper.file(officer, record_type, documents, strict).await;
         let mut results = settle(&*node, filed, limit).await?;
+        // The transaction that came first may be an earlier attempt of this request, with the same content.
+        let overtaken: Vec<_> =
+            (0..results.len()).filter(|at| results[*at].is_conflict()).collect();
+        if !overtaken.is_empty() {
+            let again = overtaken.iter().map(|at| submission(*at, Some(NO_VERSION))).collect();
+            for (at, filed) in
+                overtaken.into_iter().zip(keeper.file(officer, record_type, again, false).await)
+            {
+                if let Ok(unchanged) = filed {
+                    results[at] = FilingAnswer::taken(&unchanged, None);
+                }
+            }
+        }
         for (result, _) in results.iter_mut().zip(follows).filter(|(_, it)| it.is_some()) {
             result.report_conflict();
         }
