@@ -5,9 +5,9 @@ Queries are answered from that node's state and say when they were true; officer
 (`Client.aeo`) are signed by the node, which also keeps the administration's own records
 (`Client.control_results`, `Client.reference_data`) and knows documents and reference tables
 (`Client.documents`, `Client.tables`); programs with a key of their own sign statements
-(`Signer`) and submit them. `Client.events` follows what is committed. Every failure is a
-`PrecintoError` with a code, a hint and whether trying again can help. `precinto.verify` needs no node:
-it says what a proof bundle proves.
+(`Signer`) and submit them. `Client.events` follows what is committed, and `Client.feed` what is in
+force. Every failure is a `PrecintoError` with a code, a hint and whether trying again can help.
+`precinto.verify` needs no node: it says what a proof bundle proves.
 """
 
 from precinto.aeo import Aeo
@@ -41,6 +41,7 @@ from precinto.client import Client
 from precinto.documents import Document, DocumentKind, Documents, DocumentStanding
 from precinto.errors import CutOffWarning, PrecintoError, Remedy, Retry
 from precinto.events import Event
+from precinto.feed import FeedPage
 from precinto.governance import Governance
 from precinto.records import (
     ControlResult,
@@ -118,6 +119,7 @@ __all__ = [
     "Evaluation",
     "Event",
     "Fault",
+    "FeedPage",
     "Filing",
     "Finding",
     "Found",

@@ -11,7 +11,7 @@ from typing import Any, Self
 
 import httpx
 
-from precinto import cbor, events
+from precinto import cbor, events, feed
 from precinto.aeo import Aeo
 from precinto.analytics import Analytics
 from precinto.decode import read, to_ms
@@ -229,6 +229,26 @@ class Client:
             done = transaction.status.is_final and (transaction.attested is not False or not attested)
             if done or time.monotonic() >= until:
                 return transaction
+
+    def feed(
+        self,
+        *,
+        after: str | None = None,
+        types: Sequence[str] | None = None,
+        purpose: str | None = None,
+        limit: int | None = None,
+        wait: float = 0.0,
+    ) -> Iterator[feed.FeedPage]:
+        """Yields the changes of current state since the cursor `after`, until a copy equals the node.
+
+        `types` has `authorization`, `finding` or record types; the default is all that the account may
+        read. With `purpose`, records say whether they may be used for it. If nothing is new, the node
+        waits up to `wait` seconds (at most 30), and the only page is empty. To follow the feed, call this
+        method again with the last page's `next`. A node of an earlier release raises `no-feed`.
+        """
+        return feed.pages(
+            self._transport, after=after, types=types, purpose=purpose, limit=limit, wait=wait
+        )
 
     # --- Events --------------------------------------------------------------------------------------
 

@@ -48,8 +48,8 @@ class PrecintoError(Exception):
     `code` is stable and kebab-case. The node's own are listed in its table of codes; this client
     adds `unreachable` (nothing was sent), `connection-broken`, `unexpected-answer`, `not-a-network` (a file
     or directory is not what it should be), `bad-certificate-file` (the CA file cannot be loaded),
-    `records-missing` (partners' records have not arrived) and `indexing` (the node's library is not ready).
-    `Tables` documents the codes of bad tables.
+    `records-missing` (partners' records have not arrived), `indexing` (the node's library is not ready) and
+    `no-feed` (the node is too old). `Tables` documents the codes of bad tables.
     """
 
     def __init__(

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 from precinto._outage import marks_outage
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
+from precinto.errors import PrecintoError
 from precinto.records.arrival import (
     ARRIVAL_WAIT,
     IncompleteError,
@@ -163,13 +164,26 @@ class Records(Generic[R]):
         """Returns the access report that a partner notarized in a transaction, for all record types."""
         return read(AccessReport, self._transport.get("v1", "exchange", "reading", transaction))
 
-    def show(self, id: str, *, member: str | None = None, version: int | None = None) -> R:
+    def show(
+        self, id: str, *, member: str | None = None, version: int | None = None, purpose: str | None = None
+    ) -> R:
         """A version of a record of `member`, of the node's own if absent; the newest if none is named.
 
-        `unknown-record` if there is none.
+        `unknown-record` if there is none. With `purpose`, the document has only the fields that are shared
+        for that purpose, and a record that may not be used for it is unknown.
         """
-        query = {"member": member, "version": version}
+        query = {"member": member, "version": version, "purpose": purpose}
         return self._read(self._transport.get(*self._path, id, query=query))
+
+    def document_of(self, outline: Record, *, purpose: str | None = None) -> dict[str, Any] | None:
+        """Reads the document of an outline; returns `None` if the record has changed or gone meanwhile."""
+        try:
+            shown = self.show(outline.id, member=outline.member, purpose=purpose)
+        except PrecintoError as error:
+            if error.code != "unknown-record":
+                raise
+            return None
+        return shown.document if shown.version == outline.version else None
 
     def history(self, id: str, *, member: str | None = None) -> Iterator[Version]:
         """All versions of a record, the oldest first: who judged, and what changed."""

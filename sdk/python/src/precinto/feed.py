@@ -1,0 +1,199 @@
+"""The feed of current state (`Client.feed`), from which a consumer keeps a copy of a node's answers.
+
+A consumer stores each item by its `key`, and deletes the key of a `Gone`. After a `Reset` the feed lists
+everything, and at `Synced` the consumer deletes what was not listed. Items are idempotent.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from datetime import date, datetime
+from typing import Any
+
+from precinto.aeo_types import AeoType, Identifier, Role, Standing
+from precinto.analytics.types import Model
+from precinto.decode import read, unexpected
+from precinto.documents import DocumentRecord
+from precinto.errors import PrecintoError
+from precinto.records.client import read_record
+from precinto.records.types import ControlResult, OperatorRecord, Record, ReferenceData
+from precinto.register_types import ArrangementResult
+from precinto.tables import TableRecord
+from precinto.transport import Transport
+from precinto.types import CutOff
+from precinto.waiting import LONGEST_WAIT
+
+_RECORDS: dict[str, type[Record]] = {
+    "control-result": ControlResult,
+    "reference-data": ReferenceData,
+    "aeo": OperatorRecord,
+    "document": DocumentRecord,
+    "reference-table": TableRecord,
+    "model": Model,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Reset:
+    """The start of a complete listing: the first item without a cursor, and after a restart of the node."""
+
+
+@dataclass(frozen=True, slots=True)
+class Synced:
+    """The end of a complete listing. The consumer deletes the keys that the listing did not have."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AuthorizationState:
+    """An authorization's present status and terms, with its eligibility at the node's member."""
+
+    member: str
+    number: str
+    operator: str
+    """The operator's lookup tag."""
+    identifier: Identifier | None
+    """The identifier, if the issuer publishes it."""
+    standing: Standing
+    since: datetime
+    types: tuple[AeoType, ...]
+    roles: tuple[Role, ...]
+    consent: bool
+    valid_from: date
+    valid_until: date | None
+    eligible: bool
+    reason: str
+    """A benefit's reason, `own-authorization` or `no-arrangement`."""
+    arrangements: tuple[ArrangementResult, ...]
+    transitions: int
+    """Number of entries in the authorization's history."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AuthorizationItem:
+    """An authorization that is new, has a new recording, or whose status, terms or eligibility changed."""
+
+    key: str
+    authorization: AuthorizationState
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Use:
+    """The permission to use a record for the feed's `purpose`."""
+
+    digest: str
+    """Digest of the fields that are shared for the purpose."""
+    keep_until: datetime | None
+    """End of the permission; `None` if there is no limit."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class RecordItem:
+    """A record that arrived, or whose version, visible fields or terms of use changed."""
+
+    key: str
+    type: str
+    record: Any
+    """The outline, without a document: a `ControlResult`, or the `Record` class of another `type`."""
+    digest: str
+    """Digest of the visible fields. Call `Records.document_of` only if it differs from the stored one."""
+    use: Use | None
+    """Present if the feed has a `purpose`, and the record may be used for that purpose now."""
+
+    def is_whole_copy(self, commitment: str, *, partial: bool) -> bool:
+        """Whether a copy that was stored without a digest certainly has the fields that are visible now."""
+        return commitment == self.record.commitment and not partial and not self.record.partial
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FindingItem:
+    """A partner's result with an irregularity that names an own AEO or a watched operator."""
+
+    key: str
+    finding: dict[str, Any]
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Gone:
+    """A key to delete. The consumer may never have had it."""
+
+    key: str
+    type: str
+    """A record type, or `finding`."""
+    member: str
+    id: str
+    reason: str
+    """The cause, such as `erased`, `expired`, `replaced` or `not-held`."""
+
+
+FeedItem = Reset | Synced | AuthorizationItem | RecordItem | FindingItem | Gone
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class FeedPage:
+    """Items of the feed, in the order in which to apply them. A page can be empty."""
+
+    items: tuple[Any, ...]
+    """Each is a `FeedItem`. Items of kinds that this package does not know are omitted."""
+    next: str
+    """The cursor. Store it in one transaction with the items."""
+    more: bool
+    """`False` if the copy equals the node once this page is applied."""
+    channel: str
+    """Genesis hash of the channel."""
+    height: int
+    time: datetime
+    """Ledger time of `height`."""
+    cut_off: CutOff | None = None
+    """Present if the node is cut off. The copy may then lack later changes."""
+
+
+def pages(
+    transport: Transport,
+    *,
+    after: str | None,
+    types: Sequence[str] | None,
+    purpose: str | None,
+    limit: int | None,
+    wait: float,
+) -> Iterator[FeedPage]:
+    """Yields the pages of `Client.feed`."""
+    query = {
+        "types": types if types is None or isinstance(types, str) else ",".join(types),
+        "purpose": purpose,
+        "limit": limit,
+        "wait_ms": int(min(wait, LONGEST_WAIT) * 1000),
+    }
+    while True:
+        try:
+            answer = transport.get("v1", "feed", query={**query, "after": after})
+        except PrecintoError as error:
+            if error.code != "unknown-path":
+                raise
+            hint = "Upgrade the node to release 0.4.0 or later."
+            raise PrecintoError("no-feed", "the node has no feed", hint, status=error.status) from error
+        page = read(FeedPage, answer)
+        yield replace(page, items=tuple(it for it in map(_item, page.items) if it is not None))
+        if not page.more:
+            return
+        after, query["wait_ms"] = page.next, 0
+
+
+_ITEMS: dict[str, type[FeedItem]] = {
+    "reset": Reset,
+    "synced": Synced,
+    "authorization": AuthorizationItem,
+    "record": RecordItem,
+    "finding": FindingItem,
+    "gone": Gone,
+}
+
+
+def _item(data: Any) -> FeedItem | None:
+    if not isinstance(data, dict) or not isinstance(data.get("kind"), str):
+        raise unexpected("an item of the feed has no kind")
+    shape = _ITEMS.get(data["kind"])
+    item = None if shape is None else read(shape, data)
+    if isinstance(item, RecordItem):
+        return replace(item, record=read_record(_RECORDS.get(item.type, Record), item.record))
+    return item
