@@ -368,6 +368,7 @@ impl Client {
 fn http_client(base: &Url, ca: Option<&[u8]>) -> reqwest::Result<reqwest::Client> {
     let builder = || {
         let http = reqwest::Client::builder()
+            .user_agent(concat!("precinto-client/", env!("CARGO_PKG_VERSION")))
             .connect_timeout(CONNECT_TIMEOUT)
             .read_timeout(READ_TIMEOUT)
             .pool_idle_timeout(IDLE_TIMEOUT);

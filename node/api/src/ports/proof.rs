@@ -1,9 +1,10 @@
 //! Proof bundles in the place of answers: `?proof=bundle`.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, convert::Infallible};
 
 use axum::{
-    http::header,
+    extract::FromRequestParts,
+    http::{header, request::Parts},
     response::{IntoResponse, Response},
 };
 use precinto_protocol::{
@@ -96,6 +97,43 @@ pub(crate) async fn bundle(
     Ok(download(name, file))
 }
 
+/// The client that requests a proof. The SDKs before release 0.4 decode what they fetch, and know only bare
+/// bundles. They do not name themselves, so their HTTP library's `User-Agent` identifies them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Recipient {
+    /// Sends no `User-Agent`.
+    EarlierRust,
+    /// Sends that of httpx.
+    EarlierPython,
+    Current,
+}
+
+impl Recipient {
+    /// Whether an earlier SDK can have sent this request, and therefore expects a bare bundle.
+    fn expects_bare(self, asked: &Asked) -> bool {
+        asked.details.is_empty()
+            && match (self, &asked.subject) {
+                (Recipient::Current, _) | (Recipient::EarlierPython, Subject::Benefit { .. }) => {
+                    false
+                }
+                (Recipient::EarlierRust, Subject::Benefit { .. }) => true,
+                _ => asked.as_of.is_none(),
+            }
+    }
+}
+
+impl<S: Sync> FromRequestParts<S> for Recipient {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Recipient, Infallible> {
+        Ok(match parts.headers.get(header::USER_AGENT) {
+            None => Recipient::EarlierRust,
+            Some(it) if it.as_bytes().starts_with(b"python-httpx/") => Recipient::EarlierPython,
+            Some(_) => Recipient::Current,
+        })
+    }
+}
+
 /// A question whose proof is requested.
 pub(crate) struct Asked {
     pub(crate) subject: Subject,
@@ -110,20 +148,20 @@ pub(crate) struct Asked {
 /// Responds with a proof that stores its question. The file is named `name`.
 pub(crate) async fn answer(
     node: &dyn NodePort,
-    format: ProofParam,
+    (format, recipient): (ProofParam, Recipient),
     name: &str,
     asked: Asked,
 ) -> Result<Response, ApiError> {
-    let Asked { subject, as_of, what, details } = asked;
-    if format == ProofParam::Bare {
-        if as_of.is_some() {
-            return Err(ApiError::parameter(
-                "proof",
-                "`bare` stores no question, so it cannot be combined with a date or time",
-            ));
-        }
-        return bundle(node, format, name, what).await;
+    if format == ProofParam::Bare && asked.as_of.is_some() {
+        return Err(ApiError::parameter(
+            "proof",
+            "`bare` stores no question, so it cannot be combined with a date or time",
+        ));
     }
+    if format == ProofParam::Bare || recipient.expects_bare(&asked) {
+        return bundle(node, format, name, asked.what).await;
+    }
+    let Asked { subject, as_of, what, details } = asked;
     let (bundle, details) = with_details(node, format, what, details).await?;
     // A node that is cut off answers for its clock, which is later than its newest block.
     let proven_ms = bundle.head.block.time_ms;

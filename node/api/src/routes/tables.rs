@@ -34,7 +34,7 @@ use crate::{
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
     ports::{
         port::{NodePort, OfficerCall, ProofOf},
-        proof::{self, ProofParam},
+        proof::{self, ProofParam, Recipient},
         reader::Reader,
         records::RecordsPort,
     },
@@ -236,6 +236,7 @@ pub(crate) struct InForceParams {
 )]
 pub(crate) async fn in_force(
     State(node): State<Arc<dyn NodePort>>,
+    recipient: Recipient,
     ApiPath((owner, name)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<InForceParams>,
 ) -> Result<Response, ApiError> {
@@ -261,7 +262,7 @@ pub(crate) async fn in_force(
         let subject = precinto_protocol::proof::question::Subject::Table { owner, name };
         return proof::answer(
             &*node,
-            format,
+            (format, recipient),
             &file,
             proof::Asked { subject, as_of, what, details: Vec::new() },
         )

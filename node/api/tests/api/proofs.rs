@@ -1,6 +1,6 @@
 //! Proof bundles in the place of answers.
 
-use axum::http::header;
+use axum::http::{Method, header};
 use base64ct::{Base64, Encoding};
 use precinto_api::{NodeError, ProofOf, ProofPort, StateValue};
 use precinto_protocol::{
@@ -17,7 +17,7 @@ use serde_json::json;
 use crate::{
     aeo_queries::{authorization, tag},
     fake::{FakeNode, HEIGHT, TIME_MS},
-    support::{AUDITOR, Api, api, transaction},
+    support::{AUDITOR, Api, api, request, transaction},
 };
 
 const OPERATOR: &str = "/v1/aeo/operators/uy-rut/21.403.302-0011?proof=bundle";
@@ -85,6 +85,21 @@ async fn an_operator_is_proven_with_its_whole_past() {
     assert_eq!(api.get(&bare).await.body, bundle());
     for time in ["&effective=2026-01-01", "&known=5"] {
         api.get(&format!("{bare}{time}")).await.problem(400, "invalid-parameter");
+    }
+}
+
+#[tokio::test]
+async fn an_earlier_sdk_gets_a_file_that_it_can_decode() {
+    let api = api();
+    find(&api, vec![]);
+    for agent in [None, Some("python-httpx/0.28.1")] {
+        for (times, is_bare) in [("", true), ("&effective=7", false)] {
+            let request = request(Method::GET, &format!("{OPERATOR}{times}"), AUDITOR);
+            let mut request = request.body(axum::body::Body::empty()).unwrap();
+            request.headers_mut().remove(header::USER_AGENT);
+            request.headers_mut().extend(agent.map(|it| (header::USER_AGENT, it.parse().unwrap())));
+            assert_eq!(api.send(request).await.body == bundle(), is_bare, "{agent:?}{times}");
+        }
     }
 }
 

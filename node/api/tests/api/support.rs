@@ -203,7 +203,8 @@ impl Answer {
 
 pub(crate) fn request(method: Method, path: &str, token: &str) -> axum::http::request::Builder {
     let bearer = format!("Bearer {token}");
-    Request::builder().method(method).uri(path).header(header::AUTHORIZATION, bearer)
+    let request = Request::builder().method(method).uri(path).header(header::USER_AGENT, "tests");
+    request.header(header::AUTHORIZATION, bearer)
 }
 
 /// A signed transaction, different for each `nonce`.

@@ -77,7 +77,7 @@ class Transport:
         uses_tls = http is None and httpx.URL(base_url).scheme == "https"
         self._http = httpx.Client(
             base_url=base_url,
-            headers={"authorization": f"Bearer {token}"},
+            headers={"authorization": f"Bearer {token}", "user-agent": "precinto-python"},
             timeout=httpx.Timeout(READ_SECONDS, connect=CONNECT_SECONDS),
             transport=http,
             verify=_authorities(ca_file) if uses_tls else True,

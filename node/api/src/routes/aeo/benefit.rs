@@ -28,7 +28,7 @@ use crate::{
     error::ApiError,
     http::extract::ApiQuery,
     model::ConsistencyParam,
-    ports::proof::{self, Asked, ProofParam},
+    ports::proof::{self, Asked, ProofParam, Recipient},
     routes::{
         common::{
             calls::ask,
@@ -129,6 +129,7 @@ pub(crate) async fn benefit(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
+    recipient: Recipient,
     ApiQuery(params): ApiQuery<BenefitParams>,
 ) -> Result<Response, ApiError> {
     let node = state.node.clone();
@@ -181,7 +182,13 @@ pub(crate) async fn benefit(
         let name = format!("benefit-{mra}");
         let subject =
             Subject::Benefit { operator: named(company), party, issuer, mra, aeo_type, role };
-        return proof::answer(&*node, format, &name, Asked { subject, as_of, what, details }).await;
+        return proof::answer(
+            &*node,
+            (format, recipient),
+            &name,
+            Asked { subject, as_of, what, details },
+        )
+        .await;
     }
     let as_of = AsKnown::new(at, answer.as_of);
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);

@@ -33,7 +33,7 @@ use crate::{
     model::{AsOf, ConsistencyParam},
     ports::{
         port::{NodePort, ProofOf},
-        proof::{self, Asked, ProofParam},
+        proof::{self, Asked, ProofParam, Recipient},
     },
     routes::{
         common::{calls::ask, fields::Wrong, times},
@@ -159,6 +159,7 @@ pub(crate) async fn find(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
+    recipient: Recipient,
     ApiPath((scheme, identifier)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<AsOfParams>,
 ) -> Result<Response, ApiError> {
@@ -182,7 +183,13 @@ pub(crate) async fn find(
         let subject = Subject::Operator { operator: named(company), party: node.member() };
         let details =
             names.disclose(&state, keys.iter().map(|it| (it, &*company.identifier))).await?;
-        return proof::answer(&*node, format, &name, Asked { subject, as_of, what, details }).await;
+        return proof::answer(
+            &*node,
+            (format, recipient),
+            &name,
+            Asked { subject, as_of, what, details },
+        )
+        .await;
     }
     let (removals, as_of) = (removals(&*node).await?, AsKnown::new(at, found.as_of));
     let standing = |it| names.standing(it, &removals, as_of);
@@ -252,6 +259,7 @@ pub(crate) async fn number(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
+    recipient: Recipient,
     ApiPath((member, number)): ApiPath<(String, String)>,
     ApiQuery(params): ApiQuery<AsOfParams>,
 ) -> Result<Response, ApiError> {
@@ -266,8 +274,15 @@ pub(crate) async fn number(
         && let Some((operator, height)) = proof::operator_of(&*node, &query.member, &number)
     {
         reading.record(asked, height, 1)?;
-        return prove_number(&*node, format, &operator, (query.member, number), as_of, Vec::new())
-            .await;
+        return prove_number(
+            &*node,
+            (format, recipient),
+            &operator,
+            (query.member, number),
+            as_of,
+            Vec::new(),
+        )
+        .await;
     }
     let (authorization, at) = by_number(&*node, query, params.consistency).await?;
     let keys = vec![key(&authorization.authorization)];
@@ -278,7 +293,7 @@ pub(crate) async fn number(
         let (key, operator) =
             (key(&authorization.authorization), &authorization.authorization.operator);
         let details = names.disclose(&state, [(&key, "")]).await?;
-        return prove_number(&*node, format, operator, key, as_of, details).await;
+        return prove_number(&*node, (format, recipient), operator, key, as_of, details).await;
     }
     let as_of = AsKnown::new(at, as_of.unwrap_or_else(|| at.present()));
     let authorization = names.standing(authorization, &removals(&*node).await?, as_of);
@@ -288,7 +303,7 @@ pub(crate) async fn number(
 /// Responds with the proof of one authorization's history.
 async fn prove_number(
     node: &dyn NodePort,
-    format: ProofParam,
+    format: (ProofParam, Recipient),
     operator: &Hash,
     (issuer, number): (String, String),
     as_of: Option<precinto_protocol::aeo::AsOf>,

@@ -32,7 +32,7 @@ use crate::{
     model::{AsOf, ConsistencyParam},
     ports::{
         port::{NodePort, ProofOf},
-        proof::{self, Asked, ProofParam},
+        proof::{self, Asked, ProofParam, Recipient},
     },
     routes::{common::calls::ask_contract, filters::removals, read_time},
 };
@@ -149,6 +149,7 @@ pub(crate) struct GoodsView {
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,
     reading: Reading,
+    recipient: Recipient,
     ApiPath(document): ApiPath<String>,
     ApiQuery(params): ApiQuery<DocumentParams>,
 ) -> Result<Response, ApiError> {
@@ -164,7 +165,13 @@ pub(crate) async fn show(
             recorded_ms: u64::MAX,
         });
         let asked = Asked { subject: Subject::Document(digest), as_of, what, details: Vec::new() };
-        return proof::answer(&*node, format, &format!("document-{}", digest.short()), asked).await;
+        return proof::answer(
+            &*node,
+            (format, recipient),
+            &format!("document-{}", digest.short()),
+            asked,
+        )
+        .await;
     }
     let (view, height) = ask(&*node, digest, as_of_ms, params.consistency).await?;
     reading.record(asked, height, usize::from(view.is_some()))?;
