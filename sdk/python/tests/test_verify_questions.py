@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import json
+from argparse import Namespace
 from base64 import b64decode
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from precinto.cbor import decode, encode
 from precinto.signer import tagged
-from precinto.verify import ProofError, Trust, UnsupportedError, verify, verify_list
-from precinto.verify.__main__ import main
+from precinto.verify import BenefitQuestion, ProofError, Trust, UnsupportedError, verify, verify_list
+from precinto.verify.__main__ import _passes, main
 from precinto.verify.bundle import claimed_time
+from precinto.verify.report import Report
 
 DIRECTORY = Path(__file__).parents[3] / "schemas/vectors"
 VECTORS = json.loads((DIRECTORY / "question.json").read_text())
@@ -86,6 +89,16 @@ def test_an_option_replaces_only_its_own_part(run):
     assert run(BEFORE, "--check", "--effective", verify(BEFORE, TRUST).time.isoformat())[0] == 5
     with pytest.raises(SystemExit, match="2"):
         run(BEFORE, "--role", "exporter")
+
+
+def test_the_time_of_the_file_alone_does_not_pass_the_verifiers_own_question(run):
+    proof = verify(FILES["a benefit of a suspended operator"], TRUST)
+    before = verify(BEFORE, TRUST).question
+    dated = replace(proof.question, effective=before.effective, known=before.known)
+    report = Report.of(replace(proof, question=dated), None, None)
+    options = Namespace(effective=None, known=None)
+    assert _passes(report, options, BenefitQuestion(), None)
+    assert not _passes(report, options, BenefitQuestion(tag=dated.tag), None)
 
 
 def test_a_status_proof_without_a_question_is_checked_at_its_own_time(run):

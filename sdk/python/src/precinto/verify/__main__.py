@@ -58,7 +58,7 @@ def main(arguments: list[str]) -> int:
                     )
             report = Report.of(proof, asked.effective, asked.known, question, key)
         answer = json.dumps(report.json(), indent=2) + "\n" if asked.json else report.text()
-        code = 5 if asked.check and not report.is_yes() else 0
+        code = 5 if asked.check and not _passes(report, asked, question, key) else 0
     except UnsupportedError as error:
         if asked.json:
             found = report.json() if report else {"verified": False}
@@ -71,6 +71,17 @@ def main(arguments: list[str]) -> int:
         return 1
     print(answer, end="")
     return code
+
+
+def _passes(
+    report: Report | ListReport, asked: argparse.Namespace, question: BenefitQuestion, key: bytes | None
+) -> bool:
+    if not report.is_yes():
+        return False
+    if isinstance(report, ListReport) or asked.effective or asked.known or not given_parts(question):
+        return True
+    # Whoever holds the file chooses its time, so that time alone must not pass the verifier's own question.
+    return Report.of(report.proof, report.proof.time, report.proof.time, question, key).is_yes()
 
 
 def _refusal(error: ProofError) -> str:
