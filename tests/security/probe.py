@@ -94,7 +94,7 @@ class Node:
                 form = content.get("application/json")
                 body = self.minimal(form["schema"]) if form else b"probe" if content else None
                 variants = [("", values, body)]
-                match operation["operationId"]:
+                match operation["operationId"].removesuffix("_proof"):
                     case "publish_table" | "withdraw_table":
                         variants = [("own table", values, body), ("common table", values, body | {"common": True})]
                     case "list_documents":
@@ -106,7 +106,7 @@ class Node:
                         body["transactions"] = ["AA=="]
                     case "benefit":
                         values.update(role="exporter", type="AEOC", partner="br-rfb")
-                    case "lookup_tags":
+                    case "lookup_tags" | "link_firms":
                         body["identifiers"] = [{it: VALUES[it] for it in ("scheme", "identifier")}]
                     case "check_list":
                         body["entries"] = ["probe"]

@@ -29,6 +29,8 @@ pub const UNSUPPORTED_MEDIA_TYPE: &str = "unsupported-media-type";
 pub const BODY_TOO_LARGE: &str = "body-too-large";
 /// More transactions or rows than one request may carry.
 pub const TOO_MANY_ITEMS: &str = "too-many-items";
+/// The account has used the `Idempotency-Key` for another request.
+pub const IDEMPOTENCY_KEY_REUSED: &str = "idempotency-key-reused";
 /// An uploaded file cannot be read as a table.
 pub const BAD_FILE: &str = "bad-file";
 /// An XML message of another sender was to be imported as the member's own list.
@@ -216,6 +218,7 @@ const INTERFACE: &[CodeInfo] = &[
     info(UNSUPPORTED_MEDIA_TYPE, 415, "Unsupported media type", "Set Content-Type to one that the endpoint takes (see /v1/openapi.json)."),
     info(BODY_TOO_LARGE, 413, "Body too large", "Split the request into smaller ones."),
     info(TOO_MANY_ITEMS, 413, "Too many items", "Send at most 1000 items in one request."),
+    info(IDEMPOTENCY_KEY_REUSED, 422, "Idempotency key reused", "Nothing was submitted. Use a new key for each write, and repeat a write with the same path and body."),
     info(PARTNER_MESSAGE, 422, "Message of another administration", "Do not import it: a partner's authorizations are already on the ledger. If your own system wrote the message, make your country code the ID of its MasterDataSender."),
     info(BAD_FILE, 422, "Unreadable file", "Save the table as CSV or XLSX, with one row of headings, and try again."),
     info(UNAUTHORIZED, 401, "Not logged in", "Log in (`precinto login`), or send `Authorization: Bearer <token>` with a token of an account of this node."),

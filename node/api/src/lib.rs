@@ -5,7 +5,7 @@
 //! execution and storage) into an axum router; [`serve`] runs it on a socket. A request passes, in
 //! this order: connection limit and header timeout ([`serve`]), metrics (`middleware`), the bearer token or
 //! session cookie of an account (`auth`, `cookie`, `accounts`, `sso`), load shedding for bulk writes
-//! (`shedding`), concurrency limit and deadline (`middleware`), strict
+//! (`shedding`), concurrency limit and deadline (`middleware`), the key of a repeated write (`idempotency`), strict
 //! extractors (`extract`), one handler in `routes/`, the port; an answer with records leaves a line
 //! in the audit trail first (`reading`, [`audit`]). Whatever fails on the way becomes an
 //! `ApiError` and leaves as a problem document (RFC 9457) whose code stands in [`codes`].
@@ -31,7 +31,9 @@ pub mod codes;
 mod error;
 mod feed;
 mod http;
+mod idempotency;
 mod json_file;
+mod keyed_lock;
 mod model;
 mod ports;
 pub mod problems;
@@ -63,6 +65,7 @@ pub use http::{
     shedding::pause_before_idle,
     tls::{Tls, TlsError, TlsFiles},
 };
+pub use keyed_lock::{KeyGuard, KeyedLock};
 pub use ports::{
     analytics::{
         AnalyticsPort, ModelHealth, ModelWarning, MoneyAtStake, ResultsPage, ResultsQuery,

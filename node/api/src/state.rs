@@ -15,6 +15,7 @@ use crate::{
         metrics::HttpMetrics,
         shedding::Shedder,
     },
+    idempotency::Keys,
     ports::{
         analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort, port::NodePort,
         records::RecordsPort, search::SearchPort, tlog::TlogPort,
@@ -87,6 +88,7 @@ pub(crate) struct Shared {
     pub(crate) webhooks: Webhooks,
     pub(crate) watching: Watching,
     pub(crate) mappings: Mappings,
+    pub(crate) keys: Arc<Keys>,
     pub(crate) trail: Trail,
     pub(crate) files_read: FilesRead,
     pub(crate) trainer: Trainer,
@@ -120,6 +122,7 @@ impl AppState {
             webhooks: config.webhooks,
             watching: Watching::new(config.saved.join("watch")),
             mappings: Mappings::new(config.saved.join("mappings")),
+            keys: Keys::new(config.saved.join("idempotency")),
             trail: config.trail,
             files_read: FilesRead::default(),
             trainer: Trainer::new(),

@@ -52,7 +52,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let form = WithRfcOption { request, accept_irregular_rfc: self.accept_irregular_rfc };
-        self.post(&AUTHORIZATIONS, wait, &form).await
+        self.write(&AUTHORIZATIONS, wait, &form).await
     }
 
     /// Gives an authorization other terms.
@@ -64,7 +64,7 @@ impl Client {
         request: &AmendRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "amend"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "amend"], wait, request).await
     }
 
     /// Suspends an authorization.
@@ -76,7 +76,7 @@ impl Client {
         request: &ChangeRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "suspend"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "suspend"], wait, request).await
     }
 
     /// Reinstates a suspended authorization.
@@ -88,7 +88,7 @@ impl Client {
         request: &ChangeRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "reinstate"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "reinstate"], wait, request).await
     }
 
     /// Ends an authorization that its holder gave up, for ever.
@@ -100,7 +100,7 @@ impl Client {
         request: &ChangeRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "withdraw"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "withdraw"], wait, request).await
     }
 
     /// Proposes to revoke an authorization for ever: a second person must approve. The transaction's id is
@@ -113,7 +113,7 @@ impl Client {
         request: &ChangeRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "revoke"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "revoke"], wait, request).await
     }
 
     /// Proposes to annul an authorization from its beginning: a second person must approve. The
@@ -126,7 +126,7 @@ impl Client {
         request: &ChangeRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "annul"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "annul"], wait, request).await
     }
 
     /// Approves what another person of the member proposed. Needs the role `supervisor`.
@@ -138,7 +138,7 @@ impl Client {
         request: &DecideRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "approve"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "approve"], wait, request).await
     }
 
     /// Declines what a person of the member proposed. Needs the role `officer` or `supervisor`.
@@ -150,7 +150,7 @@ impl Client {
         request: &DecideRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "authorizations", "decline"], wait, request).await
+        self.write(&["v1", "aeo", "authorizations", "decline"], wait, request).await
     }
 
     /// Grants and changes up to 1000 authorizations, each with its own result.
@@ -183,7 +183,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<BatchAnswer, ClientError> {
         let form = serde_json::json!({ "rows": rows, "mode": mode });
-        self.post(&["v1", "aeo", "authorizations", "batch"], wait, &form).await
+        self.write(&["v1", "aeo", "authorizations", "batch"], wait, &form).await
     }
 
     /// What an identifier leads to: operators with all their authorizations, directly and by aliases.
@@ -298,7 +298,7 @@ impl Client {
         request: &AliasRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "aliases"], wait, request).await
+        self.write(&["v1", "aeo", "aliases"], wait, request).await
     }
 
     /// Retires a declaration.
@@ -310,7 +310,7 @@ impl Client {
         request: &RetireRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "aeo", "aliases", "retire"], wait, request).await
+        self.write(&["v1", "aeo", "aliases", "retire"], wait, request).await
     }
 
     /// Proposes an arrangement, and by that accepts it. Needs the role `supervisor`.
@@ -322,7 +322,7 @@ impl Client {
         request: &NewMra,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&MRAS, wait, request).await
+        self.write(&MRAS, wait, request).await
     }
 
     /// Accepts an arrangement. Needs the role `supervisor`.
@@ -334,7 +334,7 @@ impl Client {
         id: &str,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&[&MRAS[..], &[id, "accept"]].concat(), wait, &()).await
+        self.write(&[&MRAS[..], &[id, "accept"]].concat(), wait, &()).await
     }
 
     /// Leaves an arrangement for ever, at a time ([`AmendRequest::effective`]) or now. Needs the role
@@ -353,7 +353,7 @@ impl Client {
             #[serde(skip_serializing_if = "Option::is_none")]
             effective: Option<&'a str>,
         }
-        self.post(&[&MRAS[..], &[id, "leave"]].concat(), wait, &Form { effective }).await
+        self.write(&[&MRAS[..], &[id, "leave"]].concat(), wait, &Form { effective }).await
     }
 
     /// A page of all arrangements.

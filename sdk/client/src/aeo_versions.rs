@@ -58,7 +58,7 @@ impl Client {
                 form[field] = day.as_str().into();
             }
         }
-        self.post(&["v1", "aeo", "authorizations", action], wait, &form).await
+        self.write(&["v1", "aeo", "authorizations", action], wait, &form).await
     }
 
     /// Cancels the amendment, suspension or reinstatement that `version` scheduled.
@@ -72,6 +72,6 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let form = json!({ "number": number, "version": version });
-        self.post(&["v1", "aeo", "authorizations", "cancel"], wait, &form).await
+        self.write(&["v1", "aeo", "authorizations", "cancel"], wait, &form).await
     }
 }

@@ -18,7 +18,7 @@ impl Client {
         agreement: &NewAgreement,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "agreements"], wait, agreement).await
+        self.write(&["v1", "agreements"], wait, agreement).await
     }
 
     /// Changes how the node's member stands to an agreement, with immediate effect: `change` is `sign`, `suspend`,
@@ -32,7 +32,7 @@ impl Client {
         change: &str,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "agreements", id, change], wait, &()).await
+        self.write(&["v1", "agreements", id, change], wait, &()).await
     }
 
     /// One agreement.

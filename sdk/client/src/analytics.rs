@@ -89,7 +89,7 @@ impl Client {
         id: &str,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "records", "model", id, "activate"], wait, &()).await
+        self.write(&["v1", "records", "model", id, "activate"], wait, &()).await
     }
 
     /// Retires the model with this record id. Needs the role `supervisor`.
@@ -101,6 +101,6 @@ impl Client {
         id: &str,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "records", "model", id, "retire"], wait, &()).await
+        self.write(&["v1", "records", "model", id, "retire"], wait, &()).await
     }
 }

@@ -225,7 +225,7 @@ impl Client {
             consistency: Consistency,
         }
         let form = Form { contract, method, args: hex::encode(args), consistency };
-        self.post(&["v1", "query"], None, &form).await
+        self.post(&["v1", "query"], &form).await
     }
 
     /// The active contracts.
@@ -333,11 +333,9 @@ impl Client {
     pub(crate) async fn post<T: DeserializeOwned>(
         &self,
         path: &[&str],
-        wait: Option<Duration>,
         body: &impl Serialize,
     ) -> Result<T, ClientError> {
-        let request = self.request(Method::POST, path).query(&wait_params(wait));
-        answer_with_retries(request.json(body)).await
+        answer_with_retries(self.request(Method::POST, path).json(body)).await
     }
 
     /// A request for the path of these segments, which are percent-encoded.

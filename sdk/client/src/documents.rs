@@ -78,7 +78,7 @@ impl Client {
         request: &IssueRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "documents"], wait, request).await
+        self.write(&["v1", "documents"], wait, request).await
     }
 
     /// Revokes a document of the node's member, for ever: `reason` is `error`, `request`, `fraud`, `lost` or
@@ -93,7 +93,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let path = ["v1", "documents", &document.to_hex(), "revoke"];
-        self.post(&path, wait, &serde_json::json!({ "reason": reason })).await
+        self.write(&path, wait, &serde_json::json!({ "reason": reason })).await
     }
 
     /// Hands a title over as both sides signed, or gives it up to its issuer.
@@ -106,7 +106,7 @@ impl Client {
         request: &TransferRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "documents", &document.to_hex(), "transfer"], wait, request).await
+        self.write(&["v1", "documents", &document.to_hex(), "transfer"], wait, request).await
     }
 
     /// Records that goods under an ATA carnet crossed the border of the node's member.
@@ -119,7 +119,7 @@ impl Client {
         request: &MovementRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "documents", &carnet.to_hex(), "movements"], wait, request).await
+        self.write(&["v1", "documents", &carnet.to_hex(), "movements"], wait, request).await
     }
 
     /// Records a movement as [`Client::move_goods`] does, with the number on its voucher. A crossing with the same
@@ -136,7 +136,7 @@ impl Client {
     ) -> Result<TransactionAnswer, ClientError> {
         let mut body = serde_json::json!(request);
         body["voucher"] = voucher.into();
-        self.post(&["v1", "documents", &carnet.to_hex(), "movements"], wait, &body).await
+        self.write(&["v1", "documents", &carnet.to_hex(), "movements"], wait, &body).await
     }
 
     /// Cancels a movement that the node's member recorded.
@@ -150,6 +150,6 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let path = ["v1", "documents", &carnet.to_hex(), "cancel-movement"];
-        self.post(&path, wait, &serde_json::json!({ "number": number })).await
+        self.write(&path, wait, &serde_json::json!({ "number": number })).await
     }
 }

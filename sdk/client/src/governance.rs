@@ -134,7 +134,7 @@ impl Client {
     /// # Errors
     /// `invalid-change`, and the other codes with which the contract would refuse the proposal.
     pub async fn preview_proposal(&self, terms: &Propose) -> Result<ProposalPreview, ClientError> {
-        self.post(&["v1", "proposals", "preview"], None, &proposal_form(terms, false)).await
+        self.post(&["v1", "proposals", "preview"], &proposal_form(terms, false)).await
     }
 
     /// Opens a proposal, and waits for the commit. Proposing is not a ballot.
@@ -146,7 +146,7 @@ impl Client {
         terms: &Propose,
         force: bool,
     ) -> Result<ProposalAnswer, ClientError> {
-        self.post(&["v1", "proposals"], None, &proposal_form(terms, force)).await
+        self.write(&["v1", "proposals"], None, &proposal_form(terms, force)).await
     }
 
     /// Casts the final ballot of the node's member, and waits for the commit.
@@ -160,7 +160,7 @@ impl Client {
         force: bool,
     ) -> Result<ProposalAnswer, ClientError> {
         let form = json!({ "approve": approve, "force": force });
-        self.post(&["v1", "proposals", &id.to_string(), "ballot"], None, &form).await
+        self.write(&["v1", "proposals", &id.to_string(), "ballot"], None, &form).await
     }
 
     /// Withdraws an open proposal of the node's member, and waits for the commit.
@@ -168,7 +168,10 @@ impl Client {
     /// # Errors
     /// `not-entitled`, `proposal-closed` and `proposal-expired`.
     pub async fn withdraw_proposal(&self, id: u64) -> Result<ProposalAnswer, ClientError> {
-        answer(self.request(Method::POST, &["v1", "proposals", &id.to_string(), "withdraw"])).await
+        self.send_write(
+            self.request(Method::POST, &["v1", "proposals", &id.to_string(), "withdraw"]),
+        )
+        .await
     }
 
     /// Stores a contract module at the node, and returns its code hash.
@@ -190,7 +193,7 @@ impl Client {
         signed: &SignedStatement,
     ) -> Result<RootAnswer, ClientError> {
         let form = json!({ "statement": encoded(signed) });
-        self.post(&["v1", "governance", "root-statements"], None, &form).await
+        self.write(&["v1", "governance", "root-statements"], None, &form).await
     }
 
     /// Submits a request that a member's root key signed, and waits for the commit.
@@ -199,7 +202,7 @@ impl Client {
     /// `bad-root-signature` and `no-possession`.
     pub async fn submit_root_call(&self, call: &RootCall) -> Result<RootAnswer, ClientError> {
         let form = json!({ "call": encoded(call) });
-        self.post(&["v1", "governance", "root-calls"], None, &form).await
+        self.write(&["v1", "governance", "root-calls"], None, &form).await
     }
 
     /// Returns the pending seal with the cosignatures of nodes.
@@ -216,7 +219,7 @@ impl Client {
     /// # Errors
     /// `not-to-be-sealed` and `bad-seal`.
     pub async fn submit_seal(&self, seal: &Seal) -> Result<RootAnswer, ClientError> {
-        self.post(&["v1", "governance", "seal"], None, &json!({ "seal": encoded(seal) })).await
+        self.write(&["v1", "governance", "seal"], None, &json!({ "seal": encoded(seal) })).await
     }
 
     /// Returns what would go wrong if `node` were replaced now.
@@ -250,7 +253,7 @@ impl Client {
         terms: &Propose,
     ) -> Result<Vec<ProposalWarning>, ClientError> {
         let read: Cautions =
-            self.post(&["v1", "proposals", "preview"], None, &proposal_form(terms, false)).await?;
+            self.post(&["v1", "proposals", "preview"], &proposal_form(terms, false)).await?;
         Ok(read.cautions)
     }
 

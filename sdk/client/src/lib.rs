@@ -11,6 +11,8 @@
 //!   bytes again is safe (the id is the same); see [`ClientError::retryable`].
 //! * Commands that the node signs are repeated up to five times after `overloaded`. `submit` and its
 //!   variants return that error immediately, so that the caller can slow down: see [`ClientError::retry`].
+//! * These commands carry an `Idempotency-Key`. After a lost response, the client repeats one up to five times if the node
+//!   confirms that it remembers the key. Otherwise the error is [`Retry::AskFirst`].
 //! * Answers of newer nodes with fields this client does not know are read all the same;
 //!   [`with_json`] also returns those fields.
 //! * A node that is cut off from its quorum keeps answering. [`on_cut_off`] reports such answers, and
@@ -51,6 +53,7 @@ mod training;
 pub mod types;
 mod users;
 mod webhooks;
+mod writing;
 
 pub use client::{Client, Consistency};
 pub use condition::{CutOff, NodeProblem, on_cut_off};

@@ -6,7 +6,7 @@ use reqwest::Method;
 use serde_json::Value;
 
 use crate::{
-    client::{Client, answer, wait_params},
+    client::{Client, wait_params},
     error::ClientError,
     types::{Filing, LibraryReport, RecordsAnswer, ScanAnswer, ScanPage, ScanQuery},
 };
@@ -41,7 +41,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<Filing, ClientError> {
         let request = self.request(Method::PUT, &["v1", "library", "scans", id, "annotations"]);
-        answer(request.query(&wait_params(wait)).json(form)).await
+        self.send_write(request.query(&wait_params(wait)).json(form)).await
     }
 
     /// Settles the disagreements between the annotators of an own scan. `form` is the API's `AdjudicationForm`:
@@ -55,7 +55,7 @@ impl Client {
         form: &Value,
         wait: Option<Duration>,
     ) -> Result<Filing, ClientError> {
-        self.post(&["v1", "library", "scans", id, "adjudication"], wait, form).await
+        self.write(&["v1", "library", "scans", id, "adjudication"], wait, form).await
     }
 
     /// Returns the library's counts. A label with fewer than `few` own images (default 20) can be a gap.

@@ -53,7 +53,6 @@ impl Client {
         let answer: Answer = self
             .post(
                 &["v1", "aeo", "authorizations", "plan"],
-                None,
                 &RowsForm { rows, sender: options.sender.as_ref(), options },
             )
             .await?;
@@ -88,7 +87,7 @@ impl Client {
         let mut form = serde_json::json!(request);
         let action = form.as_object_mut().and_then(|it| it.remove("action"));
         let action = action.as_ref().and_then(|it| it.as_str()).filter(|it| *it != "certify");
-        self.post(
+        self.write(
             &Vec::from_iter(["v1", "aeo", "authorizations"].into_iter().chain(action)),
             wait,
             &form,
@@ -109,7 +108,7 @@ impl Client {
     ) -> Result<Vec<PlannedRow>, ClientError> {
         let form =
             FileForm { file: Base64::encode_string(file), mapping, accept_irregular_rfc, options };
-        match self.post(&["v1", "imports", "authorizations"], None, &form).await? {
+        match self.post(&["v1", "imports", "authorizations"], &form).await? {
             Answer { problem: Some(it), .. } => {
                 Err(ClientError::Unexpected { status: 200, reason: it.detail })
             }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use crate::{
-    client::{Client, accepted, answer_with_retries, wait_params},
+    client::{Client, accepted, wait_params},
     error::ClientError,
     types::{
         BatchMode, ComparedFiling, Coverage, CoverageReport, ExchangeAnswer, ExchangeReport,
@@ -39,7 +39,7 @@ impl Client {
         mode: BatchMode,
         wait: Option<Duration>,
     ) -> Result<FiledAnswer, ClientError> {
-        self.post(&["v1", "records", record_type], wait, &FilingForm { records, mode }).await
+        self.write(&["v1", "records", record_type], wait, &FilingForm { records, mode }).await
     }
 
     /// Like [`Client::file_records`], for control results in which the node fills in `entered`, the
@@ -55,7 +55,7 @@ impl Client {
     ) -> Result<FiledAnswer, ClientError> {
         let request = self.request(Method::POST, &["v1", "records", "control-result"]);
         let request = request.query(&wait_params(wait)).query(&[("complete", true)]);
-        answer_with_retries(request.json(&FilingForm { records, mode })).await
+        self.send_write(request.json(&FilingForm { records, mode })).await
     }
 
     /// Like [`Client::file_records`], where each document can name the version that it follows, and is refused with
@@ -88,7 +88,7 @@ impl Client {
             .query(&wait_params(wait))
             .query(&[("complete", options.complete.then_some(true))])
             .json(&Body { records, mode: options.mode, follows });
-        answer_with_retries(request).await.map(|it: Response| it.results)
+        self.send_write(request).await.map(|it: Response| it.results)
     }
 
     /// A page of records, the newest first; `cursor` is `next` of the page before.
@@ -290,7 +290,7 @@ impl Client {
     ) -> Result<FiledAnswer, ClientError> {
         let proposals: Vec<_> = proposals.iter().map(proposal).collect();
         let form = serde_json::json!({ "proposals": proposals });
-        self.post(&["v1", "records", record_type, "approve"], wait, &form).await
+        self.write(&["v1", "records", record_type, "approve"], wait, &form).await
     }
 
     /// Drops what somebody has proposed: a record's id and its proposal.
@@ -318,7 +318,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
         let path = ["v1", "records", "reference-data", id, "agree"];
-        self.post(&path, wait, &serde_json::json!({ "member": member })).await
+        self.write(&path, wait, &serde_json::json!({ "member": member })).await
     }
 
     /// To which members a record of the node's member was given, and which of them have destroyed it.
@@ -367,7 +367,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<Filing, ClientError> {
         let path = ["v1", "records", record_type, id, "withdraw"];
-        self.post(&path, wait, &serde_json::json!({ "reason": reason })).await
+        self.write(&path, wait, &serde_json::json!({ "reason": reason })).await
     }
 
     /// Like [`Client::withdraw_record`], on condition that `follows` is the record's newest version.
@@ -383,7 +383,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<Filing, ClientError> {
         let path = ["v1", "records", record_type, id, "withdraw"];
-        self.post(&path, wait, &serde_json::json!({ "reason": reason, "follows": follows })).await
+        self.write(&path, wait, &serde_json::json!({ "reason": reason, "follows": follows })).await
     }
 }
 

@@ -41,7 +41,7 @@ impl Client {
         wait: Option<Duration>,
     ) -> Result<Filing, ClientError> {
         let path = ["v1", "records", record_type, id, "erase-replaced"];
-        self.post(&path, wait, &json!({ "follows": follows })).await
+        self.write(&path, wait, &json!({ "follows": follows })).await
     }
 
     /// Erases the member's copies of another member's records: of one `record`, by type and id, or else of all. Needs the
@@ -58,6 +58,6 @@ impl Client {
         let (record_type, id) = record.unzip();
         let body =
             json!({ "member": owner, "type": record_type, "id": id, "all": record.is_none() });
-        self.post(&["v1", "copies", "erase"], wait, &body).await
+        self.write(&["v1", "copies", "erase"], wait, &body).await
     }
 }

@@ -29,7 +29,7 @@ impl Client {
         request: &PublishRequest,
         wait: Option<Duration>,
     ) -> Result<TransactionAnswer, ClientError> {
-        self.post(&["v1", "tables"], wait, request).await
+        self.write(&["v1", "tables"], wait, request).await
     }
 
     /// Returns the members that receive the file of a table that the node's member publishes, as its own or as a
@@ -66,7 +66,7 @@ impl Client {
             common: bool,
         }
         let form = Form { name, number, reason, common };
-        self.post(&["v1", "tables", "withdraw"], wait, &form).await
+        self.write(&["v1", "tables", "withdraw"], wait, &form).await
     }
 
     /// The version that is in force on a `day` (today if absent), as the ledger knew it at the time `known`

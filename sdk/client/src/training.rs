@@ -28,7 +28,7 @@ impl Client {
         &self,
         options: &TrainingOptions,
     ) -> Result<TrainingJob, ClientError> {
-        self.post(&TRAINING, None, options).await
+        self.post(&TRAINING, options).await
     }
 
     /// Returns the running or latest training job; `None` if there was none since the node started.
@@ -69,7 +69,7 @@ impl Client {
             other => other,
         })?;
         let body = json!({ "reason": reason });
-        self.post(&["v1", "records", "model", id, "activate"], wait, &body).await
+        self.write(&["v1", "records", "model", id, "activate"], wait, &body).await
     }
 
     /// Returns a page of the changes of status of the member's model with this record id.

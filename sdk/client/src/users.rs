@@ -32,7 +32,7 @@ impl Client {
             name: &'a str,
             password: &'a str,
         }
-        self.post(&["v1", "session"], None, &Form { name, password }).await
+        self.post(&["v1", "session"], &Form { name, password }).await
     }
 
     /// Whose credentials these are.
@@ -101,7 +101,7 @@ impl Client {
             roles: &'a [String],
             password: Option<&'a str>,
         }
-        self.post(&["v1", "users"], None, &Form { name, roles, password }).await
+        self.post(&["v1", "users"], &Form { name, roles, password }).await
     }
 
     /// Gives an account other roles.
@@ -122,7 +122,7 @@ impl Client {
     /// `unknown-user`, `last-admin-account`.
     pub async fn set_user_disabled(&self, name: &str, disabled: bool) -> Result<User, ClientError> {
         let act = if disabled { "disable" } else { "enable" };
-        self.post(&["v1", "users", name, act], None, &()).await
+        self.post(&["v1", "users", name, act], &()).await
     }
 
     /// Gives an account another password, which ends its sessions.
@@ -158,7 +158,7 @@ impl Client {
             roles: &'a [String],
             days: Option<u32>,
         }
-        self.post(&["v1", "users", account, "tokens"], None, &Form { name, roles, days }).await
+        self.post(&["v1", "users", account, "tokens"], &Form { name, roles, days }).await
     }
 
     /// Creates a restore token, with which a partner replaces and promotes its own node. The token has no access to data.
@@ -172,7 +172,7 @@ impl Client {
         days: u32,
     ) -> Result<NewTokenAnswer, ClientError> {
         let form = serde_json::json!({ "name": name, "roles": [], "days": days, "restore": true });
-        self.post(&["v1", "users", account, "tokens"], None, &form).await
+        self.post(&["v1", "users", account, "tokens"], &form).await
     }
 
     /// Revokes a token of an account.

@@ -30,7 +30,7 @@ impl Client {
             #[serde(skip_serializing_if = "Option::is_none")]
             from: Option<&'a str>,
         }
-        self.post(&["v1", "webhooks"], None, &Form { url, filter, from }).await
+        self.post(&["v1", "webhooks"], &Form { url, filter, from }).await
     }
 
     /// All webhooks of the node, and how their deliveries fare.
@@ -51,7 +51,7 @@ impl Client {
         overlap_hours: Option<u32>,
     ) -> Result<WebhookSecret, ClientError> {
         let form = serde_json::json!({ "overlap_hours": overlap_hours });
-        self.post(&["v1", "webhooks", id, "secret"], None, &form).await
+        self.post(&["v1", "webhooks", id, "secret"], &form).await
     }
 
     /// Removes a webhook.

@@ -39,6 +39,15 @@ pub const PREVIEW_TIMEOUT: Duration = Duration::from_secs(900);
 /// Transactions or rows in one request: half a block, so that one request cannot fill one.
 pub const MAX_BATCH: usize = 1_000;
 
+/// An `Idempotency-Key`, in bytes.
+pub const MAX_KEY_BYTES: usize = 255;
+
+/// How long an `Idempotency-Key` is remembered at least, unless [`KEY_JOURNAL_BYTES`] are written sooner.
+pub const KEY_RETENTION: Duration = Duration::from_secs(24 * 3600);
+
+/// Each of the two files of idempotency keys, in bytes: 250,000 commands, or 750,000 filed records.
+pub const KEY_JOURNAL_BYTES: u64 = 64 * 1024 * 1024;
+
 /// Items of one page of a listing: what a screen or a script step wants at once.
 pub const MAX_PAGE: u32 = 100;
 

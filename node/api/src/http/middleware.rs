@@ -31,6 +31,7 @@ use crate::{
         },
         request_id::{RequestId, X_REQUEST_ID},
     },
+    idempotency,
     state::AppState,
 };
 
@@ -73,7 +74,7 @@ pub(crate) async fn for_account(
     next: Next,
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
-    Ok(bounded(&state, next.run(request)).await)
+    Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
 }
 
 /// Serves a request of an account that must leave a line in the audit trail.
@@ -119,7 +120,7 @@ pub(crate) async fn for_writer(
         let _ = timeout(DISCARD_TIMEOUT, discard(request.into_body())).await;
         return Ok(overloaded("too many writes are waiting at this node; nothing was submitted"));
     };
-    Ok(bounded(&state, next.run(request)).await)
+    Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
 }
 
 /// Whether a write is small and an admin's: the CLI submits governance calls as signed transactions.

@@ -126,6 +126,9 @@ impl<S: Sync> FromRequestParts<S> for Recipient {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Recipient, Infallible> {
+        if let Some(known) = parts.extensions.get::<Recipient>() {
+            return Ok(*known);
+        }
         Ok(match parts.headers.get(header::USER_AGENT) {
             None => Recipient::EarlierRust,
             Some(it) if it.as_bytes().starts_with(b"python-httpx/") => Recipient::EarlierPython,

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
+use minicbor::{Decode, Encode};
 use precinto_import::tables::{Contents, Correlation};
 use precinto_protocol::{
     agreements::{CopyState, EraseCopies, Purpose, RecordRef, reading::Content},
@@ -280,16 +281,20 @@ pub enum TableObstacle {
     NoAgreement,
 }
 
-/// A change that was taken.
-#[derive(Clone, PartialEq, Eq, Debug)]
+/// A change that was taken. The journal of idempotency keys stores its encoding.
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Filed {
     /// Id of the record.
+    #[n(0)]
     pub id: RecordId,
     /// Number of its version.
+    #[n(1)]
     pub version: u32,
     /// What puts it on the ledger; `None` if the ledger has the same already, or a second person must approve it.
+    #[n(2)]
     pub transaction: Option<TransactionId>,
     /// By what a second person names it who must approve it first.
+    #[n(3)]
     pub proposal: Option<Hash>,
 }
 

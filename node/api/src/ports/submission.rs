@@ -36,6 +36,11 @@ impl Submission {
         Submission { document, follows, written }
     }
 
+    /// Returns the document as its author wrote it, which is the same in each repetition of a request.
+    pub fn as_written(&self) -> &str {
+        self.written.as_ref().unwrap_or(&self.document)
+    }
+
     /// Returns the differences from a stored document. Spacing, the order of fields, and the time and
     /// pseudonym that the node has filled in do not count.
     pub fn changes_from(&self, stored: &Value) -> Vec<Change> {

@@ -9,6 +9,7 @@ mod channels;
 mod checkpoints;
 mod common;
 mod copy;
+mod description;
 mod differences;
 mod documents;
 mod downloads;
@@ -19,6 +20,7 @@ mod files;
 mod filters;
 mod governance;
 mod health;
+mod idempotency;
 mod identities;
 pub(crate) mod imports;
 mod ledger;
@@ -26,6 +28,7 @@ mod library;
 pub(crate) mod mappings;
 mod network;
 mod problems;
+mod proof_paths;
 mod receipts;
 mod records;
 mod register;
@@ -43,6 +46,7 @@ pub(crate) mod uploads;
 mod users;
 mod webhooks;
 
+pub(crate) use common::calls::command_outcome;
 pub use common::times::read_time;
 pub(crate) use events::EventData;
 
@@ -56,14 +60,12 @@ use axum::{
 };
 use utoipa::{
     Modify, OpenApi,
-    openapi::{
-        Content, Ref, ResponseBuilder,
-        security::{Http, HttpAuthScheme, SecurityScheme},
-    },
+    openapi::security::{Http, HttpAuthScheme, SecurityScheme},
 };
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 pub use self::governance::cautions::no_fault_tolerance;
+use self::proof_paths::with_proof;
 use crate::{
     access::auth::require_metrics_access,
     codes,
@@ -116,32 +118,32 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(exchange::told))
         .routes(routes!(evidence::list))
         .routes(routes!(evidence::file))
-        .routes(routes!(transactions::show))
+        .merge(with_proof(routes!(transactions::show)))
         .routes(routes!(transaction_list::list))
         .routes(routes!(records::summary::summary))
         .routes(routes!(receipts::of_transaction))
         .routes(routes!(receipts::of_all_nodes))
         .routes(routes!(tlog::proof))
         .routes(routes!(aeo::list::list))
-        .routes(routes!(aeo::queries::find))
+        .merge(with_proof(routes!(aeo::queries::find)))
         .routes(routes!(aeo::history::of_operator))
         .routes(routes!(aeo::aliases::list))
-        .routes(routes!(aeo::queries::number))
+        .merge(with_proof(routes!(aeo::queries::number)))
         .routes(routes!(aeo::history::of_number))
         .routes(routes!(aeo::versions::list))
         .routes(routes!(aeo::pending::list))
         .routes(routes!(imports::planning::plan))
-        .routes(routes!(aeo::benefit::benefit))
+        .merge(with_proof(routes!(aeo::benefit::benefit)))
         .routes(routes!(aeo::eligibility::eligibility))
-        .routes(routes!(register::check::check))
+        .merge(with_proof(routes!(register::check::check)))
         .routes(routes!(register::declarations::check))
         .routes(routes!(register::list::list))
         .routes(routes!(register::changes::list))
         .routes(routes!(search::search))
         .routes(routes!(documents::list::list))
-        .routes(routes!(documents::queries::show))
+        .merge(with_proof(routes!(documents::queries::show)))
         .routes(routes!(records::finding::find))
-        .routes(routes!(records::finding::show))
+        .merge(with_proof(routes!(records::finding::show)))
         .routes(routes!(records::history::versions))
         .routes(routes!(records::approving::pending))
         .routes(routes!(records::approving::decline))
@@ -202,7 +204,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::aliases::declare))
         .routes(routes!(aeo::aliases::retire))
         .routes(routes!(aeo::mras::propose, aeo::mras::list))
-        .routes(routes!(aeo::mras::show))
+        .merge(with_proof(routes!(aeo::mras::show)))
         .routes(routes!(aeo::mras::accept))
         .routes(routes!(aeo::mras::leave))
         .routes(routes!(aeo::tags::tags))
@@ -224,7 +226,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(uploads::remove))
         .routes(routes!(tables::publish, tables::list))
         .routes(routes!(tables::withdraw))
-        .routes(routes!(tables::in_force))
+        .merge(with_proof(routes!(tables::in_force)))
         .routes(routes!(tables::versions))
         .routes(routes!(table_sharing::receivers))
         .routes(routes!(records::filing::withdraw))
@@ -266,6 +268,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(governance::uploads::root_call))
         .routes(routes!(governance::seals::draft, governance::seals::submit))
         .routes(routes!(governance::preflight::replacement))
+        .routes(routes!(idempotency::show))
         .routes(routes!(identities::trust))
         .routes(routes!(identities::identities))
         .routes(routes!(identities::pseudonyms))
@@ -323,19 +326,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
         .merge(login_routes())
         .merge(metrics_routes())
         .into_openapi();
-    let problem = ResponseBuilder::new()
-        .description("Error, as a problem document (RFC 9457)")
-        .content("application/problem+json", Content::new(Some(Ref::from_schema_name("Problem"))))
-        .build();
-    for path in document.paths.paths.values_mut() {
-        for operation in
-            [&mut path.get, &mut path.post, &mut path.put, &mut path.patch, &mut path.delete]
-                .into_iter()
-                .flatten()
-        {
-            operation.responses.responses.insert("default".into(), problem.clone().into());
-        }
-    }
+    description::complete(&mut document);
     // The health checks have no error response.
     document.merge_from(open_routes().into_openapi())
 }

@@ -19,6 +19,7 @@ use crate::{
         extract::{ApiPath, ApiQuery},
         limits::DEFAULT_WAIT,
     },
+    idempotency::{Reply, submit_one},
     model::{TransactionAnswer, WaitParams},
     ports::{
         port::{NodePort, OfficerCall, Wait},
@@ -48,7 +49,7 @@ pub(super) async fn publish(
         let view = settle_each(node, vec![Ok(id)], limit).await.pop().ok_or_else(miscounted)??;
         ApiError::of_transaction(&view).map_or_else(|| Ok(TransactionAnswer::from(view)), Err)
     };
-    let id = node.call_as(officer, vec![call]).await.pop().ok_or_else(miscounted)??;
+    let id = submit_one(node, officer, call, Reply::Custom).await?;
     let published = settle(id).await;
     let is_published = match &published {
         Ok(answer) => answer.is_final(),

@@ -27,6 +27,7 @@ use crate::{
         extract::{ApiBytes, ApiPath, ApiQuery},
         limits::{EVENT_PAGE, MAX_BATCH},
     },
+    idempotency::{NO_WAIT, is_repetition},
     model::{TransactionAnswer, WaitFor, WaitParams},
     ports::{
         port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
@@ -304,7 +305,8 @@ async fn settle(
     limit: Option<Wait>,
 ) -> Vec<TransactionView> {
     let pending = |id| TransactionView::unfinished(id, Status::Pending);
-    let settled = match limit {
+    // The transactions of a repetition may have ended long ago.
+    let settled = match limit.or(is_repetition().then_some(NO_WAIT)) {
         Some(limit) if !ids.is_empty() => node.wait(ids.clone(), limit).await.ok(),
         _ => None,
     };

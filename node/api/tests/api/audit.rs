@@ -38,6 +38,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/contracts",
     "/v1/governance",
     "/v1/governance/configuration",
+    "/v1/idempotency",
     "/v1/identities",
     "/v1/ledger/genesis",
     "/v1/ledger/modules/0808080808080808080808080808080808080808080808080808080808080808",

@@ -23,6 +23,7 @@ mod fake;
 mod filters;
 mod governance;
 mod hardening;
+mod idempotency;
 mod imports;
 mod keeper;
 mod mappings;

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
-use precinto_protocol::statement::OnBehalf;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -17,9 +16,10 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
+    idempotency::{Reply, is_repetition, submit},
     model::{TransactionAnswer, WaitParams},
     ports::port::{NodePort, OfficerCall},
-    routes::transactions::{ItemAnswer, check_count, miscounted, settle_each},
+    routes::transactions::{ItemAnswer, check_count, settle_each},
 };
 
 /// A batch of operations on authorizations.
@@ -81,11 +81,12 @@ pub(crate) async fn run(
     for row in form.rows {
         rows.push(read_row(&*node, row).await);
     }
-    let any_bad = rows.iter().any(Result::is_err);
+    // A row that is already applied may no longer pass the checks.
+    let any_bad = rows.iter().any(Result::is_err) && !is_repetition();
     let results = if form.mode == BatchMode::Check || (form.mode == BatchMode::Strict && any_bad) {
         rows.into_iter().map(|row| not_submitted(row, form.mode)).collect()
     } else {
-        let accepted = submit_good_rows(&*node, officer, rows).await?;
+        let accepted = submit(&*node, officer, rows, Reply::Custom).await;
         let settled = settle_each(&*node, accepted, limit).await.into_iter().map(|view| {
             let view = view?;
             ApiError::of_transaction(&view)
@@ -119,26 +120,4 @@ fn not_submitted(row: Result<OfficerCall, ApiError>, mode: BatchMode) -> Option<
             Some(ItemAnswer::refused(&ApiError::new(codes::NOT_SUBMITTED, detail)))
         }
     }
-}
-
-type Accepted = Result<precinto_protocol::transaction::TransactionId, ApiError>;
-
-/// One result per row: its transaction, or why there is none.
-async fn submit_good_rows(
-    node: &dyn NodePort,
-    officer: OnBehalf,
-    rows: Vec<Result<OfficerCall, ApiError>>,
-) -> Result<Vec<Accepted>, ApiError> {
-    let calls: Vec<_> = rows.iter().filter_map(|row| row.as_ref().ok().cloned()).collect();
-    let count = calls.len();
-    let answers = node.call_as(officer, calls).await;
-    if answers.len() != count {
-        return Err(miscounted());
-    }
-    let mut answers = answers.into_iter();
-    let accepted = rows.into_iter().map(|row| {
-        row?;
-        answers.next().ok_or_else(miscounted)?.map_err(ApiError::from)
-    });
-    Ok(accepted.collect())
 }

@@ -1,12 +1,13 @@
 //! Queries and calls of contracts on behalf of a request.
 
 use minicbor::{Decode, Encode};
-use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf};
+use precinto_protocol::{aeo::CONTRACT, cbor, statement::OnBehalf, transaction::TransactionId};
 
 use crate::{
     error::ApiError,
+    idempotency::{Reply, submit_one},
     model::{AsOf, ConsistencyParam, TransactionAnswer, WaitParams},
-    ports::port::{NodePort, OfficerCall, QueryCall},
+    ports::port::{NodePort, OfficerCall, QueryCall, Wait},
     routes::transactions::{miscounted, settle_each},
 };
 
@@ -54,9 +55,17 @@ pub(in crate::routes) async fn run(
     call: OfficerCall,
 ) -> Answer {
     let limit = wait.limit()?;
-    let accepted = node.call_as(officer, vec![call]).await.pop();
-    let accepted = accepted.ok_or_else(miscounted)?.map_err(ApiError::from);
-    let settled = settle_each(node, vec![accepted], limit).await.pop();
+    let id = submit_one(node, officer, call, Reply::Transaction).await?;
+    command_outcome(node, id, limit).await
+}
+
+/// Waits for the transaction of a command as requested. A refusal by the ledger is an error.
+pub(crate) async fn command_outcome(
+    node: &dyn NodePort,
+    id: TransactionId,
+    limit: Option<Wait>,
+) -> Answer {
+    let settled = settle_each(node, vec![Ok(id)], limit).await.pop();
     let view = settled.ok_or_else(miscounted)??;
     match ApiError::of_transaction(&view) {
         Some(refused) => Err(refused.explain_older_contract()),

@@ -23,6 +23,7 @@ use precinto_protocol::{
 use crate::{
     codes,
     error::ApiError,
+    idempotency::{Reply, submit_one},
     ports::port::{NodePort, OfficerCall, Wait},
 };
 
@@ -57,9 +58,16 @@ async fn commit(
     method: &str,
     args: Vec<u8>,
 ) -> Result<(TransactionId, OutcomeRecord), ApiError> {
-    let lost = || ApiError::new(codes::INTERNAL, "the node returned no result for the call");
     let call = OfficerCall { contract: CONTRACT.into(), method: method.into(), args };
-    let id = node.call_as(admin, vec![call]).await.pop().ok_or_else(lost)??;
+    committed(node, submit_one(node, admin, call, Reply::Custom).await?).await
+}
+
+/// Waits for the commit of a transaction.
+async fn committed(
+    node: &dyn NodePort,
+    id: TransactionId,
+) -> Result<(TransactionId, OutcomeRecord), ApiError> {
+    let lost = || ApiError::new(codes::INTERNAL, "the node returned no result for the call");
     let wait = Wait { attested: false, within: COMMIT_WITHIN };
     let view = node.wait(vec![id], wait).await?.pop().ok_or_else(lost)?;
     if let Some(refused) = ApiError::of_transaction(&view) {

@@ -27,6 +27,7 @@ use crate::{
         extract::{ApiJson, ApiPath, ApiQuery},
         limits::{DEFAULT_PAGE, MAX_PAGE},
     },
+    idempotency::{earlier_transaction, is_repetition},
     model::AsOf,
     ports::governance::{GovernanceState, ProposalQuery},
     state::AppState,
@@ -147,8 +148,19 @@ pub(crate) async fn propose(
     ApiJson(form): ApiJson<GovernanceProposalForm>,
 ) -> Result<Json<ProposalAnswer>, ApiError> {
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
+    let (_, outcome) = match earlier_transaction() {
+        Some(id) => super::committed(&*app.node, id).await?,
+        None => commit(&*app.node, admin, "propose", checked_terms(&app, form).await?).await?,
+    };
+    let id: ProposalId = cbor::decode(&outcome.result)
+        .map_err(|error| ApiError::undecodable("the proposal's number", error))?;
+    answer(&app, id).await
+}
+
+/// Checks a new proposal, and returns its encoded terms.
+async fn checked_terms(app: &AppState, form: GovernanceProposalForm) -> Result<Vec<u8>, ApiError> {
     let force = form.force;
-    let (proposal, state) = draft(&app, form).await?;
+    let (proposal, state) = draft(app, form).await?;
     if !force {
         let modules: Vec<Hash> = proposal.modules().copied().collect();
         for hash in modules {
@@ -158,12 +170,9 @@ pub(crate) async fn propose(
                 return Err(ApiError::new(codes::UNKNOWN_MODULE, detail).with_hint(hint));
             }
         }
-        preflight::check(&app, &proposal, &state).await?;
+        preflight::check(app, &proposal, &state).await?;
     }
-    let (_, outcome) = commit(&*app.node, admin, "propose", cbor::encode(&proposal.terms)).await?;
-    let id: ProposalId = cbor::decode(&outcome.result)
-        .map_err(|error| ApiError::undecodable("the proposal's number", error))?;
-    answer(&app, id).await
+    Ok(cbor::encode(&proposal.terms))
 }
 
 /// Casts the ballot of the caller's member, and waits for the commit.
@@ -185,7 +194,8 @@ pub(crate) async fn vote(
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     require_enabled(&app.governance.state().await?.configuration)?;
     let (proposal, state) = find(&app, id).await?;
-    if form.approve && !form.force && proposal.ballot(&app.node.member()).is_none() {
+    let has_voted = is_repetition() || proposal.ballot(&app.node.member()).is_some();
+    if form.approve && !form.force && !has_voted {
         preflight::check(&app, &proposal, &state).await?;
     }
     let args = cbor::encode(&Vote { proposal: id, approve: form.approve });

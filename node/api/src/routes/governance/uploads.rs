@@ -16,6 +16,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiBytes, ApiJson},
+    idempotency::is_repetition,
     state::AppState,
 };
 
@@ -92,7 +93,9 @@ pub(crate) async fn root_statement(
     let admin = caller.acting_as(Role::Admin, &app.node.channel())?;
     let signed: SignedStatement = decode_field("statement", &form.statement)?;
     let args = cbor::encode(&signed);
-    app.governance.check_statement(signed).await?;
+    if !is_repetition() {
+        app.governance.check_statement(signed).await?;
+    }
     let (id, outcome) = commit(&*app.node, admin, ROOT_STATEMENT, args).await?;
     Ok(Json(RootAnswer { transaction: id.to_string(), height: outcome.height }))
 }

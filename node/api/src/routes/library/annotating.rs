@@ -15,6 +15,7 @@ use crate::{
     codes,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
+    idempotency::change_records,
     model::WaitParams,
     ports::submission::Submission,
     routes::records::{
@@ -128,7 +129,9 @@ async fn change(
         edited.map_err(|error| ApiError::new(codes::INVALID_FIELD, error.to_string()))
     });
     let edited = Submission::new(ReferenceData, &edited.await?.to_string(), None, Some(version));
-    let mut filed = state.records.file(person, ReferenceData, vec![edited], true).await;
-    let filed = filed.pop().expect("the node returns one result for each document")?;
+    let keeper = state.records.clone();
+    let file = move |edited| async move { keeper.file(person, ReferenceData, edited, true).await };
+    let filed = change_records(vec![edited], file).await.pop();
+    let filed = filed.expect("the node returns one result for each document")?;
     settle_one(&*state.node, &filed, limit).await.map(Json)
 }

@@ -18,6 +18,7 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
+    idempotency::change_records,
     model::WaitParams,
     ports::{
         port::NodePort,
@@ -164,7 +165,9 @@ pub(crate) async fn approve(
     let limit = wait.limit()?;
     check_count(form.proposals.len())?;
     let proposed = form.proposals.into_iter().map(ProposalForm::read).collect::<Result<_, _>>()?;
-    let filed = keeper.approve(supervisor, record_type, proposed).await;
+    let approve =
+        move |proposed| async move { keeper.approve(supervisor, record_type, proposed).await };
+    let filed = change_records(proposed, approve).await;
     Ok(Json(FiledAnswer::new(settle(&*node, filed, limit).await?)))
 }
 

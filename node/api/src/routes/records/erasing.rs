@@ -15,6 +15,7 @@ use crate::{
     access::auth::Caller,
     error::ApiError,
     http::extract::{ApiJson, ApiPath, ApiQuery},
+    idempotency::change_record,
     model::{TransactionAnswer, WaitParams},
     ports::{port::NodePort, records::RecordsPort},
     routes::{
@@ -55,7 +56,9 @@ pub(crate) async fn replaced(
 ) -> Result<Json<FilingAnswer>, ApiError> {
     let supervisor = caller.acting_as(Role::Supervisor, &node.channel())?;
     let (record_type, id, limit) = (read_type(&record_type)?, read_id(&id)?, wait.limit()?);
-    let filed = keeper.erase_replaced(supervisor, record_type, id, form.follows).await?;
+    let erasure =
+        async move { keeper.erase_replaced(supervisor, record_type, id, form.follows).await };
+    let filed = change_record(erasure).await?;
     settle_one(&*node, &filed, limit).await.map(Json)
 }
 

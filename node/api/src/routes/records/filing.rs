@@ -16,6 +16,7 @@ use crate::{
     codes,
     error::{ApiError, Problem},
     http::extract::{ApiJson, ApiPath, ApiQuery},
+    idempotency::{change_record, change_records},
     model::{TransactionAnswer, WaitFor, WaitParams},
     ports::{
         port::{NodePort, TransactionView, Wait},
@@ -168,7 +169,8 @@ impl FiledAnswer {
 ///
 /// The node stores the documents and writes their commitments to the ledger. A document with a known
 /// reference becomes a new version of that record. Filing is idempotent: a document with the same
-/// content as the newest version changes nothing, so a request can be repeated. A document that repeats a
+/// content as the newest version changes nothing, and one that is still pending gets the first transaction, so a
+/// request can be repeated. A document that repeats a
 /// replaced version is refused with `earlier-version`, unless `follows` names the newest version.
 #[utoipa::path(
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
@@ -202,7 +204,8 @@ pub(crate) async fn file(
     let submission = |at: usize, follows| {
         Submission::new(record_type, form.records[at].get(), completion, follows)
     };
-    let documents = follows.iter().enumerate().map(|(at, it)| submission(at, *it)).collect();
+    let documents: Vec<_> =
+        follows.iter().enumerate().map(|(at, it)| submission(at, *it)).collect();
     let results = if form.mode == BatchMode::Check {
         let checked = keeper.check(record_type, documents).await?;
         let shown = checked.iter().flatten().filter(|it| !it.changes.is_empty()).count();
@@ -212,7 +215,11 @@ pub(crate) async fn file(
         checked.into_iter().map(FilingAnswer::checked).collect()
     } else {
         let strict = form.mode == BatchMode::Strict;
-        let filed = keeper.file(officer, record_type, documents, strict).await;
+        let filer = keeper.clone();
+        let filed = change_records(documents, move |documents| async move {
+            filer.file(officer, record_type, documents, strict).await
+        })
+        .await;
         let mut results = settle(&*node, filed, limit).await?;
         // The transaction that came first may be an earlier attempt of this request, with the same content.
         let overtaken: Vec<_> =
@@ -314,7 +321,9 @@ pub(crate) async fn withdraw(
     let limit = wait.limit()?;
     let reason: WithdrawalReason =
         form.reason.parse().map_err(|error| ApiError::field("reason", error))?;
-    let filed = keeper.withdraw(officer, record_type, id, reason, form.follows).await?;
+    let withdrawal =
+        async move { keeper.withdraw(officer, record_type, id, reason, form.follows).await };
+    let filed = change_record(withdrawal).await?;
     settle_one(&*node, &filed, limit).await.map(Json)
 }
 

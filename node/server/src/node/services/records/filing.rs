@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_api::{NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
+use precinto_api::{Filed, NodeError, OfficerCall, RecordVerdict, Submission, Unfiled};
 use precinto_exchange::{Entry, IdKeys, Opening, Proposal, Wanted};
 use precinto_import::records::rivals;
 use precinto_protocol::{
@@ -12,6 +12,7 @@ use precinto_protocol::{
     hash::Hash,
     records::{RecordId, Version, WithdrawalReason},
     statement::OnBehalf,
+    transaction::TransactionId,
 };
 use precinto_records::{Checker, Facts, Fault, Problem, Record, RecordType, Schema, Stated};
 use serde_json::Value;
@@ -97,6 +98,8 @@ pub(super) enum Step {
     Call(OfficerCall),
     /// Another person must approve it, who names it by this commitment.
     Approval(Hash),
+    /// Nothing: the transaction of an equal change is pending.
+    Pending(TransactionId),
 }
 
 /// Who files documents.
@@ -116,12 +119,13 @@ struct News {
 }
 
 impl Parts {
-    /// Checks documents and keeps the good ones.
+    /// Checks documents and keeps the good ones, except those that repeat a `pending` change.
     pub(super) fn draft(
         &self,
         (filer, keys): (Filer, &IdKeys),
         record_type: RecordType,
         documents: &[Submission],
+        pending: Vec<Option<Filed>>,
     ) -> Vec<Result<Draft, Unfiled>> {
         let refuse_all = |error: NodeError| {
             let refused = |_| Err(Unfiled::Refused(error.clone()));
@@ -142,11 +146,15 @@ impl Parts {
         }
         let _deciding = self.approval.contains(&record_type).then(|| self.deciding());
         let mut news = News::default();
-        let drafts = checked.into_iter().zip(documents).map(|(record, document)| {
-            let record = record?;
-            let draft = self.draft_one((&record, document), filer, (&ledger, keys), &mut news);
-            draft.map_err(Unfiled::Refused)
-        });
+        let drafts =
+            checked.into_iter().zip(documents).zip(pending).map(|((record, document), pending)| {
+                let record = record?;
+                if let Some(filed) = pending {
+                    return Ok(Draft::repeating(filed));
+                }
+                let draft = self.draft_one((&record, document), filer, (&ledger, keys), &mut news);
+                draft.map_err(Unfiled::Refused)
+            });
         let drafts = drafts.collect();
         match self.keep(&news) {
             Ok(()) => drafts,

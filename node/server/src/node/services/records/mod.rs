@@ -10,6 +10,7 @@ mod filing;
 mod finding;
 mod mentions;
 mod publishing;
+mod sending;
 mod table_reading;
 pub(in crate::node) mod tables;
 
@@ -41,7 +42,10 @@ use precinto_register::Mention;
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
-use self::filing::{Draft, Filer, Step};
+use self::{
+    filing::Filer,
+    sending::{Recent, digest},
+};
 use super::{
     exchange::{Access, Agreed, Exchange, Subject},
     ledger_state::{Notarized, Standing, contract_of},
@@ -82,6 +86,8 @@ struct Parts {
     approval: BTreeSet<RecordType>,
     /// See [`Parts::deciding`].
     deciding: Mutex<()>,
+    /// Recognizes the repetition of a pending change.
+    recent: Recent,
 }
 
 impl Keeper {
@@ -103,6 +109,7 @@ impl Keeper {
             lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
             approval: config.approval.clone(),
             deciding: Mutex::default(),
+            recent: Recent::default(),
         })))
     }
 
@@ -121,35 +128,6 @@ impl Keeper {
     ) -> Result<T, NodeError> {
         self.0.exchange.check_own_records().await?;
         self.blocking(work).await
-    }
-}
-
-impl Keeper {
-    /// Sends the calls of changes on behalf of an officer: one answer for each, in order.
-    async fn send(
-        &self,
-        officer: OnBehalf,
-        drafts: Vec<Result<Draft, Unfiled>>,
-    ) -> Vec<Result<Filed, Unfiled>> {
-        let call = |draft: &Result<Draft, _>| match &draft.as_ref().ok()?.step {
-            Step::Call(call) => Some(call.clone()),
-            Step::Nothing | Step::Approval(_) => None,
-        };
-        let calls: Vec<OfficerCall> = drafts.iter().filter_map(call).collect();
-        let mut sent = self.0.node.call_as(officer, calls).await.into_iter();
-        let filed = drafts.into_iter().map(|draft| {
-            let Draft { id, version, step } = draft?;
-            let filed = Filed { id, version, transaction: None, proposal: None };
-            Ok(match step {
-                Step::Nothing => filed,
-                Step::Approval(commitment) => Filed { proposal: Some(commitment), ..filed },
-                Step::Call(_) => {
-                    let sent = sent.next().expect("the node answers every call");
-                    Filed { transaction: Some(sent.map_err(Unfiled::Refused)?), ..filed }
-                }
-            })
-        });
-        filed.collect()
     }
 }
 
@@ -178,9 +156,14 @@ impl RecordsPort for Keeper {
                 Err(error) => return vec![Err(error.into()); documents.len()],
             };
             let filer = Filer { officer, strict };
-            let drafts =
-                self.blocking(move |it| it.draft((filer, &keys), record_type, &documents)).await;
-            self.send(officer, drafts).await
+            let identify = |it: &Submission| {
+                digest("file", record_type, it.follows, &[it.as_written().as_bytes()])
+            };
+            let digests = documents.iter().map(identify).collect();
+            self.change(digests, move |parts, pending| {
+                Ok((officer, parts.draft((filer, &keys), record_type, &documents, pending)))
+            })
+            .await
         })
     }
 
@@ -196,13 +179,11 @@ impl RecordsPort for Keeper {
         reason: WithdrawalReason,
         follows: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
-        Box::pin(async move {
-            let draft = self.blocking(move |parts| {
-                parts.withdraw(officer, &parts.own(record_type, id), reason, follows)
-            });
-            let drafts = vec![draft.await.map_err(Unfiled::Refused)];
-            self.send(officer, drafts).await.pop().expect("one answer for each")
-        })
+        let digest =
+            digest("withdraw", record_type, follows, &[&id.0, reason.to_string().as_bytes()]);
+        Box::pin(self.change_one((officer, digest), move |parts| {
+            Ok((officer, parts.withdraw(officer, &parts.own(record_type, id), reason, follows)?))
+        }))
     }
 
     fn pending(
@@ -220,11 +201,12 @@ impl RecordsPort for Keeper {
         record_type: RecordType,
         proposed: Vec<Proposed>,
     ) -> BoxFuture<'_, Vec<Result<Filed, Unfiled>>> {
-        let approve = move |proposed: Proposed| async move {
-            let approved =
-                self.blocking(move |parts| parts.approve(officer, record_type, &proposed));
-            let (by, draft) = approved.await?;
-            self.send(by, vec![Ok(draft)]).await.pop().expect("one answer for each")
+        let approve = move |proposed: Proposed| {
+            let content = [&officer.pseudonym[..], &proposed.id.0, proposed.commitment.as_bytes()];
+            let digest = digest("approve", record_type, None, &content);
+            self.change_one((officer, digest), move |it| {
+                it.approve(officer, record_type, &proposed)
+            })
         };
         let approved = stream::iter(proposed.into_iter().map(approve));
         Box::pin(approved.buffered(APPROVED_AT_ONCE).collect())
@@ -285,13 +267,10 @@ impl RecordsPort for Keeper {
         id: RecordId,
         follows: Option<u32>,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>> {
-        Box::pin(async move {
-            let draft = self.blocking(move |parts| {
-                parts.erase_replaced(officer, parts.own(record_type, id), follows)
-            });
-            let drafts = vec![draft.await.map_err(Unfiled::Refused)];
-            self.send(officer, drafts).await.pop().expect("one answer for each")
-        })
+        let digest = digest("erase-replaced", record_type, follows, &[&id.0]);
+        Box::pin(self.change_one((officer, digest), move |parts| {
+            Ok((officer, parts.erase_replaced(officer, parts.own(record_type, id), follows)?))
+        }))
     }
 
     fn count_copies(&self, owner: String) -> PortFuture<'_, u64> {

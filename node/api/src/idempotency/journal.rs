@@ -1,0 +1,213 @@
+//! The stored outcomes of requests with an idempotency key.
+//!
+//! The journal has two append-only files, `current` and `previous`. A file starts with the time from which it covers
+//! requests. Each further line is an [`Entry`] in CBOR and base64, and replaces earlier lines with the same key. When
+//! `current` is a day old or full, it replaces `previous`. Memory holds only the position of each key's line.
+
+use std::{
+    collections::HashMap,
+    fs::{self, File, OpenOptions},
+    io::{self, BufRead, BufReader},
+    os::unix::fs::{FileExt, OpenOptionsExt},
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use base64ct::{Base64, Encoding};
+use minicbor::{Decode, Encode};
+use precinto_protocol::{cbor, hash::Hash, transaction::TransactionId};
+
+use crate::{
+    http::limits::{KEY_JOURNAL_BYTES, KEY_RETENTION},
+    ports::records::Filed,
+};
+
+/// What a request with a key has submitted. An entry holds only hashes and ids, because no erasure reaches the journal.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
+pub(super) struct Entry {
+    /// Hash of the account and the key.
+    #[n(0)]
+    pub(super) key: Hash,
+    /// Hash of the key and the request.
+    #[n(1)]
+    pub(super) request: Hash,
+    /// Whether the node has started to submit calls, and has not recorded their transactions.
+    #[n(2)]
+    pub(super) is_submitting: bool,
+    /// Whether the route responds with the transaction of its only call.
+    #[n(3)]
+    pub(super) is_command: bool,
+    /// For each call of the request, its transaction if the node has accepted one.
+    #[n(4)]
+    pub(super) calls: Vec<Option<TransactionId>>,
+    /// For each change of a record, its result unless the node has refused the change.
+    #[n(5)]
+    pub(super) records: Vec<Option<Filed>>,
+}
+
+impl Entry {
+    /// Whether the request may have had an effect. Otherwise its key is still free.
+    pub(super) fn is_used(&self) -> bool {
+        self.is_submitting
+            || self.calls.iter().any(Option::is_some)
+            || self.records.iter().any(Option::is_some)
+    }
+
+    fn parse(line: &[u8]) -> Option<Entry> {
+        cbor::decode(&Base64::decode_vec(str::from_utf8(line).ok()?.trim_end()).ok()?).ok()
+    }
+}
+
+/// One file of the journal.
+struct Segment {
+    file: Arc<File>,
+    since_ms: u64,
+    /// End of the last whole line. The next line overwrites what a crash or a failed write has left after it.
+    end: u64,
+    /// Offset and length of each key's newest line.
+    lines: HashMap<Hash, (u64, usize)>,
+}
+
+impl Segment {
+    /// Opens a file, or creates one that covers the requests from `since_ms` on.
+    fn open(path: &Path, since_ms: u64) -> io::Result<Segment> {
+        let mut options = OpenOptions::new();
+        options.read(true).write(true).create(true).truncate(false).mode(0o600);
+        let file = Arc::new(options.open(path)?);
+        let mut segment = Segment { file: file.clone(), since_ms, end: 0, lines: HashMap::new() };
+        let (mut reader, mut line) = (BufReader::new(&*file), Vec::new());
+        while reader.read_until(b'\n', &mut line)? > 0 && line.ends_with(b"\n") {
+            if segment.end == 0 {
+                let stated = String::from_utf8_lossy(&line).trim_end().parse();
+                segment.since_ms = stated.unwrap_or(since_ms);
+            } else if let Some(entry) = Entry::parse(&line) {
+                // A power failure can damage the lines after the last sync, and no submission has relied on those.
+                segment.lines.insert(entry.key, (segment.end, line.len()));
+            }
+            segment.end += line.len() as u64;
+            line.clear();
+        }
+        if segment.end == 0 {
+            segment.append(&since_ms.to_string())?;
+            file.sync_all()?;
+            File::open(path.with_file_name("."))?.sync_all()?;
+        }
+        Ok(segment)
+    }
+
+    fn append(&mut self, text: &str) -> io::Result<(u64, usize)> {
+        let (line, offset) = (format!("{text}\n"), self.end);
+        self.file.write_all_at(line.as_bytes(), offset)?;
+        self.end += line.len() as u64;
+        Ok((offset, line.len()))
+    }
+}
+
+/// See the module.
+pub(super) struct Journal {
+    directory: PathBuf,
+    current: Segment,
+    previous: Option<Segment>,
+}
+
+impl Journal {
+    /// Opens the journal in `directory`. A new journal covers the requests from `since_ms` on.
+    pub(super) fn open(directory: &Path, since_ms: u64) -> io::Result<Journal> {
+        fs::create_dir_all(directory)?;
+        let previous = directory.join("previous");
+        let previous = previous.try_exists()?.then(|| Segment::open(&previous, since_ms));
+        let previous = previous.transpose()?;
+        // After an interrupted replacement, an early time would cause another one, which would drop recent keys.
+        let since_ms = if previous.is_some() { crate::clock::now_ms() } else { since_ms };
+        Ok(Journal {
+            previous,
+            current: Segment::open(&directory.join("current"), since_ms)?,
+            directory: directory.to_owned(),
+        })
+    }
+
+    /// Returns the time from which the journal has every key.
+    pub(super) fn since_ms(&self) -> u64 {
+        self.previous.as_ref().unwrap_or(&self.current).since_ms
+    }
+
+    /// Returns the newest entry of a key.
+    pub(super) fn find(&self, key: &Hash) -> io::Result<Option<Entry>> {
+        let mut segments = [&self.current].into_iter().chain(&self.previous);
+        let found = segments.find_map(|it| Some((&it.file, *it.lines.get(key)?)));
+        let Some((file, (offset, length))) = found else { return Ok(None) };
+        let mut line = vec![0; length];
+        file.read_exact_at(&mut line, offset)?;
+        Entry::parse(&line).map(Some).ok_or_else(|| io::Error::other("an entry is damaged"))
+    }
+
+    /// Appends an entry, and returns its file, which the caller can sync without holding the journal.
+    pub(super) fn append(&mut self, entry: &Entry, now_ms: u64) -> io::Result<Arc<File>> {
+        let age_ms = now_ms.saturating_sub(self.current.since_ms);
+        if u128::from(age_ms) >= KEY_RETENTION.as_millis() || self.current.end >= KEY_JOURNAL_BYTES
+        {
+            let current = self.directory.join("current");
+            fs::rename(&current, self.directory.join("previous"))?;
+            let next = Segment::open(&current, now_ms)?;
+            self.previous = Some(std::mem::replace(&mut self.current, next));
+        }
+        let position = self.current.append(&Base64::encode_string(&cbor::encode(entry)))?;
+        self.current.lines.insert(entry.key, position);
+        Ok(self.current.file.clone())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY_MS: u64 = KEY_RETENTION.as_millis() as u64;
+
+    fn entry(key: u8, calls: usize) -> Entry {
+        let calls = vec![Some(TransactionId(Hash([key; 32]))); calls];
+        Entry { key: Hash([key; 32]), calls, ..Entry::default() }
+    }
+
+    #[test]
+    fn a_key_stays_for_a_day_and_over_a_restart() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut journal = Journal::open(directory.path(), 0).unwrap();
+        journal.append(&entry(1, 0), DAY_MS - 1).unwrap();
+        journal.append(&entry(1, 1), DAY_MS - 1).unwrap();
+        journal.append(&entry(2, 1), DAY_MS).unwrap();
+        journal.append(&entry(3, 1), 2 * DAY_MS - 1).unwrap();
+
+        let mut journal = Journal::open(directory.path(), 2 * DAY_MS - 1).unwrap();
+        assert_eq!(
+            (journal.find(&Hash([1; 32])).unwrap(), journal.since_ms()),
+            (Some(entry(1, 1)), 0)
+        );
+        journal.append(&entry(4, 1), 2 * DAY_MS).unwrap();
+        assert_eq!((journal.find(&Hash([1; 32])).unwrap(), journal.since_ms()), (None, DAY_MS));
+        assert_eq!(journal.find(&Hash([2; 32])).unwrap(), Some(entry(2, 1)));
+    }
+
+    #[test]
+    fn a_full_file_is_replaced_early() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut journal = Journal::open(directory.path(), 0).unwrap();
+        for now_ms in [5, 6] {
+            journal.current.end = KEY_JOURNAL_BYTES;
+            journal.append(&entry(1, 1), now_ms).unwrap();
+        }
+        assert_eq!(journal.since_ms(), 5);
+    }
+
+    #[test]
+    fn a_torn_line_loses_no_other() {
+        let directory = tempfile::tempdir().unwrap();
+        let mut journal = Journal::open(directory.path(), 0).unwrap();
+        journal.append(&entry(1, 1), 0).unwrap();
+        journal.append(&entry(2, 9), 0).unwrap().set_len(journal.current.end - 9).unwrap();
+        Journal::open(directory.path(), 0).unwrap().append(&entry(3, 1), 0).unwrap();
+
+        let journal = Journal::open(directory.path(), 0).unwrap();
+        let found = [1, 2, 3].map(|it| journal.find(&Hash([it; 32])).unwrap());
+        assert_eq!(found, [Some(entry(1, 1)), None, Some(entry(3, 1))]);
+    }
+}

@@ -1,0 +1,373 @@
+//! The header `Idempotency-Key`: a repeated write gets the transactions of its first attempt.
+//!
+//! The key cannot determine a transaction's id, because a statement also holds its expiry and arguments that depend on
+//! the state. The node therefore stores the ids in a [`journal`]. [`serve`] looks the key up, and runs the handler with
+//! an [`Attempt`] in a task-local variable. Handlers write to the ledger only through [`submit`] and [`change_records`],
+//! which skip each item that an earlier attempt has submitted.
+//!
+//! # Invariants
+//! * Attempts with one key submit one after the other, and a submission ends even if its client disconnects.
+//! * The key is on disk before a call is signed. If the node stops before it has recorded the transactions, a repetition
+//!   fails with `outcome-unknown`.
+//! * Changes of records need no such mark, because their content keeps them from being applied twice.
+
+mod journal;
+
+use std::{
+    io,
+    path::PathBuf,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use axum::{
+    body::Body,
+    extract::{FromRequest, Query, Request},
+    http::{HeaderMap, request::Parts},
+    middleware::Next,
+    response::{IntoResponse, Response},
+};
+use precinto_protocol::{
+    hash::{Hash, tagged},
+    outcome::Status,
+    statement::OnBehalf,
+    transaction::TransactionId,
+};
+use tracing::Instrument;
+
+use self::journal::{Entry, Journal};
+use crate::{
+    access::auth::Caller,
+    clock::now_ms,
+    codes,
+    error::ApiError,
+    http::{extract::ApiBytes, limits::MAX_KEY_BYTES},
+    keyed_lock::{KeyGuard, KeyedLock},
+    model::WaitParams,
+    ports::{
+        port::{NodeError, NodePort, OfficerCall, Wait},
+        records::{Filed, Unfiled},
+    },
+    routes::command_outcome,
+    state::AppState,
+};
+
+/// Name of the request header.
+pub(crate) const HEADER: &str = "Idempotency-Key";
+
+/// The wait that only reads the present status of transactions.
+pub(crate) const NO_WAIT: Wait = Wait { attested: false, within: Duration::ZERO };
+
+tokio::task_local! {
+    static ATTEMPT: Arc<Attempt>;
+}
+
+/// The idempotency keys of one channel.
+pub(crate) struct Keys {
+    directory: PathBuf,
+    /// Start of this process, which has recorded every key since then.
+    started_ms: u64,
+    /// Opened on first use, and again after a failure.
+    journal: Mutex<Option<Journal>>,
+    in_use: KeyedLock,
+}
+
+impl Keys {
+    /// Stores the keys in `directory`, which is created on first use.
+    pub(crate) fn new(directory: PathBuf) -> Arc<Keys> {
+        let (journal, in_use) = Default::default();
+        Arc::new(Keys { directory, started_ms: now_ms(), journal, in_use })
+    }
+
+    /// Returns the time from which the node has every key.
+    pub(crate) async fn since_ms(self: &Arc<Keys>) -> Result<u64, NodeError> {
+        self.blocking(|keys| keys.with_journal(|it| Ok(it.since_ms()))).await
+    }
+
+    async fn find(self: &Arc<Keys>, key: Hash) -> Result<Option<Entry>, NodeError> {
+        self.blocking(move |keys| keys.with_journal(|it| it.find(&key))).await
+    }
+
+    async fn store(self: &Arc<Keys>, entry: Entry) -> Result<(), NodeError> {
+        let store = move |keys: &Keys| {
+            let file = keys.with_journal(|it| it.append(&entry, now_ms()))?;
+            if entry.is_submitting { file.sync_data() } else { Ok(()) }
+        };
+        self.blocking(store).await
+    }
+
+    fn with_journal<T>(&self, work: impl FnOnce(&mut Journal) -> io::Result<T>) -> io::Result<T> {
+        // A panic or an error leaves `None`, so the next request reads the files again.
+        let mut slot = self.journal.lock().unwrap_or_else(PoisonError::into_inner);
+        let open = || Journal::open(&self.directory, self.started_ms);
+        let mut journal = slot.take().map_or_else(open, Ok)?;
+        let result = work(&mut journal)?;
+        *slot = Some(journal);
+        Ok(result)
+    }
+
+    async fn blocking<T: Send + 'static>(
+        self: &Arc<Keys>,
+        work: impl FnOnce(&Keys) -> io::Result<T> + Send + 'static,
+    ) -> Result<T, NodeError> {
+        let keys = self.clone();
+        let result = tokio::task::spawn_blocking(move || work(&keys)).await;
+        result.map_err(io::Error::other).and_then(|it| it).map_err(|error| {
+            tracing::error!(%error, directory = %self.directory.display(), "failed to use the idempotency keys");
+            let message = format!("the node cannot read or write its idempotency keys: {}", error.kind());
+            match error.kind() {
+                io::ErrorKind::StorageFull => NodeError::new(codes::DISK_FULL, message).retryable(),
+                _ => NodeError::new(codes::INTERNAL, message),
+            }
+        })
+    }
+}
+
+/// A request with a key.
+struct Attempt {
+    state: AppState,
+    /// What earlier attempts have submitted.
+    entry: Entry,
+    /// Excludes other attempts until this one has submitted, but not while it waits for the outcome.
+    turn: Mutex<Option<KeyGuard>>,
+}
+
+/// Runs the handler of an authenticated request, under its key if it has one.
+pub(crate) async fn serve(state: &AppState, request: Request, next: Next) -> Response {
+    if request.method().is_safe() || !request.headers().contains_key(HEADER) {
+        return next.run(request).await;
+    }
+    Box::pin(serve_with_key(state, request, next)).await.into_response()
+}
+
+async fn serve_with_key(
+    state: &AppState,
+    request: Request,
+    next: Next,
+) -> Result<Response, ApiError> {
+    let (parts, body) = request.into_parts();
+    let ApiBytes(body) =
+        ApiBytes::from_request(Request::from_parts(parts.clone(), body), state).await?;
+    let (key, request) = identify(&parts, &body)?;
+    let turn = state.keys.in_use.lock(vec![key]).await;
+    let earlier = state.keys.find(key).await?.filter(Entry::is_used);
+    let entry = earlier.unwrap_or_else(|| Entry { key, request, ..Entry::default() });
+    if entry.request != request {
+        let detail = format!("this account has used the same {HEADER} for another request");
+        return Err(ApiError::new(codes::IDEMPOTENCY_KEY_REUSED, detail));
+    }
+    if entry.is_submitting {
+        let detail =
+            "the node stopped or failed while it submitted the first request with this key";
+        let hint = "Read the present state. If the change is missing after five minutes, send it with a new key.";
+        return Err(ApiError::new(codes::OUTCOME_UNKNOWN, detail).with_hint(hint));
+    }
+    // The handler's checks may refuse a command that is already applied.
+    if let (true, &[Some(id)]) = (entry.is_command, &entry.calls[..]) {
+        drop(turn);
+        let Query(wait) = Query::<WaitParams>::try_from_uri(&parts.uri)
+            .map_err(|error| ApiError::new(codes::INVALID_PARAMETER, error.body_text()))?;
+        let limit = wait.limit()?.or(Some(NO_WAIT));
+        return Ok(command_outcome(&*state.node, id, limit).await.into_response());
+    }
+    let attempt = Arc::new(Attempt { state: state.clone(), entry, turn: Mutex::new(Some(turn)) });
+    Ok(ATTEMPT.scope(attempt, next.run(Request::from_parts(parts, Body::from(body)))).await)
+}
+
+/// Returns the hashes of a request's key and content. The time that a client waits is not part of the content.
+fn identify(parts: &Parts, body: &[u8]) -> Result<(Hash, Hash), ApiError> {
+    let key = read_key(&parts.headers)?;
+    let account = parts.extensions.get::<Caller>().map_or("", Caller::name);
+    let query = parts.uri.query().unwrap_or_default().split('&');
+    let is_content =
+        |it: &&str| !["", "wait", "timeout_ms"].contains(&it.split('=').next().unwrap_or(it));
+    let query = query.filter(is_content).collect::<Vec<_>>().join("&");
+    let head = format!("{key}\n{} {}?{query}\n", parts.method, parts.uri.path());
+    Ok((
+        tagged("precinto/idempotency-key", &[format!("{key}\n{account}").as_bytes()]),
+        tagged("precinto/idempotent-request", &[head.as_bytes(), body]),
+    ))
+}
+
+fn read_key(headers: &HeaderMap) -> Result<&str, ApiError> {
+    let mut values = headers.get_all(HEADER).iter();
+    let key = values.next().and_then(|it| it.to_str().ok());
+    key.filter(|it| (1..=MAX_KEY_BYTES).contains(&it.len()) && values.next().is_none()).ok_or_else(
+        || {
+            let rule =
+                format!("must occur once, with 1 to {MAX_KEY_BYTES} printable ASCII characters");
+            ApiError::parameter(HEADER, rule)
+        },
+    )
+}
+
+/// Whether an earlier attempt of the present request has submitted anything.
+pub(crate) fn is_repetition() -> bool {
+    ATTEMPT.try_with(|it| it.entry.is_used()).unwrap_or(false)
+}
+
+/// Returns the transaction that an earlier attempt of the present request has submitted for its first call.
+pub(crate) fn earlier_transaction() -> Option<TransactionId> {
+    ATTEMPT.try_with(|it| *it.entry.calls.first()?).ok().flatten()
+}
+
+/// The response of a route that submits calls.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reply {
+    /// The transaction of the only call. A repetition gets it without the handler.
+    Transaction,
+    /// Anything else. The handler also runs for a repetition.
+    Custom,
+}
+
+/// Has the node sign and submit the valid calls, except those that an earlier attempt has submitted. Returns one result
+/// for each call. A request may submit only once.
+pub(crate) async fn submit(
+    node: &dyn NodePort,
+    officer: OnBehalf,
+    calls: Vec<Result<OfficerCall, ApiError>>,
+    reply: Reply,
+) -> Vec<Result<TransactionId, ApiError>> {
+    let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
+        return call_valid(node, officer, calls).await;
+    };
+    let count = calls.len();
+    let submission = attempt.take_turn(move |state, mut entry| async move {
+        entry.is_command = reply == Reply::Transaction;
+        entry.calls.resize(count, None);
+        let calls = missing(calls, &entry.calls);
+        let submits = calls.iter().any(Result::is_ok);
+        if submits {
+            state.keys.store(Entry { is_submitting: true, ..entry.clone() }).await?;
+        }
+        let results = merge(&mut entry.calls, call_valid(&*state.node, officer, calls).await);
+        if submits {
+            // The failure is logged, and the transactions are on their way regardless.
+            let _ = state.keys.store(entry).await;
+        }
+        Ok(results)
+    });
+    submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
+}
+
+/// Like [`submit`], for one call.
+pub(crate) async fn submit_one(
+    node: &dyn NodePort,
+    officer: OnBehalf,
+    call: OfficerCall,
+    reply: Reply,
+) -> Result<TransactionId, ApiError> {
+    let result = submit(node, officer, vec![Ok(call)], reply).await.pop();
+    result.unwrap_or_else(|| Err(miscounted().into()))
+}
+
+/// Makes the changes of records that no earlier attempt has made, and returns one result for each of `items`. A request
+/// may submit only once.
+pub(crate) async fn change_records<T: Send + 'static, F>(
+    items: Vec<T>,
+    change: impl FnOnce(Vec<T>) -> F + Send + 'static,
+) -> Vec<Result<Filed, Unfiled>>
+where
+    F: Future<Output = Vec<Result<Filed, Unfiled>>> + Send + 'static,
+{
+    let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
+        return change(items).await;
+    };
+    let count = items.len();
+    let submission = attempt.take_turn(move |state, mut entry| async move {
+        entry.records.resize(count, None);
+        forget_lost(&*state.node, &mut entry.records).await?;
+        let missing = missing(items, &entry.records);
+        let made = if missing.is_empty() { Vec::new() } else { change(missing).await };
+        let has_changed = made.iter().any(Result::is_ok);
+        let results = merge(&mut entry.records, made);
+        if has_changed {
+            // The failure is logged, and the content still identifies a repetition.
+            let _ = state.keys.store(entry).await;
+        }
+        Ok(results)
+    });
+    submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
+}
+
+/// Like [`change_records`], for one change. `change` is not polled if an earlier attempt has made it.
+pub(crate) async fn change_record(
+    change: impl Future<Output = Result<Filed, Unfiled>> + Send + 'static,
+) -> Result<Filed, Unfiled> {
+    let result = change_records(vec![()], |_| async move { vec![change.await] }).await.pop();
+    result.unwrap_or_else(|| Err(miscounted().into()))
+}
+
+impl Attempt {
+    /// Runs a submission in its own task, which holds the key and outlives a disconnected client.
+    async fn take_turn<T: Send + 'static, F>(
+        self: Arc<Attempt>,
+        submission: impl FnOnce(AppState, Entry) -> F,
+    ) -> Result<T, NodeError>
+    where
+        F: Future<Output = Result<T, NodeError>> + Send + 'static,
+    {
+        let failed = |message: &str| NodeError::new(codes::INTERNAL, message);
+        let turn = self.turn.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let turn = turn.ok_or_else(|| failed("the request has already submitted its changes"))?;
+        let submission = submission(self.state.clone(), self.entry.clone());
+        let task = async move {
+            let _turn = turn;
+            submission.await
+        };
+        tokio::spawn(task.in_current_span())
+            .await
+            .map_err(|_| failed("the submission was aborted"))?
+    }
+}
+
+async fn call_valid(
+    node: &dyn NodePort,
+    officer: OnBehalf,
+    calls: Vec<Result<OfficerCall, ApiError>>,
+) -> Vec<Result<TransactionId, ApiError>> {
+    let mut valid = Vec::with_capacity(calls.len());
+    let checked: Vec<_> = calls.into_iter().map(|it| it.map(|call| valid.push(call))).collect();
+    let sent = if valid.is_empty() { Vec::new() } else { node.call_as(officer, valid).await };
+    let mut sent = sent.into_iter();
+    let mut next = || sent.next().unwrap_or_else(|| Err(miscounted())).map_err(ApiError::from);
+    checked.into_iter().map(|it| it.and_then(|()| next())).collect()
+}
+
+/// Forgets the changes whose transactions the node has lost in a restart, so that this attempt makes them again.
+async fn forget_lost(node: &dyn NodePort, records: &mut [Option<Filed>]) -> Result<(), NodeError> {
+    let sent = |it: &Option<Filed>| it.as_ref()?.transaction;
+    let ids: Vec<_> = records.iter().filter_map(sent).collect();
+    if ids.is_empty() {
+        return Ok(());
+    }
+    let views = node.wait(ids, NO_WAIT).await?;
+    for (record, view) in records.iter_mut().filter(|it| sent(it).is_some()).zip(views) {
+        record.take_if(|_| view.status == Status::Unknown);
+    }
+    Ok(())
+}
+
+/// Returns the items whose slots are empty.
+fn missing<T, S>(items: Vec<T>, slots: &[Option<S>]) -> Vec<T> {
+    items.into_iter().zip(slots).filter(|(_, slot)| slot.is_none()).map(|(item, _)| item).collect()
+}
+
+/// Fills the empty slots with the successful ones of `new`, and returns one result for each slot.
+fn merge<T: Clone, E: From<NodeError>>(
+    slots: &mut [Option<T>],
+    new: Vec<Result<T, E>>,
+) -> Vec<Result<T, E>> {
+    let mut new = new.into_iter();
+    let fill = |slot: &mut Option<T>| -> Result<T, E> {
+        match slot {
+            Some(earlier) => Ok(earlier.clone()),
+            None => Ok(slot.insert(new.next().ok_or_else(miscounted)??).clone()),
+        }
+    };
+    slots.iter_mut().map(fill).collect()
+}
+
+fn miscounted() -> NodeError {
+    NodeError::new(codes::INTERNAL, "the node did not return a result for every item")
+}

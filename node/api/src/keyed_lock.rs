@@ -1,0 +1,80 @@
+//! Mutual exclusion by key, with which identical requests run one after the other.
+
+use std::{
+    collections::HashSet,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use precinto_protocol::hash::Hash;
+use tokio::sync::Notify;
+
+/// A lock for each hash. Only the keys that are held take memory.
+#[derive(Default)]
+pub struct KeyedLock(Arc<Held>);
+
+#[derive(Default)]
+struct Held {
+    keys: Mutex<HashSet<Hash>>,
+    released: Notify,
+}
+
+/// Holds keys of a [`KeyedLock`] until it is dropped.
+pub struct KeyGuard(Arc<Held>, Vec<Hash>);
+
+impl Held {
+    fn keys(&self) -> MutexGuard<'_, HashSet<Hash>> {
+        // A panic under the lock leaves a whole set.
+        self.keys.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn try_take(&self, wanted: &[Hash]) -> bool {
+        let mut keys = self.keys();
+        let are_free = !wanted.iter().any(|it| keys.contains(it));
+        if are_free {
+            keys.extend(wanted);
+        }
+        are_free
+    }
+}
+
+impl KeyedLock {
+    /// Waits until all `keys` are free, and takes them in one step, so that two callers cannot deadlock.
+    pub async fn lock(&self, keys: Vec<Hash>) -> KeyGuard {
+        loop {
+            // Created before the attempt, so that no release is missed.
+            let released = self.0.released.notified();
+            if self.0.try_take(&keys) {
+                return KeyGuard(self.0.clone(), keys);
+            }
+            released.await;
+        }
+    }
+}
+
+impl Drop for KeyGuard {
+    fn drop(&mut self) {
+        let mut keys = self.0.keys();
+        for key in &self.1 {
+            keys.remove(key);
+        }
+        self.0.released.notify_waiters();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn a_caller_waits_only_for_its_own_keys() {
+        let (lock, [a, b, c]) = (KeyedLock::default(), [1, 2, 3].map(|it| Hash([it; 32])));
+        let first = lock.lock(vec![a, a]).now_or_never();
+        let mut second = Box::pin(lock.lock(vec![b, a]));
+        assert!(first.is_some() && (&mut second).now_or_never().is_none());
+        assert!(lock.lock(vec![b, c]).now_or_never().is_some());
+        drop(first);
+        assert!(second.now_or_never().is_some());
+    }
+}

@@ -1,0 +1,146 @@
+//! Completes the OpenAPI document with what the handlers' annotations do not express, mostly for client generators.
+
+use utoipa::openapi::{
+    Content, OpenApi, Ref, RefOr, Required, ResponseBuilder,
+    path::{Operation, ParameterBuilder, ParameterIn, PathItem},
+    schema::{
+        AdditionalProperties, AllOf, ArrayItems, KnownFormat, Object, ObjectBuilder, Schema,
+        SchemaFormat, SchemaType, Type,
+    },
+};
+
+use crate::{http::limits::MAX_KEY_BYTES, idempotency};
+
+/// The writes that the node signs, and that always wait. All others have the parameter `wait`.
+const GOVERNANCE_WRITES: [&str; 6] = [
+    "create_proposal",
+    "cast_ballot",
+    "withdraw_proposal",
+    "submit_root_statement",
+    "submit_root_call",
+    "submit_seal",
+];
+
+/// Returns the operations of a path.
+pub(super) fn operations(path: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
+    [&mut path.get, &mut path.post, &mut path.put, &mut path.patch, &mut path.delete]
+        .into_iter()
+        .flatten()
+}
+
+/// Adds the error response and the header `Idempotency-Key`, and rewrites the schemas that generators misread.
+pub(super) fn complete(document: &mut OpenApi) {
+    let problem = ResponseBuilder::new()
+        .description("Error, as a problem document (RFC 9457)")
+        .content("application/problem+json", Content::new(Some(Ref::from_schema_name("Problem"))))
+        .build();
+    let named = &mut document.components.get_or_insert_with(Default::default).schemas;
+    let original = named.clone();
+    let resolve = |it: &Ref| match original.get(it.ref_location.rsplit('/').next()?)? {
+        RefOr::T(Schema::Object(object)) => Some(object.clone()),
+        _ => None,
+    };
+    named.values_mut().for_each(|it| rewrite(it, &resolve));
+    for path in document.paths.paths.values_mut() {
+        [&mut path.post, &mut path.put].into_iter().flatten().for_each(offer_key);
+        for operation in operations(path) {
+            let request = operation.request_body.iter_mut().filter_map(inline);
+            let responses = operation.responses.responses.values_mut().filter_map(inline);
+            let bodies = request.flat_map(|it| &mut it.content);
+            for (media_type, content) in bodies.chain(responses.flat_map(|it| &mut it.content)) {
+                match inline(content).and_then(|it| it.schema.as_mut()) {
+                    // utoipa describes `Vec<u8>` as a JSON array of numbers.
+                    Some(schema @ RefOr::T(Schema::Array(_))) if !media_type.ends_with("json") => {
+                        let binary = SchemaFormat::KnownFormat(KnownFormat::Binary);
+                        *schema = string().format(Some(binary)).into();
+                    }
+                    Some(schema) => rewrite(schema, &resolve),
+                    None => {}
+                }
+            }
+            operation.responses.responses.insert("default".into(), problem.clone().into());
+        }
+    }
+}
+
+/// Returns the value, unless it is a reference.
+pub(super) fn inline<T>(it: &mut RefOr<T>) -> Option<&mut T> {
+    if let RefOr::T(value) = it { Some(value) } else { None }
+}
+
+fn string() -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::String)
+}
+
+/// Adds the header `Idempotency-Key` to a write that the node signs.
+fn offer_key(operation: &mut Operation) {
+    let id = operation.operation_id.as_deref().unwrap_or_default();
+    let waits =
+        operation.parameters.iter_mut().flatten().filter_map(inline).any(|it| it.name == "wait");
+    if (waits && id != "submit_transactions") || GOVERNANCE_WRITES.contains(&id) {
+        let description = "A unique value, such as a UUID. If the account repeats the request with this key at this node, \
+                           the node submits nothing twice, and reports the outcome of the first attempt.";
+        let key = ParameterBuilder::new()
+            .name(idempotency::HEADER)
+            .parameter_in(ParameterIn::Header)
+            .required(Required::False)
+            .description(Some(description))
+            .schema(Some(string().min_length(Some(1)).max_length(Some(MAX_KEY_BYTES))));
+        operation.parameters.get_or_insert_default().push(key.build().into());
+    }
+}
+
+/// Rewrites a schema and its parts. `resolve` returns a named schema if it describes an object.
+fn rewrite(schema: &mut RefOr<Schema>, resolve: &dyn Fn(&Ref) -> Option<Object>) {
+    let Some(schema) = inline(schema) else { return };
+    if let Schema::AllOf(parts) = schema
+        && let Some(object) = with_tag(parts, resolve)
+    {
+        *schema = Schema::Object(object);
+    }
+    let parts: Vec<_> = match schema {
+        Schema::Object(object) => {
+            // openapi-typescript takes an object without properties for an empty one.
+            if is_free(object) {
+                object.additional_properties = Some(Box::new(AdditionalProperties::FreeForm(true)));
+            }
+            let values = object.additional_properties.iter_mut().filter_map(|it| match &mut **it {
+                AdditionalProperties::RefOr(values) => Some(values),
+                AdditionalProperties::FreeForm(_) => None,
+            });
+            object.properties.values_mut().chain(values).collect()
+        }
+        Schema::Array(array) => match &mut array.items {
+            ArrayItems::RefOrSchema(items) => vec![&mut **items],
+            ArrayItems::False => Vec::new(),
+        },
+        Schema::OneOf(choices) => choices.items.iter_mut().collect(),
+        Schema::AllOf(parts) => parts.items.iter_mut().collect(),
+        _ => Vec::new(),
+    };
+    parts.into_iter().for_each(|it| rewrite(it, resolve));
+}
+
+/// Whether a schema admits objects, and says nothing about their properties.
+fn is_free(object: &Object) -> bool {
+    let admits_objects = match &object.schema_type {
+        SchemaType::Type(only) => *only == Type::Object,
+        SchemaType::Array(all) => all.contains(&Type::Object),
+        SchemaType::AnyValue => false,
+    };
+    admits_objects && object.properties.is_empty() && object.additional_properties.is_none()
+}
+
+/// Merges a variant of a tagged enum into one object, if the variant refuses unknown fields. utoipa writes the tag as a
+/// second part of `allOf`, and no value satisfies both parts.
+fn with_tag(parts: &AllOf, resolve: &dyn Fn(&Ref) -> Option<Object>) -> Option<Object> {
+    let [RefOr::Ref(variant), RefOr::T(Schema::Object(tag))] = &parts.items[..] else {
+        return None;
+    };
+    let mut object = resolve(variant).filter(|it| {
+        matches!(it.additional_properties.as_deref(), Some(AdditionalProperties::FreeForm(false)))
+    })?;
+    object.properties.extend(tag.properties.clone());
+    object.required.extend(tag.required.clone());
+    Some(object)
+}

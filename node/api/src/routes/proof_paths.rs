@@ -1,0 +1,47 @@
+//! A second path for each query that can return a proof.
+//!
+//! With the parameter `proof`, such a query responds with a file instead of JSON. Generated clients expect one media type
+//! of an operation, so the same handler also serves `PATH/proof`, which always responds with the file.
+
+use axum::{extract::Request, http::Uri, middleware::map_request};
+use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
+
+use super::description::{inline, operations};
+use crate::{
+    ports::proof::{MEDIA_TYPE, Recipient},
+    state::AppState,
+};
+
+/// Returns the route of a query, and the route of its proof.
+pub(super) fn with_proof(query: UtoipaMethodRouter<AppState>) -> OpenApiRouter<AppState> {
+    let (_, mut paths, handler) = query.clone();
+    for (path, mut item) in std::mem::take(&mut paths.paths) {
+        for operation in operations(&mut item) {
+            let summary = operation.summary.take().unwrap_or_default();
+            operation.summary =
+                Some(format!("{}, as a proof file.", summary.trim_end_matches('.')));
+            operation.description =
+                Some(format!("Equals `{path}`, with `proof=bundle` as the default."));
+            operation.operation_id.iter_mut().for_each(|it| it.push_str("_proof"));
+            for response in operation.responses.responses.values_mut().filter_map(inline) {
+                response.description = "The proof file".into();
+                response.content.retain(|media_type, _| media_type == MEDIA_TYPE);
+            }
+        }
+        paths.paths.insert(format!("{path}/proof"), item);
+    }
+    let proof = (Vec::new(), paths, handler.layer(map_request(request_proof)));
+    OpenApiRouter::default().routes(query).routes(proof)
+}
+
+async fn request_proof(mut request: Request) -> Request {
+    // No earlier SDK knows these paths, whatever its `User-Agent`.
+    request.extensions_mut().insert(Recipient::Current);
+    let query = request.uri().query().unwrap_or_default();
+    if !query.split('&').any(|it| it.starts_with("proof="))
+        && let Ok(uri) = format!("{}?proof=bundle&{query}", request.uri().path()).parse::<Uri>()
+    {
+        *request.uri_mut() = uri;
+    }
+    request
+}

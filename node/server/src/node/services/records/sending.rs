@@ -1,0 +1,165 @@
+//! Sends changes of records, and recognizes the repetition of a change whose transaction is still pending.
+//!
+//! Once the transaction is executed, the ledger identifies a repetition. Before that, a second transaction would only
+//! be rejected, so the repetition gets the first one.
+
+use std::{
+    collections::HashMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use precinto_api::{Filed, KeyedLock, OfficerCall, Unfiled, Wait};
+use precinto_protocol::{
+    hash::{Hash, tagged},
+    outcome::Status,
+    statement::OnBehalf,
+};
+use precinto_records::RecordType;
+use tracing::Instrument;
+
+use super::{
+    Keeper, Parts,
+    filing::{Draft, Step},
+    internal,
+};
+
+/// The number of newest changes that are remembered at least. An overloaded node refuses writes long before as many
+/// are pending.
+const REMEMBERED: usize = 25_000;
+
+/// The changes that are being drafted, or were sent recently, by their [`digest`].
+#[derive(Default)]
+pub(super) struct Recent {
+    drafting: KeyedLock,
+    /// Two generations, the newer first. The older one is dropped when the newer one is full.
+    sent: Mutex<[HashMap<Hash, Filed>; 2]>,
+}
+
+impl Recent {
+    fn sent(&self) -> MutexGuard<'_, [HashMap<Hash, Filed>; 2]> {
+        // A panic under the lock leaves whole maps.
+        self.sent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn find(&self, digests: &[Hash]) -> Vec<Option<Filed>> {
+        let sent = self.sent();
+        digests.iter().map(|digest| sent.iter().find_map(|it| it.get(digest)).cloned()).collect()
+    }
+
+    fn remember(&self, digests: &[Hash], results: &[Result<Filed, Unfiled>]) {
+        let mut sent = self.sent();
+        // In reverse, because the first of two equal changes of one request is the one that commits.
+        for (digest, result) in digests.iter().zip(results).rev() {
+            if let Ok(filed @ Filed { transaction: Some(_), .. }) = result {
+                if sent[0].len() >= REMEMBERED {
+                    sent[1] = std::mem::take(&mut sent[0]);
+                }
+                sent[0].insert(*digest, filed.clone());
+            }
+        }
+    }
+}
+
+/// Identifies a change by its action, the version that it follows, and its content.
+pub(super) fn digest(
+    action: &str,
+    record_type: RecordType,
+    follows: Option<u32>,
+    content: &[&[u8]],
+) -> Hash {
+    let head = format!("{action} {} {follows:?}\n", record_type.name());
+    tagged("precinto/record-change", &[&[head.as_bytes()], content].concat())
+}
+
+/// Changes that are ready to be sent, and the officer on whose behalf.
+type Drafted = (OnBehalf, Vec<Result<Draft, Unfiled>>);
+
+impl Keeper {
+    /// Drafts and sends changes, and returns one result for each of `digests`. For each change, `draft` gets the result of
+    /// an equal change that is still pending, if there is one.
+    pub(super) async fn change(
+        &self,
+        digests: Vec<Hash>,
+        draft: impl FnOnce(&Parts, Vec<Option<Filed>>) -> Result<Drafted, Unfiled> + Send + 'static,
+    ) -> Vec<Result<Filed, Unfiled>> {
+        let (keeper, count) = (self.clone(), digests.len());
+        let turn = self.0.recent.drafting.lock(digests.clone()).await;
+        let change = async move {
+            let _turn = turn;
+            let pending = keeper.still_pending(&digests).await?;
+            let (officer, drafts) = keeper.blocking(move |parts| draft(parts, pending)).await?;
+            let results = keeper.send(officer, drafts).await;
+            keeper.0.recent.remember(&digests, &results);
+            Ok::<_, Unfiled>(results)
+        };
+        // The task remembers the transactions even if the client disconnects, which is when a repetition is likely.
+        let results = tokio::spawn(change.in_current_span()).await;
+        let results = results.unwrap_or_else(|error| Err(internal(&error.into()).into()));
+        results.unwrap_or_else(|error| vec![Err(error); count])
+    }
+
+    /// Like [`Keeper::change`], for one change, which is not drafted if an equal one is pending.
+    pub(super) async fn change_one(
+        &self,
+        (caller, digest): (OnBehalf, Hash),
+        draft: impl FnOnce(&Parts) -> Result<(OnBehalf, Draft), Unfiled> + Send + 'static,
+    ) -> Result<Filed, Unfiled> {
+        let draft = move |parts: &Parts, mut pending: Vec<Option<Filed>>| {
+            let (officer, draft) = match pending.pop().flatten() {
+                Some(filed) => (caller, Draft::repeating(filed)),
+                None => draft(parts)?,
+            };
+            Ok((officer, vec![Ok(draft)]))
+        };
+        self.change(vec![digest], draft).await.pop().expect("one result for each change")
+    }
+
+    async fn still_pending(&self, digests: &[Hash]) -> Result<Vec<Option<Filed>>, Unfiled> {
+        let mut found = self.0.recent.find(digests);
+        let ids: Vec<_> = found.iter().flatten().filter_map(|it| it.transaction).collect();
+        if !ids.is_empty() {
+            let views =
+                self.0.node.wait(ids, Wait { attested: false, within: Duration::ZERO }).await?;
+            for (filed, view) in found.iter_mut().filter(|it| it.is_some()).zip(views) {
+                filed.take_if(|_| view.status != Status::Pending);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Sends the calls of changes on behalf of an officer: one answer for each, in order.
+    async fn send(
+        &self,
+        officer: OnBehalf,
+        drafts: Vec<Result<Draft, Unfiled>>,
+    ) -> Vec<Result<Filed, Unfiled>> {
+        let call = |draft: &Result<Draft, _>| match &draft.as_ref().ok()?.step {
+            Step::Call(call) => Some(call.clone()),
+            Step::Nothing | Step::Approval(_) | Step::Pending(_) => None,
+        };
+        let calls: Vec<OfficerCall> = drafts.iter().filter_map(call).collect();
+        let mut sent = self.0.node.call_as(officer, calls).await.into_iter();
+        let filed = drafts.into_iter().map(|draft| {
+            let Draft { id, version, step } = draft?;
+            let filed = Filed { id, version, transaction: None, proposal: None };
+            Ok(match step {
+                Step::Nothing => filed,
+                Step::Approval(commitment) => Filed { proposal: Some(commitment), ..filed },
+                Step::Pending(transaction) => Filed { transaction: Some(transaction), ..filed },
+                Step::Call(_) => {
+                    let sent = sent.next().expect("the node answers every call");
+                    Filed { transaction: Some(sent.map_err(Unfiled::Refused)?), ..filed }
+                }
+            })
+        });
+        filed.collect()
+    }
+}
+
+impl Draft {
+    /// Returns the draft of a change that repeats a pending one.
+    pub(super) fn repeating(Filed { id, version, transaction, .. }: Filed) -> Draft {
+        Draft { id, version, step: transaction.map_or(Step::Nothing, Step::Pending) }
+    }
+}
