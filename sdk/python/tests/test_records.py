@@ -4,16 +4,23 @@ from __future__ import annotations
 
 import csv
 import json
+import shutil
+import signal
+import subprocess
+import sys
 import time
+from concurrent.futures import ThreadPoolExecutor
 from datetime import date, timedelta
 from pathlib import Path
 from typing import Any
 
+import cbor2
+import httpx
 import pyarrow as pa
 import pyarrow.parquet as pq
 import pytest
 
-from network import ROOT, Network
+from network import ROOT, Network, eventually
 from precinto import BatchMode, Finding, Outcome, PrecintoError
 from precinto.records import Change
 from precinto.records.__main__ import main
@@ -270,3 +277,110 @@ def cells_of(value: object, place: str = "") -> dict[str, str]:
         named = value.items() if isinstance(value, dict) else enumerate(value)
         return {at: it for name, part in named for at, it in cells_of(part, f"{place}/{name}").items()}
     return {place[1:]: str(value)}
+
+
+def plain_client(network: Network, account: str) -> httpx.Client:
+    """Returns a client of node 1 that sends no idempotency key, and repeats nothing."""
+    headers = {"authorization": f"Bearer {network.token_file(1, account).read_text().strip()}"}
+    return httpx.Client(base_url=network.url(1), headers=headers, timeout=60, trust_env=False)
+
+
+def test_a_change_that_is_repeated_while_pending_gets_the_first_transaction(network: Network) -> None:
+    def repeat(http: httpx.Client, path: str, body: object) -> dict[str, Any] | None:
+        """Sends four equal requests while no majority can commit. Returns None if the node refuses them."""
+        others = [network.processes[it] for it in (2, 3)]
+        for it in others:
+            it.send_signal(signal.SIGSTOP)
+        try:
+            with ThreadPoolExecutor(4) as pool:
+                bodies = list(pool.map(lambda _: http.post(path, json=body).json(), range(4)))
+        finally:
+            for it in others:
+                it.send_signal(signal.SIGCONT)
+        results = [it.get("results", [it])[0] for it in bodies]
+        # On a slow machine, the node notices the outage first.
+        if all(it.get("error", it).get("code") == "no-leader" for it in results):
+            return None
+        assert results == [results[0]] * 4
+        sent = results[0]["transaction"]
+        done = http.get(f"/v1/transactions/{sent['id']}?wait=committed&timeout_ms=30000").json()
+        assert (sent["status"], done["status"]) == ("pending", "committed")
+        return results[0]
+
+    path, record = "/v1/records/control-result", {**RICE, "reference": "REPEATED"}
+    with plain_client(network, "officer") as officer, plain_client(network, "supervisor") as chief:
+        filed = eventually("a filing", lambda: repeat(officer, path, {"records": [record]}))
+        correction = {"records": [{**record, "result": "A2"}]}
+        corrected = eventually("a correction", lambda: repeat(officer, path, correction))
+        withdraw = f"{path}/{filed['id']}/withdraw"
+        withdrawn = eventually("a withdrawal", lambda: repeat(chief, withdraw, {"reason": "mistake"}))
+    assert [it["version"] for it in (filed, corrected, withdrawn)] == [1, 2, 3]
+
+
+def test_a_late_repetition_with_a_key_undoes_nothing(network: Network) -> None:
+    def post(http: httpx.Client, path: str, body: object, key: str) -> Any:
+        query, headers = {"wait": "committed", "timeout_ms": 30_000}, {"idempotency-key": key}
+        return http.post(f"/v1/{path}", params=query, json=body, headers=headers).raise_for_status().json()
+
+    with plain_client(network, "officer") as officer, plain_client(network, "supervisor") as chief:
+        grant = {
+            "scheme": "duns",
+            "identifier": "310000001",
+            "number": "UY-LATE",
+            "valid_from": "2026-01-01",
+        }
+        post(officer, "aeo/authorizations", {**grant, "types": ["AEOC"], "roles": ["exporter"]}, "grant")
+        change = {"number": "UY-LATE", "class": "examination"}
+        ids = [
+            post(officer, f"aeo/authorizations/{action}", change, key)["id"]
+            for action, key in zip(["suspend", "reinstate"] * 2, "abcb", strict=True)
+        ]
+        assert ids[3] == ids[1]
+        shown = officer.get("/v1/aeo/numbers/uy-dna/UY-LATE").json()
+        assert shown["authorization"]["standing"] == "suspended"
+
+        filing = ("records/control-result", {"records": [{**RICE, "reference": "LATE"}]}, "filing")
+        (filed,) = post(officer, *filing)["results"]
+        withdrawal = (f"records/control-result/{filed['id']}/withdraw", {"reason": "mistake"}, "filing")
+        first, again = (post(chief, *withdrawal)["transaction"]["id"] for _ in range(2))
+        (late,) = post(officer, *filing)["results"]
+        assert (again, late["transaction"]["id"]) == (first, filed["transaction"]["id"])
+
+
+def test_generated_clients_file_correct_check_and_prove(network: Network, tmp_path: Path) -> None:
+    def run(*command: str | Path) -> list[str]:
+        done = subprocess.run(
+            command, cwd=tmp_path, capture_output=True, text=True, check=False, timeout=600
+        )
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout.splitlines()
+
+    shutil.copytree(Path(__file__).with_name("generated"), tmp_path, dirs_exist_ok=True)
+    (tmp_path / "record.json").write_text(json.dumps(RICE))
+    (tmp_path / "record.mts").write_text(f"export const record = {json.dumps(RICE)};")
+    (tmp_path / "node_modules").symlink_to(ROOT / "explorer/node_modules")
+    document, settings = ROOT / "schemas/openapi.json", ROOT / "schemas/openapi-python-client.yml"
+    node = (network.url(1), network.token_file(1).read_text().strip())
+
+    generate = ["generate", "--path", document, "--config", settings, "--meta", "none", "--fail-on-warning"]
+    run(sys.executable, "-m", "openapi_python_client", *generate, "--output-path", "client")
+    assert run(sys.executable, "python_client.py", *node) == ["filed 1", "filed 2", "2 versions", "valid"]
+    assert cbor2.loads((tmp_path / "python.cose").read_bytes()).tag == 18, "COSE_Sign1"
+
+    run(
+        "node_modules/.bin/openapi-typescript",
+        document,
+        "--default-non-nullable=false",
+        "-o",
+        "schema.d.mts",
+    )
+    options = "--strict --skipLibCheck --module nodenext --target es2022 --lib es2022 --types node"
+    run("node_modules/.bin/tsc", *options.split(), "typescript_client.mts")
+    assert run("node", "typescript_client.mjs", *node) == ["filed 1", "filed 2", "valid"]
+
+    trust = Trust.from_genesis((network.directory / "genesis.cbor").read_bytes())
+    for name in ("python", "typescript"):
+        proof = verify((tmp_path / f"{name}.precinto").read_bytes(), trust)
+        assert proof.question is not None
+        assert proof.answer is not None
+        assert proof.answer.yes

@@ -103,23 +103,44 @@ def test_a_node_says_how_long_to_wait(node: Make) -> None:
     assert (caught.value.retry, caught.value.retry_after) == (Retry.AFTER, 0.0)
 
 
+LOST = httpx.ReadError("reset")
+REMEMBERS = httpx.Response(200, json={"remembered_ms": 3_600_000})
+
+
 @pytest.mark.parametrize(
     "failure",
     [
-        httpx.ReadError("reset"),
+        LOST,
         problem(504, "outcome-unknown", retryable=True),
         problem(503, "request-timeout", retryable=True),
         httpx.Response(502, text="<html>bad gateway</html>"),
     ],
     ids=["connection", "outcome-unknown", "request-timeout", "proxy"],
 )
-def test_a_command_that_may_be_done_is_not_repeated(node: Make, failure: Any) -> None:
-    client, seen = node([failure])
+def test_a_command_that_may_be_done_is_repeated_with_its_key(node: Make, failure: Any) -> None:
+    done = httpx.Response(200, json=COMMITTED)
+    client, seen = node([failure, httpx.ConnectError("restarting"), REMEMBERS, done, done])
+    assert [client.aeo.certify(FORM).height for _ in range(2)] == [4, 4]
+    first, again, other = (it.headers["idempotency-key"] for it in seen.requests if it.method == "POST")
+    assert first == again != other
+
+
+@pytest.mark.parametrize(
+    ("later", "writes"),
+    [
+        ([problem(404, "unknown-path", retryable=False)], 1),
+        ([httpx.Response(200, json={"remembered_ms": 0})], 1),
+        ([REMEMBERS, BUSY, REMEMBERS, httpx.ConnectError("refused")], 3),
+        ([REMEMBERS, problem(401, "unauthorized", retryable=False)], 2),
+    ],
+    ids=["earlier release", "upgraded meanwhile", "busy", "logged out"],
+)
+def test_a_command_whose_outcome_stays_open_may_be_done(node: Make, later: Script, writes: int) -> None:
+    client, seen = node([LOST, *later])
     with pytest.raises(PrecintoError) as caught:
         client.aeo.certify(FORM)
-    assert caught.value.maybe_done
-    assert caught.value.retry is Retry.LATER
-    assert len(seen.requests) == 1
+    assert (caught.value.maybe_done, caught.value.retry) == (True, Retry.LATER)
+    assert sum(it.method == "POST" for it in seen.requests) == writes
 
 
 @pytest.mark.parametrize("failure", [httpx.ConnectError("refused"), BUSY], ids=["unreachable", "busy"])

@@ -308,14 +308,14 @@ class Aeo:
         row that was not to be submitted. `BatchMode.STRICT` holds for each request of its own; to
         submit nothing unless all rows are good, check them all first.
         """
+        send = self._transport.check if mode is BatchMode.CHECK else self._transport.write
         remaining = iter(rows)
         while batch := [_row(row) for row in islice(remaining, MAX_BATCH)]:
-            answer = self._transport.post(
+            answer = send(
                 *_AUTHORIZATIONS,
                 "batch",
                 form={"rows": batch, "mode": mode},
                 query=wait_query(wait),
-                repeatable=mode is BatchMode.CHECK,
             )
             for result in answer["results"]:
                 yield None if result is None else item_result(result)
@@ -358,7 +358,7 @@ class Aeo:
         return self._command((*_MRAS, id, "leave"), to_form({"effective": effective}), wait)
 
     def _command(self, path: tuple[str, ...], form: object, wait: float | None) -> Transaction:
-        return read(Transaction, self._transport.post(*path, form=to_form(form), query=wait_query(wait)))
+        return read(Transaction, self._transport.write(*path, form=to_form(form), query=wait_query(wait)))
 
 
 def _as_of(effective: When | None, known: When | None, consistency: Consistency) -> Query:

@@ -233,7 +233,7 @@ class Documents:
             "items": items,
             "replaces": None if replaces is None else digest_of(replaces),
         }
-        answer = self._transport.post(*_DOCUMENTS, form=to_form(form), query=wait_query(wait))
+        answer = self._transport.write(*_DOCUMENTS, form=to_form(form), query=wait_query(wait))
         return read(Transaction, answer)
 
     def revoke(
@@ -244,7 +244,7 @@ class Documents:
         `reason` is `error`, `request`, `fraud`, `lost` or `order`.
         """
         path = (*_DOCUMENTS, digest_of(document), "revoke")
-        answer = self._transport.post(*path, form={"reason": reason}, query=wait_query(wait))
+        answer = self._transport.write(*path, form={"reason": reason}, query=wait_query(wait))
         return read(Transaction, answer)
 
     def move(
@@ -265,12 +265,12 @@ class Documents:
         items = [ItemQuantity(item=item, pieces=pieces) for item, pieces in sorted(goods.items())]
         form = to_form({"movement": movement, "day": day, "goods": items, "voucher": voucher})
         path = (*_DOCUMENTS, digest_of(carnet), "movements")
-        return read(Transaction, self._transport.post(*path, form=form, query=wait_query(wait)))
+        return read(Transaction, self._transport.write(*path, form=form, query=wait_query(wait)))
 
     def cancel_movement(
         self, carnet: Path | bytes | str, number: int, *, wait: float | None = WAIT
     ) -> Transaction:
         """Cancels a movement of the node's member, unless later movements depend on its goods."""
         path = (*_DOCUMENTS, digest_of(carnet), "cancel-movement")
-        answer = self._transport.post(*path, form={"number": number}, query=wait_query(wait))
+        answer = self._transport.write(*path, form={"number": number}, query=wait_query(wait))
         return read(Transaction, answer)

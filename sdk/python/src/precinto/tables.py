@@ -302,7 +302,7 @@ class Tables:
             "source": source,
             "common": common,
         }
-        answer = self._transport.post(*_TABLES, form=to_form(form), query=wait_query(wait))
+        answer = self._transport.write(*_TABLES, form=to_form(form), query=wait_query(wait))
         return read(Transaction, answer)
 
     def receivers(self, digest: str, *, common: bool = False) -> TableReceivers:
@@ -317,7 +317,7 @@ class Tables:
     ) -> Transaction:
         """Withdraws a version that was published by mistake: the one before it counts again."""
         form = {"name": name, "number": number, "reason": reason, "common": common}
-        answer = self._transport.post(*_TABLES, "withdraw", form=form, query=wait_query(wait))
+        answer = self._transport.write(*_TABLES, "withdraw", form=form, query=wait_query(wait))
         return read(Transaction, answer)
 
     def _check(self, content: bytes, **fields: object) -> Preview | None:

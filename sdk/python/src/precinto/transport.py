@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import os
 import random
+import secrets
 import ssl
 import time
 import warnings
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import timedelta
+from functools import partial
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
@@ -121,6 +123,66 @@ class Transport:
         """A command, or what can be `repeatable`."""
         return self.request("POST", path, query=query, form=form, repeatable=repeatable)
 
+    def check(
+        self,
+        *path: str,
+        form: object = None,
+        query: Query | None = None,
+        body: tuple[str, bytes] | None = None,
+    ) -> Any:
+        """Sends a batch that the node only checks, repeated where that can help."""
+        return self.request("POST", path, query=query, form=form, body=body, repeatable=True)
+
+    def write(
+        self,
+        *path: str,
+        form: object = None,
+        query: Query | None = None,
+        body: tuple[str, bytes] | None = None,
+        method: str = "POST",
+    ) -> Any:
+        """Sends a write that the node signs, with an idempotency key.
+
+        A write that may have taken effect is repeated only if the node confirms that it remembers the key.
+
+        Raises:
+            PrecintoError: the node's refusal, or the first failure if no repetition determines the outcome.
+
+        """
+        key, started = secrets.token_hex(16), time.monotonic()
+        try:
+            response = self._send(
+                method, path, query=query, form=form, body=body, repeatable=False, key=key
+            )
+        except PrecintoError as error:
+            repeat = partial(self._once, method, path, query, form, body, seconds=READ_SECONDS, key=key)
+            response = self._repeat_write(repeat, error, started)
+        return _json(response)
+
+    def _repeat_write(
+        self, repeat: Callable[[], httpx.Response], first: PrecintoError, started: float
+    ) -> httpx.Response:
+        if not first.maybe_done or first.retry is Retry.NEVER:
+            raise first
+        for failures in range(1, self.retries.attempts):
+            time.sleep(self.retries.pause(failures, first))
+            is_repeated = False
+            try:
+                # An earlier release ignores the key, and does not have this route.
+                period = self._once("GET", ("v1", "idempotency"), None, None, None, seconds=CONNECT_SECONDS)
+                if _json(period).get("remembered_ms", 0) <= (time.monotonic() - started) * 1000:
+                    break
+                is_repeated = True
+                return repeat()
+            except PrecintoError as error:
+                if error.retry is not Retry.NEVER:
+                    continue
+                # The refusal of the account says nothing about the first attempt.
+                if is_repeated and error.status not in (401, 403):
+                    raise
+                break
+        raise first
+
     def post_long(self, *path: str, form: object, seconds: float) -> Any:
         """Sends a query that may take `seconds`. A timeout is final: a repetition only adds load."""
         return _json(self._send("POST", path, form=form, repeatable=True, seconds=seconds))
@@ -155,11 +217,12 @@ class Transport:
         body: tuple[str, bytes] | None = None,
         repeatable: bool,
         seconds: float = READ_SECONDS,
+        key: str | None = None,
     ) -> httpx.Response:
         failures = 0
         while True:
             try:
-                return self._once(method, path, query, form, body, seconds=seconds)
+                return self._once(method, path, query, form, body, seconds=seconds, key=key)
             except PrecintoError as error:
                 failures += 1
                 helps = error.retry is not Retry.NEVER and failures < self.retries.attempts
@@ -177,7 +240,9 @@ class Transport:
         body: tuple[str, bytes] | None,
         *,
         seconds: float,
+        key: str | None = None,
     ) -> httpx.Response:
+        headers = {"content-type": body and body[0], "idempotency-key": key}
         with _transport_errors(self._route):
             response = self._http.request(
                 method,
@@ -185,7 +250,7 @@ class Transport:
                 params=_present(query),
                 json=form,
                 content=body and body[1],
-                headers=body and {"content-type": body[0]},
+                headers={name: value for name, value in headers.items() if isinstance(value, str)},
                 timeout=httpx.Timeout(seconds, connect=CONNECT_SECONDS),
             )
         since = response.headers.get("precinto-cut-off", "").partition(";")[0]

@@ -57,4 +57,4 @@ class Models:
 
     def _change(self, name: str, action: str, wait: float | None, form: object = None) -> Transaction:
         path = ("v1", "records", "model", self.get(name).id, action)
-        return read(Transaction, self._transport.post(*path, form=form, query=wait_query(wait)))
+        return read(Transaction, self._transport.write(*path, form=form, query=wait_query(wait)))

@@ -81,16 +81,16 @@ class Governance:
         The node refuses a proposal that has a warning, unless `force` is set.
         """
         form = _form(actions, reason, expires, not_before, not_before_height) | {"force": force}
-        return _proposal(self._transport.post("v1", "proposals", form=form))
+        return _proposal(self._transport.write("v1", "proposals", form=form))
 
     def vote(self, id: int, *, approve: bool, force: bool = False) -> Proposal:
         """Casts the member's ballot, which is final. A yes despite a warning needs `force`."""
         form = {"approve": approve, "force": force}
-        return _proposal(self._transport.post("v1", "proposals", str(id), "ballot", form=form))
+        return _proposal(self._transport.write("v1", "proposals", str(id), "ballot", form=form))
 
     def withdraw(self, id: int) -> Proposal:
         """Withdraws an open proposal of the own member."""
-        return _proposal(self._transport.post("v1", "proposals", str(id), "withdraw", form=None))
+        return _proposal(self._transport.write("v1", "proposals", str(id), "withdraw", form=None))
 
     def upload_module(self, module: bytes) -> Module:
         """Stores a WebAssembly module of at most 1 MiB at the node, for `InstallContract`."""
@@ -107,7 +107,7 @@ class Governance:
 
     def _submit(self, route: str, field: str, encoded: bytes) -> RootResult:
         form = {field: b64encode(encoded).decode()}
-        return read(RootResult, self._transport.post("v1", "governance", route, form=form))
+        return read(RootResult, self._transport.write("v1", "governance", route, form=form))
 
 
 def _proposal(answer: Any) -> Proposal:

@@ -145,8 +145,8 @@ class Library:
         return self._file("POST", (id, "adjudication"), form, wait)
 
     def _file(self, method: str, path: tuple[str, str], form: object, wait: float | None) -> Filing:
-        answer = self._transport.request(
-            method, (*_SCANS, *path), query=wait_query(wait), form=to_form(form), repeatable=False
+        answer = self._transport.write(
+            *_SCANS, *path, method=method, query=wait_query(wait), form=to_form(form)
         )
         return read(Filing, answer)
 

@@ -264,13 +264,11 @@ class Records(Generic[R]):
             # Nodes of earlier releases refuse the field.
             if any(it is not None for it in versions):
                 body += b',"follows":%s' % json.dumps(versions).encode()
-            answer = self._transport.request(
-                "POST",
-                self._path,
+            post = self._transport.check if mode is BatchMode.CHECK else self._transport.write
+            answer = post(
+                *self._path,
                 query={**wait_query(wait), "complete": "true" if complete else None},
                 body=("application/json", b"{%s}" % body),
-                # While the first attempt is being ordered, the ledger would refuse the second.
-                repeatable=mode is BatchMode.CHECK,
             )
             return [read(Filing, it) for it in answer["results"]]
 
@@ -298,7 +296,7 @@ class Records(Generic[R]):
         `reason` is a `WithdrawalReason`. Raises `not-newest` if `follows` is not the newest version.
         """
         form = to_form({"reason": reason, "follows": follows})
-        answer = self._transport.post(*self._path, id, "withdraw", form=form, query=wait_query(wait))
+        answer = self._transport.write(*self._path, id, "withdraw", form=form, query=wait_query(wait))
         return read(Filing, answer)
 
     def pending(self) -> Iterator[Pending]:
@@ -314,7 +312,7 @@ class Records(Generic[R]):
     def approve(self, proposals: Iterable[Pending], *, wait: float | None = WAIT) -> list[Filing]:
         """Approves up to 1000 things that others have proposed (role `supervisor`)."""
         form = {"proposals": [{"id": it.id, "proposal": it.proposal} for it in proposals]}
-        answer = self._transport.post(*self._path, "approve", form=form, query=wait_query(wait))
+        answer = self._transport.write(*self._path, "approve", form=form, query=wait_query(wait))
         return [read(Filing, it) for it in answer["results"]]
 
     def _pages(
