@@ -96,6 +96,8 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await press(officer, "Import 52 rows");
     await see(officer, "The encoding was guessed.");
     await officer.getByLabel("Ignore the column “Oficina” (planta baja)").check();
+    // As a node of an earlier release, at which the page must not repeat a write automatically.
+    await officer.route("**/v1/idempotency", (route) => route.fulfill({ status: 404 }), { times: 1 });
     await officer.route(
       "**/v1/aeo/authorizations/batch?*",
       async (route) => {

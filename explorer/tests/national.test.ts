@@ -87,11 +87,12 @@ story("the national list is imported with its statuses", async ({ open, step }) 
       "To grant and suspend",
     ]);
     await inspect(page, "import-statuses");
-    // The first request is the grant, and the second has the changes of status.
+    // The page repeats the grant automatically. Before the changes of status, the node forgets its keys.
     let requests = 0;
     await page.route("**/v1/aeo/authorizations/batch?*", async (route) => {
       const response = await route.fetch();
-      await (++requests === 2 ? route.abort() : route.fulfill({ response }));
+      if (++requests === 3) await page.route("**/v1/idempotency", (it) => it.fulfill({ json: { remembered_ms: 0 } }));
+      await (requests === 2 ? route.fulfill({ response }) : route.abort());
     });
     await press(page, "Import 4 rows");
     await see(page.getByRole("alert"), `was not confirmed after the grant: ${number(3)}.`);
@@ -99,7 +100,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(page, "Suspended: 2. Reinstated: 1.");
     await see(page, "1 revocation awaits a second person.");
     await inspect(page, "import-statuses-result");
-    assert.equal(requests, 2);
+    assert.equal(requests, 3);
     const standings = await Promise.all([0, 1, 2, 3, 4].map(standing));
     assert.deepEqual(standings, ["suspended", "valid", "suspended", "suspended", undefined]);
     // Other stories expect no pending proposal.

@@ -1,6 +1,7 @@
 /** The typed client of the node's HTTP API. The session is an HttpOnly cookie, so scripts never hold a token. */
 import { QueryClient } from "@tanstack/react-query";
 import createClient from "openapi-fetch";
+import { fetchOnce } from "./repeating";
 import type { components, paths } from "./schema";
 
 export type Schemas = components["schemas"];
@@ -31,7 +32,7 @@ const IDLE_MS = 10_000;
 let lastInput = Date.now();
 for (const type of ["keydown", "pointerdown"]) addEventListener(type, () => (lastInput = Date.now()), true);
 
-export const api = createClient<paths>({ baseUrl });
+export const api = createClient<paths>({ baseUrl, fetch: (request) => fetchOnce(request, baseUrl) });
 api.use({
   onRequest({ request }) {
     if (Date.now() - lastInput > IDLE_MS) request.headers.set("Precinto-Background", "1");
@@ -58,8 +59,8 @@ export const queries = new QueryClient({
   },
 });
 
-/** The OpenAPI document describes a proof file as an array of numbers. Requests for one parse it as an ArrayBuffer. */
-type Body<T> = Exclude<T, number[]>;
+/** The OpenAPI document describes a proof file as a string. Requests for one parse it as an ArrayBuffer. */
+type Body<T> = Exclude<T, string>;
 
 /** Returns the body of a successful response, and throws an `ApiError` for anything else. */
 export async function ok<T>(request: Promise<{ data?: T; error?: unknown; response: Response }>): Promise<Body<T>> {

@@ -31,7 +31,7 @@ export async function upload(
       api.PUT("/v1/files/{sha256}/{chunk}", {
         params: { path: { sha256: digest, chunk }, query: { bytes: file.size } },
         headers: { "Content-Type": "application/octet-stream" },
-        body: [],
+        body: "",
         bodySerializer: () => bytes,
         signal,
       }),

@@ -308,7 +308,7 @@ function useAuthorizationColumns(): Understood[] {
 }
 
 const MAX_GOODS_SHOWN = 3;
-const documentOf = (row: ReadRow): JsonObject => row.document ?? {};
+const documentOf = (row: ReadRow): JsonObject => (row.document ?? {}) as JsonObject;
 
 function useRecordColumns(): Understood[] {
   const [t, words] = [useText("import"), useWords()];

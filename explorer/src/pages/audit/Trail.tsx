@@ -26,7 +26,7 @@ const ACTS = Object.entries({
   newAccount: /\/users$/,
   saveMapping: /\/mappings\/\{kind\}$/,
   deleteMapping: /\/mappings\/.*\/delete$/,
-  eligibility: /\/(benefit|eligibility)$/,
+  eligibility: /\/(benefit(\/proof)?|eligibility)$/,
   proposals: /\/pending$/,
   decline: /\/decline$/,
   authorizations: /\/aeo\/authorizations$/,

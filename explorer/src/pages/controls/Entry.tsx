@@ -118,7 +118,7 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
     // The node fills in the time of entry and the author's pseudonym.
     const record = put(put(sent, "/entered", undefined), "/author/pseudonym", undefined);
     const params = { path: { type }, query: { ...WAIT.query, complete: true } };
-    const body = { records: [record as never], follows: [follows] };
+    const body = { records: [record], follows: [follows] };
     const [answer] = (await ok(api.POST("/v1/records/{type}", { params, body }))).results;
     if (answer?.faults?.length) return refuse(sent, answer.faults);
     if (answer?.error?.code === "not-newest" || answer?.error?.code === "record-withdrawn") {

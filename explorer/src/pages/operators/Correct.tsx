@@ -39,7 +39,7 @@ export function Correct(props: { number: string; record: DetailsRecord; onClose:
     const edited = Object.entries(edits).reduce((it, [at, text]) => put(it, at, text.trim() || undefined), base);
     const record = hasAddress || addsAddress ? edited : put(edited, "/addresses", undefined);
     if (isEqual(record, document as JsonObject)) throw new Error(t("unchanged"));
-    const body = { records: [record as never], follows: [version] };
+    const body = { records: [record], follows: [version] };
     const { results } = await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }));
     if (results[0]?.error?.code === "not-newest") await refresh("details-record");
     const { outcome } = filed(results[0]);

@@ -85,7 +85,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
         isIdentified && identifiers.length > 0 ? identifiers : [{ scheme, value: identifier.trim() }, ...identifiers],
     };
     const file = async (mode: Schemas["BatchMode"]): Promise<Schemas["FilingAnswer"]> => {
-      const body = { mode, records: [record as never] };
+      const body = { mode, records: [record] };
       return filed(
         (await ok(api.POST("/v1/records/{type}", { params: { ...WAIT, path: { type: "aeo" } }, body }))).results[0],
       );

@@ -1,0 +1,53 @@
+/** Gives each write to the ledger an idempotency key, and repeats the write if its response is lost. */
+
+/** The pause before each repetition, in milliseconds. */
+const PAUSES_MS = [300, 1000, 3000];
+
+/** How long the node may take to say which keys it remembers. */
+const PROBE_TIMEOUT_MS = 5000;
+
+/** The writes to the ledger that have no parameter `wait`. */
+const GOVERNANCE = /\/v1\/proposals(\/\d+\/\w+)?$/;
+
+/** Sends a request. If no repetition of a write determines its outcome, the result is that of the first attempt. */
+export async function fetchOnce(request: Request, baseUrl: string): Promise<Response> {
+  const { pathname, searchParams } = new URL(request.url);
+  if (request.method === "GET" || !(searchParams.has("wait") || GOVERNANCE.test(pathname))) return fetch(request);
+  // `randomUUID` exists only on pages that are served with TLS.
+  request.headers.set("Idempotency-Key", crypto.getRandomValues(new Uint32Array(4)).join("-"));
+  const started = Date.now();
+  const first = fetch(request.clone());
+  if (!(await isLost(first))) return first;
+  for (const pause of PAUSES_MS) {
+    await new Promise((resolve) => setTimeout(resolve, pause));
+    const remembered = await rememberedMs(baseUrl);
+    if (remembered === undefined) continue;
+    if (remembered <= Date.now() - started || request.signal.aborted) break;
+    const response = await fetch(request.clone()).catch(() => undefined);
+    if (response && response.status < 500 && ![401, 403, 429].includes(response.status)) return response;
+  }
+  return first;
+}
+
+/** Whether an attempt has left the outcome open: its connection broke, or the node or a proxy gave up on it. */
+async function isLost(attempt: Promise<Response>): Promise<boolean> {
+  const response = await attempt.catch(() => undefined);
+  if (!response) return true;
+  if (response.status < 502 || response.status > 504) return false;
+  const problem = (await response
+    .clone()
+    .json()
+    .catch(() => undefined)) as { code?: string } | undefined;
+  return !problem?.code || ["request-timeout", "outcome-unknown"].includes(problem.code);
+}
+
+/** Returns the period for which the node remembers keys: 0 for an earlier release, undefined if the node is down. */
+async function rememberedMs(baseUrl: string): Promise<number | undefined> {
+  try {
+    const response = await fetch(`${baseUrl}/v1/idempotency`, { signal: AbortSignal.timeout(PROBE_TIMEOUT_MS) });
+    if (response.ok) return ((await response.json()) as { remembered_ms: number }).remembered_ms;
+    return response.status < 500 ? 0 : undefined;
+  } catch {
+    return undefined;
+  }
+}
