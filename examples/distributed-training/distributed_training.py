@@ -93,6 +93,7 @@ def train_models(client: Client, collective: Config, table: FeatureTable) -> lis
         monotone = tuple(int(it.startswith(("rate_", "recent_"))) for it in table.features)
         parameters = {**PARAMETERS, "monotone_constraints": monotone}
         trained = dxgb.train(client, parameters, matrix, num_boost_round=TREES, coll_cfg=collective)
+        trained["booster"].set_attr(precinto_feature_version=str(table.feature_version))
         file = table.csv.with_name(name)
         file.write_bytes(trained["booster"].save_raw("json"))
         print(f"{name}: {len(part)} rows on {len(matrix.worker_map)} workers", file=sys.stderr)

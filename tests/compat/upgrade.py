@@ -121,7 +121,7 @@ def new_model(network: Network) -> None:
     expect_last_feature("value_per_kg_vs_median")
     name = network.do("--at cl-sna --account analyst model train --trees 5")["card"]["reference"]
     network.do(f"--at cl-sna --account supervisor model activate {name}")
-    network.await_answer("--at cl-sna model show", {"card": {"reference": name, "feature_version": 2}})
+    network.await_answer("--at cl-sna model show", {"card": {"reference": name, "feature_version": 3}})
     expect_last_feature("recent_exporter_hs6")
 
 

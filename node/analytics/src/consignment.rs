@@ -1,14 +1,18 @@
 //! The fields that a declaration and a control result have in common.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::{
+    hash::{DefaultHasher, Hash, Hasher},
+    sync::Arc,
+};
 
 use precinto_protocol::aeo::{DAY_MS, Date, Scheme};
-use precinto_records::parse_time;
+use precinto_records::{firm, parse_time};
 use serde_json::Value;
 
 use crate::{
     fields::{Field, Fields},
-    references::{Hs, Money},
+    references::{Hs, Money, References},
+    version::Version,
 };
 
 /// Hash of the values by which results are grouped, such as an exporter and an HS code. Keys exist
@@ -25,14 +29,31 @@ pub struct Consignment {
     pub(crate) direction: Option<Key>,
     /// Year of the HS edition.
     pub(crate) edition: Option<u16>,
-    pub(crate) importer: Option<Key>,
-    pub(crate) exporter: Option<Key>,
-    pub(crate) declarant: Option<Key>,
+    importer: Option<Operator>,
+    exporter: Option<Operator>,
+    declarant: Option<Operator>,
     pub(crate) departure: Option<Key>,
     pub(crate) office: Option<Key>,
     pub(crate) transport: Option<Key>,
     /// At least one line.
     pub(crate) lines: Vec<Line>,
+}
+
+/// An operator in one role.
+#[derive(Clone, Debug)]
+struct Operator {
+    /// The normalized identifier that the document has.
+    written: Key,
+    /// The canonical identifier of the firm. Aliases come and go, so they are looked up when the operator is counted.
+    firm: (Scheme, Arc<str>),
+}
+
+/// The keys by which a consignment's operators are grouped.
+#[derive(Clone, Copy)]
+pub(crate) struct Operators {
+    pub(crate) importer: Option<Key>,
+    pub(crate) exporter: Option<Key>,
+    pub(crate) declarant: Option<Key>,
 }
 
 /// A line of a consignment.
@@ -94,6 +115,33 @@ impl Consignment {
         self.day
     }
 
+    /// Returns the canonical identifiers of the operators, which [`References::with_aliases`] must know.
+    pub fn firms(&self) -> impl Iterator<Item = (Scheme, &str)> {
+        let operators = [&self.importer, &self.exporter, &self.declarant].into_iter().flatten();
+        operators.map(|it| (it.firm.0, &*it.firm.1))
+    }
+
+    /// Returns the keys of the operators under a feature version.
+    pub(crate) fn operators(&self, version: Version, references: &References) -> Operators {
+        match version.links_firms() {
+            true => self.keyed(|it| references.firm(it.firm.0, &it.firm.1)),
+            false => self.written_operators(),
+        }
+    }
+
+    /// Returns a key for each operator's identifier, whatever other identifiers the firm has.
+    pub(crate) fn written_operators(&self) -> Operators {
+        self.keyed(|it| it.written)
+    }
+
+    fn keyed(&self, key: impl Fn(&Operator) -> Key) -> Operators {
+        Operators {
+            importer: self.importer.as_ref().map(&key),
+            exporter: self.exporter.as_ref().map(&key),
+            declarant: self.declarant.as_ref().map(&key),
+        }
+    }
+
     /// Returns how fully a line states a field, in thirds. Only an HS code can be partial.
     pub(crate) fn states(&self, line: &Line, field: Field) -> u8 {
         let is_stated = match field {
@@ -121,9 +169,9 @@ impl Consignment {
             ..*line
         };
         Consignment {
-            importer: self.importer.filter(|_| kept(Field::Importer)),
-            exporter: self.exporter.filter(|_| kept(Field::Exporter)),
-            declarant: self.declarant.filter(|_| kept(Field::Declarant)),
+            importer: self.importer.clone().filter(|_| kept(Field::Importer)),
+            exporter: self.exporter.clone().filter(|_| kept(Field::Exporter)),
+            declarant: self.declarant.clone().filter(|_| kept(Field::Declarant)),
             departure: self.departure.filter(|_| kept(Field::Departure)),
             office: self.office.filter(|_| kept(Field::Office)),
             lines: self.lines.iter().map(line).collect(),
@@ -171,8 +219,10 @@ pub(crate) fn key(values: impl Hash) -> Key {
 
 /// Returns the first operator of a role. The identifier is normalized, so that results of different
 /// members link where the members use the same register.
-fn operator(document: &Value, role: &str) -> Option<Key> {
+fn operator(document: &Value, role: &str) -> Option<Operator> {
     let operator = entries(&document["operators"]).find(|it| it["role"] == role)?;
     let scheme: Scheme = operator["scheme"].as_str()?.parse().ok()?;
-    Some(key((scheme.name(), scheme.normalize_stored(operator["value"].as_str()?).ok()?)))
+    let identifier = scheme.normalize_stored(operator["value"].as_str()?).ok()?;
+    let firm = firm::canonical(scheme, &identifier);
+    Some(Operator { written: key((scheme.name(), identifier)), firm: (firm.0, firm.1.into()) })
 }

@@ -16,6 +16,7 @@ use crate::{
     medians::{Medians, change},
     references::Hs,
     threat::{HEADS, Heads},
+    version::Version,
 };
 
 /// Days in which the weight of a result in a recent rate halves.
@@ -27,6 +28,8 @@ const EPOCH: Date = Date(32_872);
 /// Statistics of a set of labelled control results.
 #[derive(Default)]
 pub(crate) struct Counts {
+    /// The feature version whose rules apply; at least 2.
+    pub(crate) version: Version,
     /// A member keeps its index after its last result is removed.
     pub(crate) members: Vec<Member>,
     pub(crate) groups: HashMap<Key, Tally>,
@@ -99,6 +102,10 @@ pub(crate) fn peers(hs6: Key, currency: Option<Currency>) -> Key {
 }
 
 impl Counts {
+    pub(crate) fn new(version: Version) -> Counts {
+        Counts { version, ..Counts::default() }
+    }
+
     /// Returns the start of the day of the newest control.
     pub(crate) fn newest_day_ms(&self) -> Option<u64> {
         self.days_ms.keys().next_back().copied()
@@ -122,6 +129,7 @@ impl Counts {
         let shares = found.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
         // `None` is the total of a kind of group. It has each line once, however many successors its code has.
         let mut parts: BTreeMap<(usize, Option<Key>), Part> = BTreeMap::new();
+        let operators = consignment.operators(self.version, references);
         for (at, line) in consignment.lines.iter().enumerate() {
             if let Some(value) = line.value {
                 change(&mut self.members[member].currencies, value.currency, sign);
@@ -129,7 +137,7 @@ impl Counts {
             let codes = line.hs.map(|hs| references.lineage(hs, consignment.edition));
             let codes = codes.map_or(vec![None], |codes| codes.into_iter().map(Some).collect());
             for (generation, code) in codes.into_iter().enumerate() {
-                let keys = keys(consignment, line, code, consignment.direction);
+                let keys = keys((consignment, operators), line, code, consignment.direction);
                 if let Some(hs6) = keys[Group::Hs6 as usize] {
                     self.count_amounts((consignment, line), hs6, references, sign);
                     // A code of an earlier edition is no hint for a declaration of a later one.

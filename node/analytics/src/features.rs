@@ -1,14 +1,11 @@
 //! The definitions of the features: the columns of the table, and the groups behind the rates.
 
 use crate::{
-    Consignment,
-    consignment::{Key, Line, key},
+    Consignment, FEATURE_VERSION,
+    consignment::{Key, Line, Operators, key},
     fields::Field,
     references::Code,
 };
-
-/// Version of the definitions with which models are trained. A model scores with the version that it was trained on.
-pub const FEATURE_VERSION: u64 = 2;
 
 /// A set of results with a rate of findings.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -37,7 +34,7 @@ pub(crate) type Keys = [Option<Key>; GROUPS];
 
 /// Returns the groups of a line whose HS code is `code`. Each `direction` has groups of its own.
 pub(crate) fn keys(
-    of: &Consignment,
+    (of, Operators { importer, exporter, declarant }): (&Consignment, Operators),
     line: &Line,
     code: Option<Code>,
     direction: Option<Key>,
@@ -49,9 +46,9 @@ pub(crate) fn keys(
     let origin = line.origin.map(key);
     let alone = |value: Option<Key>| Some((value?, 0));
     let values = [
-        alone(of.importer),
-        alone(of.exporter),
-        alone(of.declarant),
+        alone(importer),
+        alone(exporter),
+        alone(declarant),
         alone(hs6),
         alone(hs4),
         alone(hs2),
@@ -60,8 +57,8 @@ pub(crate) fn keys(
         alone(of.office),
         alone(of.transport),
         hs6.zip(origin),
-        of.exporter.zip(hs6),
-        of.importer.zip(hs4),
+        exporter.zip(hs6),
+        importer.zip(hs4),
         Some((0, 0)),
     ];
     std::array::from_fn(|group| Some(key((group, direction, values[group]?))))
@@ -134,7 +131,7 @@ impl Feature {
     pub fn of_version(version: u64) -> Option<&'static [Feature]> {
         match version {
             1 => Some(&FEATURES[..20]),
-            FEATURE_VERSION => Some(&FEATURES),
+            2..=FEATURE_VERSION => Some(&FEATURES),
             _ => None,
         }
     }

@@ -8,7 +8,8 @@ use std::{
 use precinto_protocol::{proof::trace::TrainingRecord, records::RecordId};
 
 use crate::{
-    Consignment, ControlResult, Currency, References, consignment::key, counts::Counts, version1,
+    Consignment, ControlResult, Currency, FEATURE_VERSION, References, consignment::key,
+    counts::Counts, version::Version, version1,
 };
 
 /// The identity of a record, whatever its version. It exists only in memory.
@@ -32,7 +33,10 @@ impl Fingerprint {
 pub struct History {
     results: HashMap<Fingerprint, Arc<ControlResult>>,
     pub(crate) references: Arc<References>,
+    /// By the newest feature version.
     pub(crate) counts: Counts,
+    /// By the earlier versions from 2 on, each computed when a model of that version first scores.
+    earlier: [OnceLock<Counts>; FEATURE_VERSION as usize - 2],
     /// Computed when a model of feature version 1 first scores.
     version1: OnceLock<version1::Counts>,
 }
@@ -59,6 +63,9 @@ impl History {
 
     fn count(&mut self, result: &ControlResult, sign: i64) {
         self.counts.count(result, &self.references, sign);
+        for counts in self.earlier.iter_mut().filter_map(OnceLock::get_mut) {
+            counts.count(result, &self.references, sign);
+        }
         if let Some(counts) = self.version1.get_mut() {
             counts.count(result, sign);
         }
@@ -79,11 +86,26 @@ impl History {
         &self.references
     }
 
-    /// Counts all results again, by other tables.
+    /// Counts all results again, by other tables or aliases.
     pub fn set_references(&mut self, references: Arc<References>) {
-        self.counts = Counts::default();
-        self.results.values().for_each(|result| self.counts.count(result, &references, 1));
-        self.references = references;
+        // The old counts go first, so that the memory never holds both.
+        (self.counts, self.earlier, self.references) =
+            (Counts::default(), Default::default(), references);
+        self.counts = self.counted(Version::default());
+    }
+
+    fn counted(&self, version: Version) -> Counts {
+        let mut counts = Counts::new(version);
+        self.results.values().for_each(|result| counts.count(result, &self.references, 1));
+        counts
+    }
+
+    /// Returns the counts of a feature version from 2 on.
+    pub(crate) fn counts(&self, version: Version) -> &Counts {
+        match self.earlier.get(version.0 as usize - 2) {
+            Some(counts) => counts.get_or_init(|| self.counted(version)),
+            None => &self.counts,
+        }
     }
 
     /// Returns the currency of most values of a member's results, or else of all results.

@@ -134,6 +134,11 @@ impl ControlResult {
         }
     }
 
+    /// Returns the consignment that was controlled.
+    pub fn consignment(&self) -> &Consignment {
+        &self.consignment
+    }
+
     /// Returns the time from which the result counts as known, Unix time in milliseconds.
     pub fn known_ms(&self) -> u64 {
         self.known_ms

@@ -5,7 +5,8 @@ use forust_ml::{
 };
 
 use crate::{
-    Currency, FEATURES, Features, Threat, features::Kind, fields::Fields, threat::OVERALL, xgboost,
+    Currency, FEATURES, Feature, Features, Threat, features::Kind, fields::Fields, threat::OVERALL,
+    xgboost,
 };
 
 /// Most trees of a head.
@@ -44,6 +45,8 @@ pub struct ModelError(pub(crate) String);
 pub struct Model {
     /// The version of the features that the model was trained on.
     pub(crate) version: u64,
+    /// Whether `version` follows only from the names of the features, because other software wrote the file.
+    pub(crate) is_version_assumed: bool,
     /// The currency of the amounts that the model was trained on.
     pub(crate) currency: Option<Currency>,
     /// The head for all findings.
@@ -79,7 +82,9 @@ impl Model {
         overall: Head,
         threats: Vec<(Threat, Head)>,
     ) -> Model {
-        let mut model = Model { version, currency, overall, threats, fields: Fields::default() };
+        let fields = Fields::default();
+        let mut model =
+            Model { version, is_version_assumed: false, currency, overall, threats, fields };
         let shares = model.heads().flat_map(|(_, head)| FEATURES.iter().zip(head.importance()));
         let relied: Vec<_> = shares.filter(|it| it.1 >= RELIED_ON).map(|it| it.0).collect();
         model.fields = Fields::which(|field| relied.iter().any(|it| it.fields().contains(&field)));
@@ -90,6 +95,21 @@ impl Model {
     #[must_use]
     pub fn or_in(self, currency: Option<Currency>) -> Model {
         Model { currency: self.currency.or(currency), ..self }
+    }
+
+    /// Sets the feature version of a model whose file states none, if that version has the model's columns.
+    #[must_use]
+    pub fn or_of_version(self, version: u64) -> Model {
+        let columns = |version| Feature::of_version(version).map(<[Feature]>::len);
+        match self.is_version_assumed && columns(version) == columns(self.version) {
+            true => Model { version, is_version_assumed: false, ..self },
+            false => self,
+        }
+    }
+
+    /// Whether the file states no feature version, so that the model has the first version with its columns.
+    pub fn is_version_assumed(&self) -> bool {
+        self.is_version_assumed
     }
 
     /// Returns the version of the features that the model was trained on.

@@ -74,7 +74,8 @@ impl<'a> Rates<'a> {
         member: &str,
     ) -> Subject<'s> {
         let code = line.hs.map(|hs| self.references.code(hs, of.edition));
-        let keys = keys(of, line, code, of.direction);
+        let operators = of.operators(self.counts.version, self.references);
+        let keys = keys((of, operators), line, code, of.direction);
         Subject { consignment: of, line, member: self.counts.member(member), keys }
     }
 

@@ -1,13 +1,18 @@
-//! Money and HS codes, and the published tables that make them comparable.
+//! Money, HS codes and firms, and the published tables and aliases that make them comparable.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
 };
 
-use precinto_protocol::aeo::Date;
+use precinto_protocol::{
+    aeo::{Date, Scheme},
+    hash::Hash,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+use crate::consignment::{Key, key};
 
 /// Most codes of later editions to which one result is carried.
 const MAX_SUCCESSORS: usize = 100;
@@ -141,9 +146,13 @@ pub struct Correlation {
     pub changes: BTreeMap<String, BTreeSet<String>>,
 }
 
-/// [`PublishedTables`], prepared for lookups.
-#[derive(Clone, PartialEq, Debug, Default)]
+/// See [`References::with_aliases`].
+type Aliases = dyn Fn(Scheme, &str) -> Option<Hash> + Send + Sync;
+
+/// [`PublishedTables`] and declared aliases, prepared for lookups.
+#[derive(Default)]
 pub struct References {
+    aliases: Option<Box<Aliases>>,
     /// The currency in which the newest exchange rates are stated.
     base: Option<Currency>,
     /// By first day: the value of each currency in some common unit.
@@ -165,10 +174,26 @@ impl References {
         let mut references = References {
             base: versions.values().rev().find_map(|it| Currency::parse(it.base.as_ref()?)),
             exchange_rates: versions.iter().map(|(from, it)| (*from, values(it))).collect(),
-            correlations: BTreeMap::new(),
+            ..References::default()
         };
         tables.correlations.iter().for_each(|it| references.add_correlation(it));
         references
+    }
+
+    /// Adds the declared aliases. `aliases` returns one id for all canonical identifiers that declarations link, and `None`
+    /// for any other. Its results must not change.
+    #[must_use]
+    pub fn with_aliases(
+        self,
+        aliases: impl Fn(Scheme, &str) -> Option<Hash> + Send + Sync + 'static,
+    ) -> References {
+        References { aliases: Some(Box::new(aliases)), ..self }
+    }
+
+    /// Returns the key of the firm that has a canonical identifier.
+    pub(crate) fn firm(&self, scheme: Scheme, identifier: &str) -> Key {
+        let linked = self.aliases.as_ref().and_then(|aliases| aliases(scheme, identifier));
+        linked.map_or_else(|| key((scheme.name(), identifier)), key)
     }
 
     fn add_correlation(&mut self, Correlation { editions: [older, newer], changes }: &Correlation) {

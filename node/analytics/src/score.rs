@@ -11,6 +11,7 @@ use crate::{
     rates::Rates,
     references::Money,
     threat::{HEADS, OVERALL},
+    version::Version,
     version1,
 };
 
@@ -71,7 +72,7 @@ pub struct Scorer<'a> {
 
 enum Counts<'a> {
     Version1(&'a version1::Counts),
-    Version2(Rates<'a>),
+    Later(Rates<'a>),
 }
 
 /// A line with its features for each head.
@@ -94,8 +95,8 @@ impl History {
         member: &'a str,
     ) -> Scorer<'a> {
         let (counts, currency) = match version {
-            FEATURE_VERSION => (
-                Counts::Version2(Rates::new(&self.counts, &self.references)),
+            2..=FEATURE_VERSION => (
+                Counts::Later(Rates::new(self.counts(Version(version)), &self.references)),
                 currency.or_else(|| self.usual_currency(member)),
             ),
             _ => (Counts::Version1(self.version1()), None),
@@ -109,7 +110,7 @@ impl Scorer<'_> {
     pub fn results(&self) -> u64 {
         match self.counts {
             Counts::Version1(counts) => counts.results(),
-            Counts::Version2(_) => self.history.members().map(|it| it.1).sum(),
+            Counts::Later(_) => self.history.members().map(|it| it.1).sum(),
         }
     }
 
@@ -122,7 +123,7 @@ impl Scorer<'_> {
     pub(crate) fn measure<'c>(&self, of: &'c Consignment) -> Vec<Measured<'c>> {
         let features = |line| match &self.counts {
             Counts::Version1(counts) => [counts.features(of, line, self.member); HEADS],
-            Counts::Version2(rates) => {
+            Counts::Later(rates) => {
                 rates.features(&rates.subject(of, line, self.member), self.currency)
             }
         };
@@ -144,7 +145,7 @@ impl Scorer<'_> {
         let threat = |(threat, head): &(Threat, Head)| {
             let (score, line, reasons, scores) = rank(threat.head(), head);
             let mut found_codes = Vec::new();
-            if let (Threat::Revenue, Counts::Version2(rates)) = (threat, &self.counts) {
+            if let (Threat::Revenue, Counts::Later(rates)) = (threat, &self.counts) {
                 at_stake = self.at_stake(declaration, &scores);
                 found_codes = rates.found_codes(&rates.subject(declaration, line, self.member));
             }
@@ -220,7 +221,7 @@ impl Scorer<'_> {
         let features = &features[at_head];
         let subject = match &self.counts {
             Counts::Version1(_) => None,
-            Counts::Version2(rates) => Some((rates, rates.subject(of, line, self.member))),
+            Counts::Later(rates) => Some((rates, rates.subject(of, line, self.member))),
         };
         let mut contributions = [0.0; FEATURES.len()];
         for (at, part) in (0..FEATURES.len()).zip(head.contributions(features)) {

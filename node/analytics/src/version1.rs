@@ -41,7 +41,8 @@ struct Tally {
 
 /// Returns a line's group for each rate.
 fn groups(consignment: &Consignment, line: &Line, member: &str) -> [Option<Key>; RATES] {
-    let keys = keys(consignment, line, line.hs.map(|it| (it, None)), None);
+    let of = (consignment, consignment.written_operators());
+    let keys = keys(of, line, line.hs.map(|it| (it, None)), None);
     std::array::from_fn(|at| match FEATURES[at].kind {
         Kind::Rate(group, Scope::Own) => Some(key((keys[group as usize]?, member))),
         Kind::Rate(group, _) => keys[group as usize],

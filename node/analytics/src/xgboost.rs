@@ -22,6 +22,9 @@ const CHECKSUM: &str = "precinto_sha256";
 /// Attribute with the currency of the amounts.
 const CURRENCY: &str = "precinto_currency";
 
+/// Attribute with the feature version. Files of versions 1 and 2 lack it, and differ in their columns.
+const VERSION: &str = "precinto_feature_version";
+
 /// Smallest cover of a node: TreeSHAP divides by covers.
 const MIN_COVER: f32 = 1e-9;
 /// Largest cover of a node, and largest absolute leaf value.
@@ -112,7 +115,17 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         let features = Feature::of_version(*version).unwrap_or_default();
         learner.feature_names.iter().eq(features.iter().map(|it| it.name))
     };
-    let version = (1..FEATURE_VERSION).find(is_of).unwrap_or(FEATURE_VERSION);
+    let known = |stated: &String| {
+        let version = stated.parse().ok().filter(|it| Feature::of_version(*it).is_some());
+        version.ok_or_else(|| {
+            ModelError(format!(
+                "the model needs feature version {stated:?}, but this release has versions 1 to {FEATURE_VERSION}"
+            ))
+        })
+    };
+    let stated = learner.attributes.get(VERSION).map(known).transpose()?;
+    let version = stated.or_else(|| (1..FEATURE_VERSION).find(is_of)).unwrap_or(FEATURE_VERSION);
+    let is_version_assumed = stated.is_none() && !learner.attributes.contains_key(CHECKSUM);
     let currency = learner.attributes.get(CURRENCY).and_then(|it| Currency::parse(it));
     let head = |(threat, file): (Threat, ThreatFile)| match read_head(file.learner, version) {
         Ok(head) => Ok((threat, head)),
@@ -120,7 +133,8 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
     };
     let threats =
         threats.into_iter().filter(|_| version > 1).map(head).collect::<Result<_, _>>()?;
-    Ok(Model::new(version, currency, read_head(learner, version)?, threats))
+    let model = Model::new(version, currency, read_head(learner, version)?, threats);
+    Ok(Model { is_version_assumed, ..model })
 }
 
 fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
@@ -226,6 +240,7 @@ impl Nodes {
 pub(crate) fn write(model: &Model) -> Vec<u8> {
     let (mut file, blank) = (write_head(&model.overall), Hash::ZERO.to_hex());
     file["learner"]["attributes"][CHECKSUM] = json!(blank);
+    file["learner"]["attributes"][VERSION] = json!(model.version.to_string());
     if let Some(currency) = model.currency {
         file["learner"]["attributes"][CURRENCY] = json!(currency);
     }

@@ -67,11 +67,10 @@ impl Terms {
         self.add(scheme.name(), identifier);
     }
 
-    /// A normalized identifier of an operator. A TIN has the term of its national tax number. A query with several
+    /// A normalized identifier of an operator. All spellings of a firm have one term. A query with several
     /// operators matches a record that names any of them.
     pub fn operator(&mut self, scheme: Scheme, identifier: &str) {
-        let national = (scheme == Scheme::Tin).then(|| equivalent(scheme, identifier)).flatten();
-        let (scheme, identifier) = national.unwrap_or_else(|| (scheme, identifier.to_owned()));
+        let (scheme, identifier) = crate::firm::canonical(scheme, identifier);
         self.operators.insert([scheme.name(), ":", &identifier].concat());
     }
 
@@ -137,9 +136,16 @@ impl Terms {
             .collect()
     }
 
-    /// Whether this query depends on terms that a vault of format 1 lacks.
-    pub fn needs_current_index(&self) -> bool {
-        !self.operators.is_empty() || self.indexed.iter().any(|it| is_of_goods(it))
+    /// Returns the first format of the vault whose index has all terms on which this query depends.
+    pub fn index_format(&self) -> u32 {
+        // Format 2 has a branch only under its own number.
+        if self.operators.iter().any(|it| it.starts_with(Scheme::BrCnpj.name())) {
+            3
+        } else if !self.operators.is_empty() || self.indexed.iter().any(|it| is_of_goods(it)) {
+            2
+        } else {
+            1
+        }
     }
 
     /// Whether this query matches a record with these terms.
@@ -268,5 +274,29 @@ fn walk(place: Place<'_>, terms: &mut Terms) {
         }
         let parts = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
         parts.iter().for_each(|value| walk(Place::root(value), terms));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(scheme: Scheme, identifier: &str) -> Terms {
+        let mut terms = Terms::default();
+        terms.operator(scheme, identifier);
+        terms
+    }
+
+    #[test]
+    fn the_establishments_of_a_company_have_one_term_from_format_3_on() {
+        let head = of(Scheme::BrCnpj, "47318265000104");
+        assert_eq!(of(Scheme::BrCnpj, "47318265000287"), head);
+        assert_eq!(of(Scheme::Tin, "BR47318265000368"), head);
+        assert!(!of(Scheme::BrCnpj, "12ABC34501DE35").matches(&head));
+        assert_eq!(head.index_format(), 3);
+        // Any other operator keeps the term that vaults of format 2 have.
+        let other = of(Scheme::Tin, "UY214033020011");
+        assert_eq!((other.index_format(), Terms::default().index_format()), (2, 1));
+        assert_eq!(other.into_sorted(), ["uy-rut:214033020011"]);
     }
 }

@@ -22,7 +22,38 @@ struct Answer {
 #[derive(Deserialize)]
 struct Tag(#[serde(with = "as_text")] Hash);
 
+#[derive(Deserialize)]
+struct Firms {
+    linked: Vec<Linked>,
+}
+
+#[derive(Deserialize)]
+struct Linked {
+    index: usize,
+    firm: Tag,
+}
+
 impl Client {
+    /// Returns, for each of 1 to 1000 identifiers, a value that all identifiers have that declared aliases link with it;
+    /// `None` if no alias concerns the identifier.
+    ///
+    /// # Errors
+    /// An invalid identifier, and the retryable `index-incomplete`.
+    pub async fn aeo_firms(
+        &self,
+        identifiers: &[WrittenIdentifier],
+    ) -> Result<Vec<Option<Hash>>, ClientError> {
+        let answer: Firms = self.post(&["v1", "aeo", "firms"], &Form { identifiers }).await?;
+        let mut firms = vec![None; identifiers.len()];
+        for Linked { index, firm } in answer.linked {
+            let reason = || format!("the request has no identifier at position {index}");
+            let slot = firms.get_mut(index);
+            *slot.ok_or_else(|| ClientError::Unexpected { status: 200, reason: reason() })? =
+                Some(firm.0);
+        }
+        Ok(firms)
+    }
+
     /// The lookup tags of 1 to 1000 identifiers, in their order: under which the ledger knows
     /// operators whose identifiers it does not have.
     ///

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{DOCUMENTS, OWN, POOLED, codes, history_of, input, inputs, result, set_of};
 
-fn feature(history: &History, version: u64, declaration: &Value, name: &str) -> f32 {
+pub(crate) fn feature(history: &History, version: u64, declaration: &Value, name: &str) -> f32 {
     let declaration = Consignment::of_declaration(declaration, OWN);
     let features = history.features(version, None, OWN).by_line(&declaration)[0].1;
     features[FEATURES.iter().position(|it| it.name == name).unwrap()]
@@ -78,7 +78,7 @@ fn a_row_sees_neither_its_own_day_nor_a_late_entry() {
     let expected = [1.0, 1.0, 1.0, 1.0, (2.0 / 0.6 + 10.0) / 12.0, (3.0 * 7.0 / 4.0 + 10.0) / 14.0];
     assert_eq!(rates(1), expected.map(|it: f64| it as f32));
     // (2 + 1) / (2 × 2/3 + 1) and (3 + 1) / (4 × 3/5 + 1), rounded to a power of 1.2.
-    assert_eq!(rates(2), [1.0, 1.0, 1.0, 1.0, 1.2, 1.2]);
+    assert_eq!([rates(2), rates(3)], [[1.0, 1.0, 1.0, 1.0, 1.2, 1.2]; 2]);
 }
 
 #[test]
@@ -87,7 +87,7 @@ fn removing_results_undoes_adding_them() {
     let half: Vec<_> = all.iter().step_by(2).rev().cloned().collect();
     let features = |history: &History| -> Vec<_> {
         let cases = DOCUMENTS.iter().step_by(7).map(|it| Consignment::of_declaration(&it.1, OWN));
-        let scorers = [1, 2].map(|version| history.features(version, None, OWN));
+        let scorers = [1, 2, 3].map(|version| history.features(version, None, OWN));
         let lines = cases.flat_map(|it| scorers.each_ref().map(|scorer| scorer.by_line(&it)));
         lines.flatten().map(|it| it.1.map(f32::to_bits)).collect()
     };
@@ -114,7 +114,7 @@ fn operators_link_across_members_and_offices_do_not() {
     clean["operators"] = json!([{"role": "seller", "scheme": "tin", "value": "IS0001"}]);
     let history = history_of(&[input("br-rfb", &with("21.403302/0011")), input("br-rfb", &clean)]);
     let rate = |version, name| feature(&history, version, &with("214033020011"), name);
-    for version in [1, 2] {
+    for version in [1, 2, 3] {
         assert!(rate(version, "rate_exporter") > 1.0 && rate(version, "rate_exporter_hs6") > 1.0);
         assert_eq!(["rate_office", "rate_own_exporter_hs6"].map(|it| rate(version, it)), [1.0; 2]);
         assert!(rate(version, "log_value").is_nan(), "absent is not zero");

@@ -69,6 +69,35 @@ fn a_head_of_a_threat_is_validated_too() {
 }
 
 #[test]
+fn only_a_file_of_other_software_takes_its_feature_version_from_its_table() {
+    let version = |file: &str, of_table| {
+        let model = Model::read(file.as_bytes()).map_err(|it| it.to_string())?;
+        let own = model.feature_version();
+        Ok::<_, String>([own, model.or_of_version(of_table).feature_version()])
+    };
+    let stating = |stated: &str| {
+        let mut file = foreign();
+        file["learner"]["attributes"] = json!({ "precinto_feature_version": stated });
+        file.to_string()
+    };
+    assert_eq!(version(&String::from_utf8(small()).unwrap(), 2), Ok([3, 3]));
+    assert_eq!(version(&released(), 3), Ok([2, 2]));
+    assert_eq!(version(&stating("2"), 3), Ok([2, 2]));
+    assert_eq!(version(&foreign().to_string(), 3), Ok([2, 3]));
+    assert_eq!(version(&foreign().to_string(), 1), Ok([2, 2]), "version 1 has other columns");
+    assert!(version(&stating("4"), 3).unwrap_err().contains("needs feature version \"4\""));
+    assert!(version(&stating("1"), 3).unwrap_err().contains("feature names must be"));
+}
+
+/// The file as release 0.3.0 would write it: with a checksum, and without a feature version.
+fn released() -> String {
+    let (mut file, blank) = (foreign(), "0".repeat(64));
+    file["learner"]["attributes"] = json!({ "precinto_sha256": blank });
+    let text = file.to_string();
+    text.replacen(&blank, &precinto_protocol::hash::sha256(&[text.as_bytes()]).to_hex(), 1)
+}
+
+#[test]
 fn trees_after_the_best_iteration_are_dropped_except_in_version_1() {
     let read = |best: &str, version: u64| {
         let mut file = foreign();

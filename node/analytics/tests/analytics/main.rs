@@ -3,6 +3,7 @@
 
 mod features;
 mod files;
+mod firms;
 mod real_data;
 mod scoring;
 mod shapes;

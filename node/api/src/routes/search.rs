@@ -16,7 +16,7 @@ use precinto_protocol::{
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType, Terms};
+use precinto_records::{Facts, NOTARIZED, RecordType, Terms, firm};
 use precinto_register::Readings;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -44,6 +44,7 @@ use crate::{
         reader::Reader,
         records::{KeptRecord, RecordQuestion, Sharing},
     },
+    routes::register::firms,
     state::AppState,
 };
 
@@ -331,7 +332,14 @@ impl Search<'_> {
             });
             // The vault also holds records that the member may no longer use.
             let usable = self.state.search.details(keys.collect()).await?.into_iter();
-            let usable = usable.filter(|it| !it.identifiers.is_empty());
+            // The index also leads to other branches, whose authorizations do not cover this one.
+            let spellings = firm::spellings(*scheme, identifier);
+            let is_spelling = |it: &aeo::PublicIdentifier| {
+                spellings
+                    .iter()
+                    .any(|(scheme, value)| it.scheme == scheme.name() && it.value == *value)
+            };
+            let usable = usable.filter(|it| it.identifiers.iter().any(is_spelling));
             found.extend(usable.map(|it| (it.member, it.number)));
         }
         let named = self.state.search.find_names(self.text.into(), self.limit).await?;
@@ -369,12 +377,30 @@ impl Search<'_> {
         }
         for of in [RecordType::ControlResult, RecordType::ReferenceData] {
             if may_read(self.state, self.caller, of).await {
-                for terms in record_terms(of, self.text, &self.identifiers) {
+                let operators = self.operators_of(of).await?;
+                for terms in record_terms(self.text, &operators) {
                     found.extend(self.find(of, terms).await?.into_iter().map(|it| (of, it)));
                 }
             }
         }
         Ok(distinct(found, |(_, it)| (it.version.member.clone(), it.version.id)))
+    }
+
+    /// Returns the identifiers under which records of a type may name the searched operator.
+    async fn operators_of(&mut self, of: RecordType) -> Result<Vec<(Scheme, String)>, ApiError> {
+        if of != RecordType::ControlResult {
+            return Ok(Vec::new());
+        }
+        // A search does not wait for the indexes.
+        if !self.indexing {
+            match firms::searched(self.state, self.caller, &self.identifiers).await {
+                Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
+                    self.indexing = true
+                }
+                found => return found,
+            }
+        }
+        Ok(self.identifiers.clone())
     }
 
     async fn find(&mut self, of: RecordType, terms: Terms) -> Result<Vec<KeptRecord>, ApiError> {
@@ -416,7 +442,7 @@ impl Search<'_> {
 }
 
 /// Returns the alternative search terms of a control result or scan.
-fn record_terms(of: RecordType, text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
+fn record_terms(text: &str, operators: &[(Scheme, String)]) -> Vec<Terms> {
     let mut all = Vec::new();
     for reference in distinct(vec![text.to_owned(), text.to_uppercase()], String::clone) {
         all.push_mut(Terms::default()).reference(&reference);
@@ -430,7 +456,7 @@ fn record_terms(of: RecordType, text: &str, operators: &[(Scheme, String)]) -> V
             }
         }
     }
-    if of == RecordType::ControlResult && !operators.is_empty() {
+    if !operators.is_empty() {
         let terms = all.push_mut(Terms::default());
         operators.iter().for_each(|(scheme, it)| terms.operator(*scheme, it));
     }

@@ -7,21 +7,30 @@ use std::sync::PoisonError;
 
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
-use super::{Entry, KEYS, Packer, RECORDS, Sealer, TERMS, Vault, VaultError};
+use super::{Entry, KEYS, Packer, RECORDS, Sealer, TERMS, Vault, VaultError, format};
 
-/// In the default table: the key at which indexing continues. Empty when indexing is complete, absent before it starts.
-const POSITION: &[u8] = b"reindexed";
+/// In the default table, for each format with new terms: the key at which indexing continues. Empty when indexing is
+/// complete, absent before it starts.
+const POSITIONS: [(u32, &[u8]); 2] = [(2, b"reindexed"), (3, POSITION)];
+
+/// The entry of [`POSITIONS`] that this release advances.
+const POSITION: &[u8] = b"reindexed-3";
 
 /// Records of one step, during which the vault serves nobody else.
 const STEP: usize = 64;
 
 impl Vault {
-    /// Whether [`Vault::reindex`] has visited every record.
+    /// Returns the newest format whose terms every record has.
     ///
     /// # Errors
     /// [`VaultError::Storage`].
-    pub fn is_indexed(&self) -> Result<bool, VaultError> {
-        Ok(self.db.get(POSITION)?.is_some_and(|it| it.is_empty()))
+    pub fn indexed_format(&self) -> Result<u32, VaultError> {
+        for (format, position) in POSITIONS.into_iter().rev() {
+            if self.db.get(position)?.is_some_and(|it| it.is_empty()) {
+                return Ok(format);
+            }
+        }
+        Ok(1)
     }
 
     /// Adds the missing `terms` to the next few records. Returns whether indexing is complete.
@@ -29,7 +38,7 @@ impl Vault {
     /// # Errors
     /// [`VaultError::Storage`], [`VaultError::Full`]. The next call repeats the step.
     pub fn reindex(&self, terms: impl Fn(&Entry) -> Vec<String>) -> Result<bool, VaultError> {
-        if self.is_indexed()? {
+        if self.indexed_format()? == format::VERSION {
             return Ok(true);
         }
         // These locks exclude erasures and writes: the batch must not bring back an erased or replaced record.

@@ -17,6 +17,7 @@ use crate::{
     commands::{assert_fails, json, run},
     exchange::{TYPE, file, finding},
     purposes::agree,
+    searching::{call, get},
     training,
 };
 
@@ -130,6 +131,7 @@ async fn a_model_is_trained_approved_used_and_traced() {
         1,
         &["[unknown-record]"],
     );
+    an_alias_joins_the_results_of_a_firm(&network).await;
     training::a_job_ends_with_its_node(&mut network).await;
     NODES[1..].iter().for_each(|&node| network.kill(node));
     let proven = &json(&network, &["verify", &inside, "--check"])["proves"][0];
@@ -241,6 +243,43 @@ async fn the_rates_follow_the_ledger(network: &Network, results: u64) {
     chief.change_agreement("pool", "resume", Some(WAIT)).await.unwrap();
     assert_eq!(score_with(&client, results).await, before);
     assert_eq!(uses.map(warns), [false; 3]);
+}
+
+/// The node, which has the aliases in its register, and the client, which requests them, must compute the same rates.
+async fn an_alias_joins_the_results_of_a_firm(network: &Network) {
+    let (rut, duns) = (["uy-rut", "217610870014"], ["duns", "150483782"]);
+    let named = |[scheme, value]: [&str; 2]| json!([{ "role": "exporter", "scheme": scheme, "value": value }]);
+    let (mut result, mut declared) =
+        (serde_json::from_str::<Value>(finding("F-9", "-").get()).unwrap(), declaration());
+    (result["operators"], declared["operators"]) = (named(["tin", "UY217610870014"]), named(duns));
+    file(&network.client(1), to_raw_value(&result).unwrap()).await;
+    let [declarations, model] = ["alias.json", "alias.model"].map(|it| path(network, it));
+    fs::write(&declarations, declared.to_string()).unwrap();
+    json(network, &["model", "show", "--model-file", &model]);
+    let observe = async || {
+        let score = ["score", &declarations, "--reasons", "20"];
+        let [node, client] =
+            [&[][..], &["--model-file", &model]].map(|it| json(network, &[&score, it].concat()));
+        assert_eq!([&node["score"], &node["reasons"]], [&client["score"], &client["reasons"]]);
+        let features =
+            String::from_utf8(run(network, &["score", &declarations, "--features"]).stdout)
+                .unwrap();
+        let rate: f32 =
+            features.lines().nth(1).unwrap().split(',').nth(3).unwrap().parse().unwrap();
+        let found =
+            get(network, 1, "records/control-result?outline=true&identifier=duns:150483782").await;
+        (rate > 1.0, found["records"][0]["subject"]["operators"].clone())
+    };
+    let [operator, alias] = [rut, duns].map(|it| json!({ "scheme": it[0], "identifier": it[1] }));
+    let grant = json!({
+        "scheme": rut[0], "identifier": rut[1], "number": "UY-1", "types": ["AEOS"], "roles": ["exporter"],
+        "valid_from": "2026-01-01", "publish": true,
+    });
+    call(network, (1, "officer"), "aeo/authorizations?wait=committed", grant).await;
+    assert_eq!(observe().await, (false, Value::Null));
+    let declaration = json!({ "alias": alias, "operator": operator, "mode": "common" });
+    call(network, (1, "officer"), "aeo/aliases?wait=committed", declaration).await;
+    assert_eq!(observe().await, (true, result["operators"].clone()));
 }
 
 fn a_backtest_knows_only_earlier_results(network: &Network, declarations: &str) {

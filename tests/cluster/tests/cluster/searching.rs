@@ -13,7 +13,12 @@ use crate::{
 const EXPORTER: &str = include_str!("../../../../schemas/records/aeo/examples/good/exporter.json");
 
 /// Sends a GET request, or a POST request if there is a body, and returns the JSON response.
-async fn call(network: &Network, (node, account): (u64, &str), path: &str, body: Value) -> Value {
+pub(crate) async fn call(
+    network: &Network,
+    (node, account): (u64, &str),
+    path: &str,
+    body: Value,
+) -> Value {
     let node = network.node(node);
     let token = std::fs::read_to_string(node.directory().join("tokens").join(account)).unwrap();
     let http = reqwest::Client::builder().no_proxy().build().unwrap();

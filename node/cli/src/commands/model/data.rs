@@ -6,14 +6,16 @@ use std::{
 };
 
 use precinto_analytics::{
-    ControlResult, DataError, History, Input, PublishedTables, References, TrainingSet,
-    card::Source,
+    Consignment, ControlResult, DataError, History, Input, PublishedTables, References,
+    TrainingSet, card::Source,
 };
 use precinto_client::{
     Client,
-    types::{Coverage, ResultsQuery, TrainingResult},
+    types::{Coverage, ResultsQuery, TrainingResult, WrittenIdentifier},
 };
-use precinto_protocol::{agreements::Purpose, hash::Hash, proof::trace::TrainingRecord};
+use precinto_protocol::{
+    aeo::Scheme, agreements::Purpose, hash::Hash, proof::trace::TrainingRecord,
+};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -21,7 +23,11 @@ use crate::{
     coverage::Needed,
     cut_off,
     exit::Failure,
-    output::{self, loading::CONTROL_RESULTS, progress::Progress},
+    output::{
+        self,
+        loading::{CONTROL_RESULTS, OPERATORS},
+        progress::Progress,
+    },
 };
 
 /// The results that training needs.
@@ -82,8 +88,39 @@ pub(super) async fn read(
     Ok(inputs)
 }
 
-/// Returns the node's exchange rates and HS correlations. An older node has none.
-async fn references(client: &Client) -> anyhow::Result<Arc<References>> {
+/// Identifiers in one request for their aliases.
+const FIRMS_PER_REQUEST: usize = 1000;
+
+/// Returns the firm of each operator that an alias concerns. An older node links none.
+async fn aliases(
+    client: &Client,
+    operators: BTreeSet<(Scheme, &str)>,
+) -> anyhow::Result<BTreeMap<Scheme, BTreeMap<String, Hash>>> {
+    let mut linked: BTreeMap<Scheme, BTreeMap<String, Hash>> = BTreeMap::new();
+    for batch in Vec::from_iter(operators).chunks(FIRMS_PER_REQUEST) {
+        let written = |(scheme, identifier): &(Scheme, &str)| WrittenIdentifier {
+            scheme: scheme.name().into(),
+            identifier: (*identifier).into(),
+        };
+        let written: Vec<_> = batch.iter().map(written).collect();
+        let firms = match OPERATORS.when_loaded(client, || client.aeo_firms(&written)).await {
+            Err(error) if error.code() == Some("unknown-path") => break,
+            firms => firms?,
+        };
+        for ((scheme, identifier), firm) in batch.iter().zip(firms) {
+            linked.entry(*scheme).or_default().extend(firm.map(|it| ((*identifier).into(), it)));
+        }
+    }
+    Ok(linked)
+}
+
+/// Returns the node's exchange rates and HS correlations, and the aliases of the operators of results and of declarations.
+/// An older node has none.
+async fn references(
+    client: &Client,
+    inputs: &[Input],
+    declarations: &[&Consignment],
+) -> anyhow::Result<Arc<References>> {
     let tables: PublishedTables =
         match CONTROL_RESULTS.when_loaded(client, || client.analytics_tables()).await {
             Ok(tables) => serde_json::from_value(tables)?,
@@ -95,17 +132,23 @@ async fn references(client: &Client) -> anyhow::Result<Arc<References>> {
             "warning: The node cannot use a published table: {cause}. [unusable-table]"
         ));
     }
-    Ok(Arc::new(References::new(&tables)))
+    let controlled = inputs.iter().map(|it| it.result.consignment());
+    let operators = controlled.chain(declarations.iter().copied()).flat_map(Consignment::firms);
+    let linked = aliases(client, operators.collect()).await?;
+    let firm = move |scheme, identifier: &str| linked.get(&scheme)?.get(identifier).copied();
+    Ok(Arc::new(References::new(&tables).with_aliases(firm)))
 }
 
-/// Returns the results and the tables that a node would score with now.
+/// Returns the results and the tables with which a node would score these declarations now.
 pub(crate) async fn usable(
     client: &Client,
+    declarations: &[&Consignment],
     json: bool,
 ) -> anyhow::Result<(Vec<Input>, Arc<References>)> {
     let mut inputs = read(client, ResultsQuery::default(), None, json).await?;
     inputs.retain(|it| !it.findings_only);
-    Ok((inputs, references(client).await?))
+    let references = references(client, &inputs, declarations).await?;
+    Ok((inputs, references))
 }
 
 /// Counts results.
@@ -115,13 +158,15 @@ pub(crate) fn history(inputs: &[Input], references: Arc<References>) -> History 
     history
 }
 
-/// Computes the rows of the training set of the node's member.
+/// Computes the rows of the training set of the node's member, which may be evaluated on `declarations`.
 pub(super) async fn training_set(
     client: &Client,
     inputs: Vec<Input>,
+    declarations: &[&Consignment],
 ) -> anyhow::Result<TrainingSet> {
     let member = client.status().await?.member;
-    TrainingSet::new(&member, inputs, references(client).await?).map_err(|error| {
+    let references = references(client, &inputs, declarations).await?;
+    TrainingSet::new(&member, inputs, references).map_err(|error| {
         let hint = "file more control results (`precinto record file control-result`), or agree with \
                     partners on the purpose risk-model-training (`precinto agreement propose`)";
         let code = match error {

@@ -56,7 +56,8 @@ impl Import {
         );
         let holdout = self.holdout_model.as_deref().map(read_model).transpose()?;
         let (lineage, manifest) = table::read(&self.table)?;
-        let (model, version) = (model.or_in(lineage.currency), lineage.feature_version);
+        let version = lineage.feature_version;
+        let model = model.or_in(lineage.currency).or_of_version(version);
         let unfit = format!(
             "{} does not have the features of the table, which are of version {version}",
             self.file.display()
@@ -92,10 +93,10 @@ impl Import {
         }
         let evaluation = match holdout {
             Some((_, holdout)) => {
-                let holdout = holdout.or_in(lineage.currency);
+                let holdout = holdout.or_in(lineage.currency).or_of_version(version);
                 let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
                 inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
-                let set = data::training_set(client, inputs).await?;
+                let set = data::training_set(client, inputs, &[]).await?;
                 let unverified = check_holdout(&set, &model, &holdout)?;
                 let evaluation = evaluate(&set, &holdout, lineage.test_from_ms)?;
                 warnings.extend(evaluation.is_ok().then_some(unverified));
@@ -106,6 +107,7 @@ impl Import {
         warnings.extend(evaluation.as_ref().err().map(|why| Warning::new("no-evaluation", *why)));
         let model = Unregistered {
             file,
+            feature_version: version,
             manifest,
             engine: self.engine,
             learning_rate: None,

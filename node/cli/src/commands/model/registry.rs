@@ -59,6 +59,8 @@ pub(crate) struct Registered<C = AnyCard> {
 /// A risk model that is not registered yet.
 pub(super) struct Unregistered {
     pub(super) file: Vec<u8>,
+    /// The version of the features, which a file of other software may not state.
+    pub(super) feature_version: u64,
     pub(super) manifest: Manifest,
     pub(super) engine: String,
     pub(super) learning_rate: Option<f32>,
@@ -110,7 +112,7 @@ impl Unregistered {
             reference,
             trained: format!("{}Z", output::time(now.as_millis() as u64).replace(' ', "T")),
             engine: self.engine.clone(),
-            feature_version: model.feature_version(),
+            feature_version: self.feature_version,
             parameters: Shape {
                 trees: model.overall().trees(),
                 depth: model.overall().depth(),

@@ -85,8 +85,8 @@ pub(super) async fn write(
     );
     let coverage = NEEDED.wait(client, incomplete).await?;
     let query = ResultsQuery { export: true, ..ResultsQuery::default() };
-    let set =
-        data::training_set(client, data::read(client, query, Some(&coverage), json).await?).await?;
+    let inputs = data::read(client, query, Some(&coverage), json).await?;
+    let set = data::training_set(client, inputs, &[]).await?;
     let used = coverage.sources.iter().map(|it| (it.member.as_str(), &it.agreement));
     data::check_agreements(client, used).await?;
 

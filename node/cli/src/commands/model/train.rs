@@ -113,7 +113,8 @@ impl Train {
 
         let mut progress = Progress::new("Training", None, !json);
         progress.add(0);
-        let set = data::training_set(client, inputs).await?;
+        let declarations: Vec<_> = truth.iter().flatten().map(|it| &it.0).collect();
+        let set = data::training_set(client, inputs, &declarations).await?;
         progress.expect(1 + set.steps());
         progress.add(1);
         let parameters =
@@ -127,6 +128,7 @@ impl Train {
 
         let incomplete = describe_missing(&coverage).map(|it| Warning::new("incomplete", it + "."));
         Ok(Unregistered {
+            feature_version: precinto_analytics::FEATURE_VERSION,
             file,
             manifest: Manifest { seed: keyfile::random(), records: set.records() },
             engine: ENGINE.into(),

@@ -68,9 +68,9 @@ impl ScoreArgs {
         let (model, Known { name, until, warnings }) = self.load(client, json).await?;
         let member = client.status().await?.member;
         let (declared, mut outcomes) = validate(documents, &member);
-        let (inputs, references) = data::usable(client, json).await?;
-        let mut progress = Progress::new("Scoring", Some(declared.len()), !json);
         let cases: Vec<_> = declared.iter().map(|it| &it.consignment).collect();
+        let (inputs, references) = data::usable(client, &cases, json).await?;
+        let mut progress = Progress::new("Scoring", Some(declared.len()), !json);
         let mut score = |history: &History, indices: &[usize]| {
             let scorer = history.scorer(&model, &member);
             let indices = indices.iter().inspect(|_| progress.add(1));
@@ -96,7 +96,14 @@ impl ScoreArgs {
                     "A model file has no card. Make sure that the model was trained only on controls before these declarations."
                 ));
             }
-            return Ok((read_model(file)?.1, Known::default()));
+            let model = read_model(file)?.1;
+            if model.is_version_assumed() && model.feature_version() > 1 {
+                output::notice(format_args!(
+                    "The model file has no attribute precinto_feature_version, so the scores use feature version {}.",
+                    model.feature_version()
+                ));
+            }
+            return Ok((model, Known::default()));
         }
         let registered = registry::find(client, self.model.as_deref()).await?;
         let AnyCard::Risk(card) = &registered.card else {
@@ -107,7 +114,8 @@ impl ScoreArgs {
         let (name, until) = (Some(card.reference.clone()), Date::parse(&card.data.until));
         let warnings =
             health::of(client, &registered).await?.map(|it| it.warnings).unwrap_or_default();
-        Ok((model.or_in(card.currency), Known { name, until, warnings }))
+        let model = model.or_in(card.currency).or_of_version(card.feature_version);
+        Ok((model, Known { name, until, warnings }))
     }
 }
 
@@ -131,7 +139,8 @@ pub(super) async fn print_features(
     let member = client.status().await?.member;
     let (declared, invalid) = validate(documents, &member);
     invalid.iter().for_each(Outcome::print);
-    let (inputs, references) = data::usable(client, false).await?;
+    let cases: Vec<_> = declared.iter().map(|it| &it.consignment).collect();
+    let (inputs, references) = data::usable(client, &cases, false).await?;
     let history = data::history(&inputs, references);
     let (scorer, features) = (
         history.features(version, None, &member),

@@ -120,9 +120,12 @@ fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
     assert!(!vault.reindex(terms).unwrap());
     drop(vault);
     let vault = Vault::open(directory.path(), &KEY).unwrap();
-    assert!(!vault.is_indexed().unwrap());
+    assert_eq!(vault.indexed_format().unwrap(), 1);
+    // The mark of a release of format 2 does not end the indexing.
+    vault.db.put_opt(b"reindexed", [], crate::vault::Synced).unwrap();
+    assert_eq!(vault.indexed_format().unwrap(), 2);
     assert!(vault.reindex(terms).unwrap() && vault.reindex(terms).unwrap());
-    assert_eq!(visits.get(), 100);
+    assert_eq!((visits.get(), vault.indexed_format().unwrap()), (100, 3));
 
     let search = Search { limit: 200, ..search(&["eori:NL1"]) };
     assert_eq!(vault.places(&search).unwrap().0.len(), 100);

@@ -79,12 +79,13 @@ impl Shared {
             history: self.history.clone(),
             lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
         };
+        let lookup_key = port.lookup_key.clone();
         let metrics = HttpMetrics::register(&registry)?;
         let node: Arc<dyn NodePort> = Arc::new(SharedPort(Arc::new(port)));
         let received = until_stopped(exchange.arrived.subscribe(), self.host.stopping.clone());
         let controls = Arc::new(Live::new(exchange.clone()));
-        let analytics = Analytics::start(exchange.clone(), controls.clone());
-        let search = Indexes::start(exchange.clone(), controls);
+        let search = Indexes::start(exchange.clone(), controls.clone());
+        let analytics = Analytics::start(exchange.clone(), controls, search.clone(), lookup_key);
         let library = Library::start(exchange.clone());
         let records = Arc::new(Keeper::open(config, node.clone(), exchange, received)?);
         Ok(precinto_api::router(ApiConfig {

@@ -32,6 +32,7 @@ use tokio::{
     sync::{OwnedRwLockReadGuard, Semaphore},
     time::{interval, timeout},
 };
+use zeroize::Zeroizing;
 
 pub(in crate::node) use self::rates::Rates;
 use self::{
@@ -44,6 +45,7 @@ use super::{
     exchange::Exchange,
     follower::{Follower, Live, Tracker},
     ledger_state::Notarized,
+    search::Indexes,
 };
 use crate::node::{owner, port::internal};
 
@@ -82,12 +84,14 @@ impl Analytics {
     pub(in crate::node) fn start(
         exchange: Arc<Exchange>,
         controls: Arc<Live<Controls>>,
+        indexes: Arc<Indexes>,
+        lookup_key: Zeroizing<[u8; 32]>,
     ) -> Arc<Analytics> {
         let models = Arc::new(Models::new(exchange.clone()));
         let analytics = Arc::new(Analytics {
             lineages: Arc::new(Lineages::new(models.clone())),
             models,
-            tables: Tables::new(exchange.clone()),
+            tables: Tables::new(exchange.clone(), indexes, lookup_key),
             controls,
             has_rates: AtomicBool::default(),
             turns: Arc::new(Semaphore::new(CONCURRENT_REQUESTS)),

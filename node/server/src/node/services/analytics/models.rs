@@ -103,7 +103,8 @@ impl Models {
         }
         let file = self.file(&record, &card.file, MAX_MODEL_BYTES as u64).await?;
         let model = owner::blocking(move || Model::read(&file)).await;
-        let model = model.map_err(|error| invalid(&record, &error))?.or_in(card.currency);
+        let model = model.map_err(|error| invalid(&record, &error))?;
+        let model = model.or_in(card.currency).or_of_version(version);
         if model.feature_version() != version {
             let problem = format!(
                 "the model file does not have the features of version {version}, which its card names"

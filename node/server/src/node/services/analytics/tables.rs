@@ -1,4 +1,4 @@
-//! The published tables that risk models use: exchange rates, and correlations between HS editions.
+//! The published tables that risk models use (exchange rates, and correlations between HS editions), and the declared aliases.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -11,17 +11,22 @@ use precinto_api::{NodeError, codes};
 use precinto_decoder::Job;
 use precinto_import::tables;
 use precinto_protocol::{
+    aeo::lookup_tag,
     hash::Hash,
     tables::{COMMON, Table, TableKind, TableVersion},
 };
+use precinto_register::Links;
 use serde::de::DeserializeOwned;
 use tokio::sync::Mutex;
+use zeroize::Zeroizing;
 
 use crate::{
     node::{
         owner,
         port::internal,
-        services::{exchange::Exchange, ledger_state::Notarized, records::tables::read},
+        services::{
+            exchange::Exchange, ledger_state::Notarized, records::tables::read, search::Indexes,
+        },
     },
     table_cache::{CORRELATIONS, Cache, EXCHANGE_RATES, ReadCorrelation, ReadExchangeRates},
 };
@@ -47,6 +52,8 @@ pub(super) struct Loaded {
 
 pub(super) struct Tables {
     exchange: Arc<Exchange>,
+    indexes: Arc<Indexes>,
+    lookup_key: Zeroizing<[u8; 32]>,
     known: Mutex<Known>,
 }
 
@@ -55,6 +62,8 @@ struct Known {
     /// The tables on the ledger, with the times of their last changes.
     listed: Vec<Table>,
     loaded: Arc<Loaded>,
+    /// The aliases of `loaded`.
+    links: Arc<Links>,
     /// The time of the next attempt, if a file was missing.
     retry: Option<Instant>,
     /// The decoded exchange rates by digest and source, so that a new version costs one file.
@@ -62,19 +71,41 @@ struct Known {
 }
 
 impl Tables {
-    pub(super) fn new(exchange: Arc<Exchange>) -> Tables {
-        Tables { exchange, known: Mutex::default() }
+    pub(super) fn new(
+        exchange: Arc<Exchange>,
+        indexes: Arc<Indexes>,
+        lookup_key: Zeroizing<[u8; 32]>,
+    ) -> Tables {
+        Tables { exchange, indexes, lookup_key, known: Mutex::default() }
     }
 
-    /// Returns the tables that are published now. An interrupted call keeps the files that it has decoded.
+    /// Returns the tables that are published now, and the aliases in force. The result is the same value until they change.
     pub(super) async fn current(&self) -> Result<Arc<Loaded>, NodeError> {
         let mut known = self.known.lock().await;
+        let links = self.indexes.links(&self.lookup_key).await?;
+        let tables = self.reload(&mut known).await?.filter(|it| *it != known.loaded.tables);
+        let has_links = links == known.links;
+        if tables.is_some() || !has_links {
+            let tables = tables.unwrap_or_else(|| known.loaded.tables.clone());
+            let (aliases, key) = (links.clone(), self.lookup_key.clone());
+            let references = References::new(&tables).with_aliases(move |scheme, identifier| {
+                aliases.firm(scheme, identifier, &|scheme, it| lookup_tag(&key, scheme, it))
+            });
+            known.loaded = Arc::new(Loaded { references: Arc::new(references), tables });
+        }
+        // The same pointer spares the next comparison.
+        known.links = links;
+        Ok(known.loaded.clone())
+    }
+
+    /// Reads the tables, unless the ledger lists the known ones. An interrupted call keeps the files that it has decoded.
+    async fn reload(&self, known: &mut Known) -> Result<Option<PublishedTables>, NodeError> {
         let ledger = Notarized::newest(&self.exchange.ledger)?;
         let mut listed = ledger.tables(&self.exchange.member)?;
         listed.extend(ledger.tables(COMMON)?);
         listed.retain(|it| is_exchange_rates(it) || editions(it).is_some());
         if listed == known.listed && known.retry.is_none_or(|at| Instant::now() < at) {
-            return Ok(known.loaded.clone());
+            return Ok(None);
         }
         let versions = versions(&ledger, &listed)?;
         drop(ledger);
@@ -115,11 +146,7 @@ impl Tables {
             .decoded
             .retain(|(digest, _), _| versions.iter().any(|it| it.0.edition.digest == *digest));
         (known.listed, known.retry) = (listed, may_arrive.then(|| Instant::now() + RETRY_AFTER));
-        if tables != known.loaded.tables {
-            known.loaded =
-                Arc::new(Loaded { references: Arc::new(References::new(&tables)), tables });
-        }
-        Ok(known.loaded.clone())
+        Ok(Some(tables))
     }
 
     /// Decodes a file of the vault in a child process.

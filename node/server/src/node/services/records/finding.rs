@@ -58,7 +58,7 @@ impl Parts {
             oldest_first,
             withdrawn,
         } = question;
-        if terms.needs_current_index() && !self.exchange.vault.is_indexed().map_err(vault_error)? {
+        if terms.index_format() > self.exchange.vault.indexed_format().map_err(vault_error)? {
             let message = "this node is still indexing the records that an earlier release stored, \
                 so a search by operator, commodity code or text would be incomplete";
             return Err(NodeError::new(codes::INDEX_INCOMPLETE, message).retryable());

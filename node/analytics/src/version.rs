@@ -1,0 +1,24 @@
+//! The feature versions, and the rules in which they differ.
+//!
+//! A model scores with the version that it was trained on, so the rules of a released version never change. A changed rule
+//! is a method of [`Version`], which the code that counts or computes asks. Version 1 has its own code in `version1.rs`.
+
+/// Version of the definitions with which models are trained.
+pub const FEATURE_VERSION: u64 = 3;
+
+/// A feature version from 1 to [`FEATURE_VERSION`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Version(pub(crate) u64);
+
+impl Default for Version {
+    fn default() -> Version {
+        Version(FEATURE_VERSION)
+    }
+}
+
+impl Version {
+    /// Whether all identifiers of a firm share their rates. Otherwise each identifier has its own.
+    pub(crate) fn links_firms(self) -> bool {
+        self.0 >= 3
+    }
+}

@@ -1,0 +1,123 @@
+//! The identifiers that belong to one firm.
+
+use std::collections::BTreeSet;
+
+use axum::{Json, extract::State};
+use precinto_protocol::aeo::{AsOf, Scheme};
+use precinto_records::RecordType;
+use precinto_register::Checker;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::ToSchema;
+
+use super::{Reader, Unnamed};
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    codes,
+    error::ApiError,
+    http::extract::ApiJson,
+    routes::{
+        common::fields::{self, Wrong},
+        records::check_reader,
+        transactions::check_count,
+    },
+    state::AppState,
+};
+
+/// Identifiers for which one search reads the vault's index.
+const MAX_SEARCHED: usize = 1000;
+
+/// An operator's identifier, as a control result or a declaration may have it.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct RecordedIdentifier {
+    /// Identifier scheme.
+    #[schema(example = "uy-rut")]
+    scheme: String,
+    /// The identifier.
+    #[schema(example = "214033020011")]
+    identifier: String,
+}
+
+/// Identifiers whose aliases to look up.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FirmsForm {
+    /// 1 to 1000 identifiers.
+    identifiers: Vec<RecordedIdentifier>,
+}
+
+/// The identifiers of a request that declared aliases concern.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct FirmsAnswer {
+    /// The identifiers that have an alias or are one, in the order of the request.
+    linked: Vec<LinkedIdentifier>,
+}
+
+/// An identifier that has an alias, or is one.
+#[derive(Serialize, ToSchema)]
+struct LinkedIdentifier {
+    /// Position in the request, starting at 0.
+    index: usize,
+    /// A value that all linked identifiers of the firm have. A declaration or a retirement of an alias may change it.
+    firm: String,
+}
+
+/// Returns which identifiers are one firm through declared aliases.
+///
+/// Risk models pool the results of such identifiers. Only the aliases in force for the node's member count.
+#[utoipa::path(
+    post, path = "/v1/aeo/firms", operation_id = "link_firms", tag = "aeo", request_body = FirmsForm,
+    responses((status = 200, description = "The linked identifiers", body = FirmsAnswer)),
+)]
+pub(crate) async fn link(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiJson(form): ApiJson<FirmsForm>,
+) -> Result<Json<FirmsAnswer>, ApiError> {
+    check_reader(&caller, RecordType::ControlResult)?;
+    check_count(form.identifiers.len())?;
+    let tag = |scheme: Scheme, identifier: &str| state.node.lookup_tag(scheme, identifier);
+    let register = state.search.register().await?;
+    let (links, height) = (register.links(&state.node.member(), &tag), register.state().0);
+    drop(register);
+    let mut linked = Vec::new();
+    for (index, it) in form.identifiers.iter().enumerate() {
+        let scheme: Scheme = fields::named("scheme", &it.scheme)?;
+        let identifier = fields::bounded("identifier", &it.identifier)?;
+        let identifier = scheme.normalize_stored(identifier).map_err(Wrong::identifier)?;
+        let firm = links.firm(scheme, &identifier, &tag);
+        linked.extend(firm.map(|it| LinkedIdentifier { index, firm: it.to_hex() }));
+    }
+    reading.record(json!({ "identifiers": form.identifiers.len() }), height, linked.len())?;
+    Ok(Json(FirmsAnswer { linked }))
+}
+
+/// Returns the identifiers under which a search finds the control results of some firms.
+pub(in crate::routes) async fn searched(
+    state: &AppState,
+    caller: &Caller,
+    operators: &[(Scheme, String)],
+) -> Result<Vec<(Scheme, String)>, ApiError> {
+    if operators.is_empty() {
+        return Ok(Vec::new());
+    }
+    let reader = Reader::new(state, caller, Unnamed::Fail).await?;
+    let (party, recorded_ms) = (state.node.member(), reader.register.state().1);
+    let as_of = AsOf { effective_ms: recorded_ms, recorded_ms };
+    let of_firm = |checker: &Checker<'_>, (scheme, identifier): (Scheme, String)| {
+        checker.identifiers(scheme, &identifier, &party, as_of)
+    };
+    let (_, firms) = reader.check_all(state, operators.to_vec(), of_firm).await?;
+    let all: BTreeSet<_> = firms.into_iter().flatten().collect();
+    if all.len() > MAX_SEARCHED {
+        let detail = format!(
+            "the operators have {} identifiers with their aliases, but a search takes at most {MAX_SEARCHED}",
+            all.len()
+        );
+        return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
+            .with_hint("Search for fewer operators, or retire wrong aliases."));
+    }
+    Ok(all.into_iter().collect())
+}

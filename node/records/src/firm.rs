@@ -1,0 +1,21 @@
+//! The identifiers that name one firm by their form alone. Declared aliases are on the ledger, and the register adds them.
+
+use precinto_protocol::aeo::{Scheme, establishment::head_office};
+
+use crate::terms::equivalent;
+
+/// Returns a normalized identifier, its equivalent, and those of its head office if it names a branch.
+pub fn spellings(scheme: Scheme, identifier: &str) -> Vec<(Scheme, String)> {
+    let mut all = vec![(scheme, identifier.to_owned())];
+    all.extend(equivalent(scheme, identifier));
+    let heads: Vec<_> =
+        all.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?))).collect();
+    all.extend(heads);
+    all
+}
+
+/// Returns the one identifier that stands for all [`spellings`]: the national number of the head office.
+pub fn canonical(scheme: Scheme, identifier: &str) -> (Scheme, String) {
+    let national = spellings(scheme, identifier).into_iter().rfind(|it| it.0 != Scheme::Tin);
+    national.unwrap_or_else(|| (scheme, identifier.to_owned()))
+}

@@ -1,0 +1,122 @@
+//! The firms that declared aliases form: lookup tags that are linked directly or through other tags.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::{Arc, PoisonError},
+};
+
+use precinto_protocol::{
+    aeo::{AsOf, PublicIdentifier, Scheme},
+    hash::Hash,
+};
+use precinto_records::firm::{canonical, spellings};
+
+use crate::{Checker, Register};
+
+/// Returns the lookup tag of a normalized identifier.
+type Tagger<'a> = &'a dyn Fn(Scheme, &str) -> Hash;
+
+/// The aliases in force for one member. They follow from the ledger alone.
+#[derive(PartialEq, Eq, Debug, Default)]
+pub struct Links {
+    viewer: String,
+    /// For each linked tag, the id of its firm: the least of the firm's tags.
+    firms: HashMap<Hash, Hash>,
+    /// The tags of each firm.
+    tags: HashMap<Hash, Vec<Hash>>,
+}
+
+impl Links {
+    /// Returns the id that all linked identifiers of a firm have; `None` if no alias concerns the firm. All spellings of an
+    /// identifier have the same result.
+    pub fn firm(&self, scheme: Scheme, identifier: &str, tag: Tagger<'_>) -> Option<Hash> {
+        if self.firms.is_empty() {
+            return None;
+        }
+        let (scheme, identifier) = canonical(scheme, identifier);
+        let tags = spellings(scheme, &identifier).into_iter().map(|it| tag(it.0, &it.1));
+        tags.filter_map(|it| self.firms.get(&it).copied()).min()
+    }
+
+    /// Returns a tag and all tags that are linked with it.
+    fn around(&self, tag: Hash) -> impl Iterator<Item = Hash> {
+        let linked = self.firms.get(&tag).map(|firm| &self.tags[firm]);
+        linked.into_iter().flatten().copied().chain([tag])
+    }
+}
+
+impl Register {
+    /// Returns the aliases in force for `viewer`. The register computes them again only after it has changed.
+    pub fn links(&self, viewer: &str, tag: Tagger<'_>) -> Arc<Links> {
+        let mut known = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        known.take_if(|it| it.viewer != viewer);
+        known.get_or_insert_with(|| Arc::new(self.link(viewer, tag))).clone()
+    }
+
+    fn link(&self, viewer: &str, tag: Tagger<'_>) -> Links {
+        let mut pairs = Vec::new();
+        for alias in self.aliases.keys() {
+            let reached =
+                self.reach(*alias, viewer, AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX });
+            let operators = reached.iter().map(|it| it.authorization.operator);
+            pairs.extend(operators.filter(|it| it != alias).map(|it| (*alias, it)));
+        }
+        // A tag hides that its identifier is that of a branch, unless the ledger publishes the identifier.
+        for linked in BTreeSet::from_iter(pairs.iter().flat_map(|it| [it.0, it.1])) {
+            let others = self.published(linked).into_iter().flat_map(|it| spellings(it.0, &it.1));
+            pairs.extend(others.map(|it| (linked, tag(it.0, &it.1))));
+        }
+        let mut neighbours: HashMap<Hash, Vec<Hash>> = HashMap::new();
+        for (from, to) in pairs.into_iter().flat_map(|(a, b)| [(a, b), (b, a)]) {
+            neighbours.entry(from).or_default().push(to);
+        }
+        let mut links = Links { viewer: viewer.into(), ..Links::default() };
+        for firm in BTreeSet::from_iter(neighbours.keys().copied()) {
+            let mut open = vec![firm];
+            while let Some(next) = open.pop() {
+                let Some(others) = neighbours.remove(&next) else { continue };
+                open.extend(others);
+                links.firms.insert(next, firm);
+                links.tags.entry(firm).or_default().push(next);
+            }
+        }
+        links.tags.values_mut().for_each(|it| it.sort_unstable());
+        links
+    }
+
+    /// Returns the identifier behind a tag, if an authorization or a declaration publishes it.
+    fn published(&self, tag: Hash) -> Option<(Scheme, String)> {
+        let of_aliases = self.declarations(&tag).filter_map(|it| it.identifier.as_ref());
+        let granted = self.held_by(&tag).filter_map(|it| it.terms.identifier.as_ref());
+        of_aliases.chain(granted).find_map(read)
+    }
+}
+
+impl Checker<'_> {
+    /// Returns the canonical identifiers of a firm, as far as the ledger and the issuers' records spell them out.
+    pub fn identifiers(
+        &self,
+        scheme: Scheme,
+        identifier: &str,
+        party: &str,
+        as_of: AsOf,
+    ) -> BTreeSet<(Scheme, String)> {
+        let links = self.register.links(party, self.tag);
+        let tags = self.firm(scheme, identifier, party, as_of).into_iter();
+        let mut found = BTreeSet::from([canonical(scheme, identifier)]);
+        for tag in BTreeSet::from_iter(tags.flat_map(|it| links.around(it))) {
+            let authorizations = self.register.held_by(&tag);
+            let records =
+                authorizations.filter_map(|it| self.names?.details(&it.member, &it.number));
+            let listed = records.flat_map(|it| &it.identifiers).filter_map(read);
+            found.extend(
+                listed.chain(self.register.published(tag)).map(|it| canonical(it.0, &it.1)),
+            );
+        }
+        found
+    }
+}
+
+fn read(identifier: &PublicIdentifier) -> Option<(Scheme, String)> {
+    Some((identifier.scheme.parse().ok()?, identifier.value.clone()))
+}

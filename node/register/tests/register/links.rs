@@ -1,0 +1,99 @@
+//! All identifiers of a firm lead to the same operator, the same rates and the same control results.
+
+use precinto_protocol::{
+    aeo::{
+        Alias, AliasMode, Period, PublicIdentifier,
+        Scheme::{self, BrCnpj, Duns, Tin, UyRut},
+    },
+    records::RecordId,
+};
+use precinto_register::Checker;
+use serde_json::json;
+
+use crate::world::*;
+
+type Identifier = (Scheme, &'static str);
+
+const RUT: Identifier = (UyRut, "214033020011");
+const TIN: Identifier = (Tin, "UY214033020011");
+const HEAD: Identifier = (BrCnpj, "47318265000104");
+const BRANCH: Identifier = (BrCnpj, "47318265000287");
+const SECRET: Identifier = (Duns, "150000011");
+const FOREIGN: Identifier = (Duns, "150000012");
+const LISTED: Identifier = (Duns, "150000013");
+
+fn declare(world: &mut World, by: &str, alias: Identifier, publish: bool, until_ms: Option<u64>) {
+    let mode = if by == UY { AliasMode::Common } else { AliasMode::Receiver };
+    let identifier = PublicIdentifier { scheme: alias.0.name().into(), value: alias.1.into() };
+    world.register.set_alias(Alias {
+        alias: tag(alias.0, alias.1),
+        operator: tag(RUT.0, RUT.1),
+        member: by.into(),
+        mode,
+        identifier: publish.then_some(identifier),
+        periods: vec![Period { from_ms: 0, until_ms, mode }],
+    });
+}
+
+/// An operator of Uruguay with a published alias, an unpublished one, one that serves only Chile, and a listed identifier.
+fn world() -> World {
+    let mut world = World::new();
+    world.grant(UY, "U-1", RUT, "");
+    let identifiers = [RUT, LISTED].map(|it| json!({ "scheme": it.0.name(), "value": it.1 }));
+    let names = json!([{ "kind": "legal", "name": "Cueros S.A." }]);
+    let record = json!({ "names": names, "identifiers": identifiers });
+    world.names.insert(UY, "U-1", RecordId([1; 16]), &record);
+    declare(&mut world, UY, HEAD, true, None);
+    declare(&mut world, UY, SECRET, false, None);
+    declare(&mut world, CL, FOREIGN, true, None);
+    world
+}
+
+#[test]
+fn a_watch_list_gets_one_operator_for_any_identifier() {
+    let world = world();
+    for (_, typed) in [RUT, TIN, HEAD, BRANCH, (Tin, "BR47318265000287"), SECRET, LISTED] {
+        let found = world.check(typed).verdict.map(|it| it.authorization.authorization.operator);
+        assert_eq!(found, Some(tag(RUT.0, RUT.1)), "{typed}");
+    }
+}
+
+#[test]
+fn the_aliases_in_force_for_a_member_form_one_firm() {
+    let mut world = world();
+    let firm = |world: &World, viewer, it: Identifier| {
+        world.register.links(viewer, &tag).firm(it.0, it.1, &tag)
+    };
+    let id = firm(&world, BR, RUT).unwrap();
+    assert_eq!([TIN, HEAD, BRANCH, SECRET].map(|it| firm(&world, BR, it)), [Some(id); 4]);
+    assert_eq!([FOREIGN, LISTED].map(|it| firm(&world, BR, it)), [None; 2]);
+    assert_eq!(firm(&world, CL, FOREIGN), Some(firm(&world, CL, SECRET).unwrap()));
+
+    // A published branch brings its whole company.
+    declare(&mut world, UY, HEAD, true, Some(day(1)));
+    assert_eq!(firm(&world, CL, BRANCH), None);
+    declare(&mut world, UY, BRANCH, true, None);
+    assert_eq!(firm(&world, CL, HEAD), Some(firm(&world, CL, RUT).unwrap()));
+}
+
+#[test]
+fn a_search_gets_every_identifier_that_the_node_knows() {
+    let world = world();
+    let World { register, names, removals, .. } = &world;
+    let searched = |it: Identifier, names| {
+        let (members, countries, country) = (&[], &[], |_: &str| None);
+        let checker = Checker { register, names, removals, members, countries, tag: &tag, country };
+        Vec::from_iter(checker.identifiers(it.0, it.1, BR, world.now()))
+    };
+    let all = |identifiers: &[Identifier]| {
+        let mut all: Vec<_> = identifiers.iter().map(|it| (it.0, it.1.to_owned())).collect();
+        all.sort();
+        all
+    };
+    for typed in [RUT, TIN, HEAD, BRANCH, LISTED] {
+        assert_eq!(searched(typed, Some(names)), all(&[RUT, HEAD, LISTED]), "{typed:?}");
+    }
+    assert_eq!(searched(SECRET, Some(names)), all(&[RUT, HEAD, LISTED, SECRET]));
+    assert_eq!(searched(FOREIGN, Some(names)), all(&[FOREIGN]));
+    assert_eq!(searched(TIN, None), all(&[RUT, HEAD]), "the caller may not read the record");
+}
