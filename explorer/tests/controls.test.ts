@@ -125,7 +125,7 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     await see(page, "No file was written.");
 
     next = "continue";
-    await page.getByLabel("Finding").selectOption("conforming");
+    await page.getByLabel("Finding", { exact: true }).selectOption("conforming");
     const query = "outline=true&member=uy-dna&finding=conforming";
     const lines = String(await downloaded(page, page.getByText(button)))
       .trim()
@@ -148,13 +148,19 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     const [listed] = await Promise.all([brazil.waitForResponse(/records\/control-result\?/), brazil.reload()]);
     const documents = (await listed.json()).records.map((it: { record?: object }) => it.record);
     assert.deepEqual(documents, Array(50).fill(undefined), "a list reads no documents");
+    const partners = await open("br-rfb", "analyst", "/controls?member=uy-dna");
+    const [first, code] = [partners.getByRole("row").nth(1), /\d{4}\.\d\d/];
+    assert.doesNotMatch(await first.innerText(), code, "a partner’s goods are shown only as a reported read");
+    await partners.getByLabel("Show partners’ operators").check();
+    await first.getByText(code).waitFor();
+    await inspect(partners, "controls-subjects");
     const arrived = `/v1/records/control-result?outline=true&reference=${reference}`;
     await until(async () => (await (await brazil.request.get(arrived)).json()).records.length > 0);
     await brazil.getByLabel("Category").selectOption({ label: "Narcotics" });
     await brazil.getByLabel("Container, MRN").fill(container.toLowerCase());
     await brazil.getByLabel("Words").fill(word);
     await brazil.keyboard.press("Enter");
-    await see(brazil.getByRole("row", { name: reference }), "08 Fruit and nuts");
+    await see(brazil.getByRole("row", { name: reference }), "0803.90");
     const exported = String(await downloaded(brazil, brazil.getByText("Export all matching rows (CSV)")));
     assert.match(exported, new RegExp(`"${reference}","20[^"]+","uy-dna","Irregularity","Narcotics","08"`));
     const parts = unzipSync(await downloaded(brazil, brazil.getByText("Export all matching rows (XLSX)")));

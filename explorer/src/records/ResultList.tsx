@@ -1,4 +1,4 @@
-/** The list of the control results that this node holds. Only a search for an operator or for words reports reads. */
+/** The list of the control results that this node holds. Only `subjects`, or a search for an operator or for words, reports reads. */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../api/client";
@@ -8,6 +8,7 @@ import { List } from "../ui/tables";
 import css from "./records.module.css";
 import { factsOf, pathOf, type Result, toneOf, type } from "./results";
 import { useWithdrawn } from "./State";
+import { useSubjectColumns } from "./subjectColumns";
 import { Uncovered } from "./Uncovered";
 import { useWords } from "./words";
 
@@ -20,13 +21,13 @@ export function ResultList({
   empty,
   narrow,
 }: {
-  query: { identifier?: string; limit?: number };
+  query: { identifier?: string; limit?: number; subjects?: boolean };
   empty: string;
-  /** Whether the list has room only for the number of a chapter. */
+  /** Whether the list has no room for the operators, the goods and the title of a chapter. */
   narrow?: boolean;
 }): ReactElement {
   const [t, c, words] = [useText("controls", "resultFields", "codes"), useText("common"), useWords()];
-  const [members, withdrawn] = [useMembers(), useWithdrawn()];
+  const [members, withdrawn, subject] = [useMembers(), useWithdrawn(), useSubjectColumns()];
   const finding = (it: Result): string =>
     it.withdrawn ? withdrawn(it.withdrawn) : t.code("finding", factsOf(it).finding);
   // The categories of a withdrawn result no longer hold.
@@ -41,7 +42,10 @@ export function ResultList({
       initialSort="-date"
       nodeSorts={["date"]}
       count={async () => {
-        const params = { path: { type }, query: { ...query, limit: 1, outline: true, total: true } };
+        const params = {
+          path: { type },
+          query: { ...query, subjects: undefined, limit: 1, outline: true, total: true },
+        };
         const { total } = await ok(api.GET("/v1/records/{type}", { params }));
         return total ?? { count: 0, exact: false };
       }}
@@ -98,8 +102,13 @@ export function ResultList({
           text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
           cell: (it) =>
             factsOf(it).chapter > 0 &&
-            (narrow ? factsOf(it).chapter : <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>),
+            (narrow || it.subject ? (
+              factsOf(it).chapter
+            ) : (
+              <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>
+            )),
         },
+        ...(narrow ? [] : subject),
       ]}
     />
   );

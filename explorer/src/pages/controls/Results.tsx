@@ -47,17 +47,18 @@ export function Results(): ReactElement {
     useText("resultLinks"),
     useMembers(),
   ];
-  const filters = useFilters(...FILTERS);
-  const { identifier, operator, hs, withdrawn, ...others } = filters.value;
+  const filters = useFilters(...FILTERS, "subjects");
+  const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
   // Other lists always include withdrawn results.
   const isOfFindings = Boolean(others.finding ?? others.category);
   const query = {
     ...others,
     identifier: operator ?? (identifier && withScheme(identifier)),
     withdrawn: (isOfFindings && withdrawn === "true") || undefined,
+    subjects: subjects === "true" || undefined,
     hs: hs?.replace(/[\s.]/g, ""),
   };
-  const filtered = Object.keys(filters.value).length > 0;
+  const filtered = FILTERS.some((it) => it in filters.value);
   const options = (prefix: string, values: readonly string[]): Options => values.map((it) => [it, t.code(prefix, it)]);
 
   return (
@@ -103,6 +104,13 @@ export function Results(): ReactElement {
             {c("clearFilters")}
           </Button>
         </Actions>
+      )}
+      {!operator && !others.text && (
+        <Check
+          label={l("withSubjects")}
+          checked={subjects === "true"}
+          onChange={(it) => filters.set({ subjects: it ? "true" : "" })}
+        />
       )}
       {identifier && operator ? (
         <Note tone="ended">{l("notBoth")}</Note>
