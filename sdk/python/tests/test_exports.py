@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import json
 from collections.abc import Callable, Iterator
 from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
@@ -160,7 +161,11 @@ def test_daily_pulls_have_every_change_once(network: Network, export: Export) ->
         (erased, 2, "rights", None, None),
     }
     assert main(["verify", "3.csv", "--genesis", str(network.directory / "genesis.cbor")]) == 0
-    assert cells("3.csv", "withdrawn", "usable") == {(None, True), ("mistake", False), ("rights", False)}
+    assert cells("3.csv", "withdrawn", "usable", "cause") == {
+        (None, True, None),
+        ("mistake", False, "withdrawn"),
+        ("rights", False, "erased"),
+    }
     assert pull("4.parquet")[1].endswith("4.parquet: 0 rows\n")
 
     for node, member, said in ((BRAZIL, "br-rfb", "member uy-dna"), (URUGUAY, "uy-dna", "node 2")):
@@ -235,17 +240,85 @@ def test_rows_name_their_terms_of_use(network: Network, export: Export) -> None:
         network, "models", "br-rfb", "cl-sna", "--purpose", "risk-model-training", "--withhold", "/author"
     )
     supervise(network, "cl-sna", "agreement", "sign", "models")
-    assert "all results again: the agreement models (br-rfb) is new or resumed" in pull("2.csv")[2]
+    assert pull("2.csv")[:2] == (0, "2.csv: 1 rows\n")
     assert cells("2.csv", "id", "partial", "author", "drug") == {(shared, True, None, "cocaine")}
 
     for name in ("school", "models"):
         supervise(network, "cl-sna", "agreement", "suspend", name)
-    assert "The agreement models (br-rfb) no longer covers any result" in pull("3.csv")[2]
+    assert pull("3.csv") == (0, "3.csv: 1 rows\n", "")
+    assert cells("3.csv", "id", "usable", "cause", "drug") == {(shared, False, "uncovered", None)}
     assert export(CHILE, "t.csv", "--member", "br-rfb") == (
         0,
         "t.csv: 1 rows\n",
         "No agreement in force covers 1 of the results (see --purpose).\n",
     )
+
+
+def without_feed(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Makes nodes answer as those of earlier releases: no feed, and no `purpose` for a single record."""
+    send = httpx.HTTPTransport.handle_request
+
+    def handle(transport: httpx.HTTPTransport, request: httpx.Request) -> httpx.Response:
+        path = request.url.path
+        assert "purpose" not in request.url.params or path.endswith(("feed", "control-result", "coverage"))
+        request.url = request.url.copy_with(path=path.replace("/v1/feed", "/v1/absent"))
+        return send(transport, request)
+
+    monkeypatch.setattr(httpx.HTTPTransport, "handle_request", handle)
+
+
+def test_loaded_pulls_equal_a_full_export(
+    network: Network, export: Export, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Agreements change, and no record does. Each consumer follows the procedure of EXPORT.md."""
+    training = ["--purpose", "risk-model-training"]
+    consumers = {"training": training, "no-feed": training, "any": [], "earlier": training}
+    loaded = dict.fromkeys(consumers, pd.DataFrame({"id": []}))
+    (seizure,), (clean,) = file(network, CHILE, "L-1", like=COCAINE), file(network, CHILE, "L-2")
+    days = itertools.count()
+
+    def pull(name: str) -> set[tuple[object, ...]]:
+        table, options = f"{next(days)}.parquet", ["--member", "cl-sna", *consumers[name]]
+        with monkeypatch.context() as patch:
+            if name == "no-feed":
+                without_feed(patch)
+            assert export(BRAZIL, table, "--state", f"{name}.json", *options)[0] == 0
+        rows, kept = pd.read_parquet(table), loaded[name]
+        kept, new = kept[~kept["id"].isin(rows["id"])], rows[rows["usable"]].drop(columns="cause")
+        loaded[name] = pd.concat([kept, new]) if len(kept) else new
+        with network.client(BRAZIL) as brazil:
+            purpose = Purpose.RISK_MODEL_TRAINING if consumers[name] else None
+            full = brazil.control_results.frame(member="cl-sna", purpose=purpose)
+        assert loaded[name].sort_values("id").to_csv(index=False) == full.sort_values("id").to_csv(
+            index=False
+        )
+        causes = zip(rows["id"], rows["cause"].fillna(""), strict=True)
+        return {(own, cause or None) for own, cause in causes if own in (seizure, clean)}
+
+    def agree(name: str, *terms: str) -> None:
+        propose(network, name, "cl-sna", "br-rfb", *training, *terms)
+        supervise(network, "br-rfb", "agreement", "sign", name)
+
+    agree("pool")
+    assert pull("training") == pull("any") == {(seizure, None), (clean, None)}
+    # Both continue from that pull: one at a node without the feed, one with an earlier release's state.
+    loaded["no-feed"] = loaded["earlier"] = loaded["training"]
+    state = json.loads(Path("training.json").read_text())
+    Path("no-feed.json").write_text(json.dumps(state))
+    del state["delivered"]
+    Path("earlier.json").write_text(json.dumps({**state, "agreements": ["pool (cl-sna)"]}))
+
+    agree("narrow", "--replaces", "pool", "--category", "narcotics", "--withhold", "/operators")
+    for name in ("training", "no-feed", "earlier"):
+        assert pull(name) == {(seizure, None), (clean, "uncovered")}
+    assert loaded["training"]["exporter"].isna().all()
+
+    supervise(network, "cl-sna", "agreement", "leave", "narrow")
+    catch_up(network, BRAZIL, CHILE)
+    assert pull("training") == {(seizure, "uncovered")}
+    assert pull("training") == set()
+    # Without a purpose, a full export has uncovered copies too.
+    assert pull("any") == {(seizure, None), (clean, None)}
 
 
 def test_an_owner_sees_exports_and_training_reads(network: Network, export: Export) -> None:
@@ -289,13 +362,13 @@ def test_a_pull_has_the_correction_that_ends_a_match(network: Network, export: E
     def pull(node: int, day: int) -> set[tuple[object, ...]]:
         catch_up(network, node, URUGUAY)
         assert export(node, f"{node}-{day}.csv", "--state", f"{node}.json", *filters[node])[0] == 0
-        return cells(f"{node}-{day}.csv", "id", "version", "usable", "drug")
+        return cells(f"{node}-{day}.csv", "id", "version", "cause", "drug")
 
     for node in filters:
-        assert (own, 1, True, "cocaine") in pull(node, 1)
+        assert (own, 1, None, "cocaine") in pull(node, 1)
     file(network, URUGUAY, "S-1")
-    for node in filters:
-        assert pull(node, 2) == {(own, 2, False, None)}
+    assert pull(CHILE, 2) == {(own, 2, "uncovered", None)}
+    assert pull(URUGUAY, 2) == {(own, 2, "not-matching", None)}
 
 
 class BetweenPages(httpx.HTTPTransport):

@@ -244,7 +244,7 @@ class Client:
         `types` has `authorization`, `finding` or record types; the default is all that the account may
         read. With `purpose`, records say whether they may be used for it. If nothing is new, the node
         waits up to `wait` seconds (at most 30), and the only page is empty. To follow the feed, call this
-        method again with the last page's `next`. A node of an earlier release raises `no-feed`.
+        method again with the last page's `next`. A node of an earlier release raises `node-outdated`.
         """
         return feed.pages(
             self._transport, after=after, types=types, purpose=purpose, limit=limit, wait=wait

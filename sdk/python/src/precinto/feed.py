@@ -171,7 +171,9 @@ def pages(
             if error.code != "unknown-path":
                 raise
             hint = "Upgrade the node to release 0.4.0 or later."
-            raise PrecintoError("no-feed", "the node has no feed", hint, status=error.status) from error
+            raise PrecintoError(
+                "node-outdated", "the node has no feed", hint, status=error.status
+            ) from error
         page = read(FeedPage, answer)
         yield replace(page, items=tuple(it for it in map(_item, page.items) if it is not None))
         if not page.more:

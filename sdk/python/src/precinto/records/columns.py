@@ -272,6 +272,8 @@ AMOUNTS = ("score", "recovered", "quantity", "net_mass", "value", "net_mass_foun
 """Columns whose text is one decimal number."""
 TERMS = ("partial", "usable", "agreements", "purposes", "keep_until")
 """Columns that describe the exporting node's copy of the record."""
+CAUSE = "cause"
+"""The column that an incremental export appends: why a row is not usable."""
 
 
 def kinds(*, lines: bool) -> dict[str, Kind]:

@@ -36,6 +36,7 @@ _MAX_RANGES = 50
 """Ranges of row numbers in a message."""
 
 _ADDED = "not a column of the export"
+_CAUSE = "the exporting node's explanation"
 _FORMAT_1 = f"proofs of format 1, without {MANIFEST}, cover only the ledger entries"
 _UNDISCLOSED = "the proofs have only the ledger entry: a partner's result, or one without a document"
 _ABSENCE = "no value was added or changed, but the proofs cannot show that none was removed"
@@ -265,7 +266,7 @@ class _Check:
         for name, cell in cells.items():
             if name not in proven:
                 reason = _ADDED if name not in self.kinds else _UNDISCLOSED if self.manifest else _FORMAT_1
-                self._skip(reason, name, number)
+                self._skip(_CAUSE if name == columns.CAUSE else reason, name, number)
             elif _value(cell, self.kinds[name]) != (value := _plain(proven[name])):
                 source = "the ledger has" if name in columns.LEDGER else "the proofs have"
                 differences.append(f"{name} is {_text(cell)}, but {source} {_text(value)}")

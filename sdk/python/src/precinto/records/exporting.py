@@ -5,29 +5,31 @@ from __future__ import annotations
 import sys
 from argparse import Namespace
 from contextlib import ExitStack
-from datetime import date
 from importlib.util import find_spec
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from precinto import Client
 from precinto._outage import watching
 from precinto.records.arrival import lost_for_good, still_to_come
+from precinto.records.columns import CAUSE
 from precinto.records.exports import write_export
 from precinto.records.manifest import MANIFEST, Manifest
 from precinto.records.options import FILTERS
 from precinto.records.provenance import fetch_manifest, folder_of, wait_until_signed, write_proofs
-from precinto.records.pulls import PullState, load_state
+from precinto.records.pulls import UPGRADE_NOTE, Pull, PullState, load_state, pull
 from precinto.records.staging import staged
 from precinto.records.tables import TableError
 from precinto.records.types import ControlResult, Listing
 from precinto.records.whole import records_frame
 
+if TYPE_CHECKING:
+    import pandas as pd
+
 
 def export(client: Client, asked: Namespace) -> int:
     """Writes the table and its proofs, then the state file. A failure before that changes none of them."""
     _check_output(asked)
-    from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
-
     results = client.control_results
     question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
     notes: list[str] = []
@@ -38,20 +40,14 @@ def export(client: Client, asked: Namespace) -> int:
         status = client.status()
         named = {"channel": status.channel, "node": status.node, **question}
         scope = {name: str(value) for name, value in named.items()}
-        agreements = _agreements(client, asked)
-        if before := load_state(asked.state, scope):
-            question["changed_since"] = _continue_from(before, agreements, notes)
+        before = load_state(asked.state, scope)
+        if before and before.delivered is None:
+            notes.append(UPGRADE_NOTE)
+    options = {"withdrawn": asked.withdrawn, "wait": asked.wait, "allow_incomplete": asked.allow_incomplete}
     with watching() as outage:
-        listing = results.collect(
-            withdrawn=asked.withdrawn, wait=asked.wait, allow_incomplete=asked.allow_incomplete, **question
-        )
-    if asked.records:
-        documents = [it.document for it in listing.records if it.document and not it.withdrawn]
-        frame = records_frame(documents)
-        if omitted := len(listing.records) - len(documents):
-            notes.append(f"Omitted: {omitted} results that are withdrawn or have no document at this node.")
-    else:
-        frame = control_results_frame(listing.records, lines=asked.lines)
+        pulled = pull(client, question, before, **options) if asked.state else None
+        listing = pulled.listing if pulled else results.collect(**options, **question)
+    frame = _table(asked, listing, pulled, notes)
     if asked.proofs and listing.records:
         newest = max(listing.records, key=lambda it: it.recorded)
         wait_until_signed(results, (newest.member, newest.id), newest.recorded)
@@ -62,8 +58,8 @@ def export(client: Client, asked: Namespace) -> int:
         notes += _proof_notes(manifest, own, folder_of(asked.file))
     # Files are replaced in reverse order: the state advances only after the table is in place.
     with ExitStack() as files:
-        if asked.state:
-            state = PullState(scope=scope, agreements=agreements, resume=listing.resume)
+        if pulled:
+            state = PullState(scope=scope, resume=listing.resume, delivered=pulled.delivered)
             files.enter_context(staged(asked.state)).write_text(state.to_json(), encoding="utf-8")
         table = files.enter_context(staged(asked.file))
         write_export(outage.mark(frame), table)
@@ -76,6 +72,23 @@ def export(client: Client, asked: Namespace) -> int:
     for note in (*notes, *_caveats(listing, asked.purpose)):
         print(note, file=sys.stderr)
     return 0
+
+
+def _table(
+    asked: Namespace, listing: Listing[ControlResult], pulled: Pull | None, notes: list[str]
+) -> pd.DataFrame:
+    """Returns the table of a listing, and adds a note on omitted results."""
+    from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
+
+    if asked.records:
+        documents = [it.document for it in listing.records if it.document and not it.withdrawn]
+        if omitted := len(listing.records) - len(documents):
+            notes.append(f"Omitted: {omitted} results that are withdrawn or have no document at this node.")
+        return records_frame(documents)
+    frame = control_results_frame(listing.records, lines=asked.lines)
+    if pulled:
+        frame[CAUSE] = (frame["member"] + "/" + frame["id"]).map(pulled.causes).astype("string")
+    return frame
 
 
 def _check_output(asked: Namespace) -> None:
@@ -95,25 +108,6 @@ def _check_output(asked: Namespace) -> None:
             f"{asked.file}: the file exists, and may hold changes that no later pull repeats."
             " With --state, use a new name for each table, or delete the table after loading it."
         )
-
-
-def _agreements(client: Client, asked: Namespace) -> tuple[str, ...]:
-    sources = client.control_results.coverage(purpose=asked.purpose).sources
-    wanted = (it for it in sources if it.agreement and asked.member in (None, it.member))
-    return tuple(f"{it.agreement} ({it.member})" for it in wanted)
-
-
-def _continue_from(before: PullState, agreements: tuple[str, ...], notes: list[str]) -> date | str:
-    """Returns `changed_since` for the next pull, and adds notes on agreements that changed."""
-    for it in before.agreements:
-        if it not in agreements:
-            notes.append(f"The agreement {it} no longer covers any result: review its earlier rows.")
-    new = [it for it in agreements if it not in before.agreements]
-    if not new:
-        return before.resume
-    # A new or resumed agreement changes the terms of records that have not changed themselves.
-    notes.append(f"The table has all results again: the agreement {', '.join(new)} is new or resumed.")
-    return date(1970, 1, 1)
 
 
 def _proof_notes(manifest: Manifest, own: str, folder: Path) -> list[str]:

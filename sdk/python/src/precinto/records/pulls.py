@@ -1,14 +1,36 @@
-"""The state file of incremental exports (`export --state`): where the next pull continues."""
+"""Incremental exports (`export --state`): the state file, and the rows of a pull.
+
+The node lists the records that changed themselves. Agreements, retention periods and memberships change
+what a full export has without changing a record. The state file therefore has a fingerprint of each
+delivered result, and each pull compares these with the outlines that match now.
+"""
 
 from __future__ import annotations
 
+import hashlib
 import json
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Any
 
+from precinto.client import Client
 from precinto.decode import read, write
 from precinto.errors import PrecintoError
+from precinto.feed import Gone, RecordItem, Reset
+from precinto.records.arrival import ARRIVAL_WAIT, IncompleteError, wait_for_arrival
+from precinto.records.client import REQUESTS
 from precinto.records.tables import TableError
+from precinto.records.types import ControlResult, CopyState, Listing, WithdrawalReason
+
+UPGRADE_NOTE = (
+    "The state file is of an earlier release, so the table has all partners' results again."
+    " It cannot name results whose retention period has already ended: delete those by keep_until."
+)
+
+_UNKNOWN = ""
+"""The fingerprint of a result that the next pull must deliver again, or retract."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -17,10 +39,12 @@ class PullState:
 
     scope: dict[str, str]
     """Channel, node and filters. The position is valid for these only."""
-    agreements: tuple[str, ...]
-    """Agreements that covered records at the time of the pull, each as `id (owner)`."""
     resume: str
     """`Listing.resume` of the pull."""
+    agreements: tuple[str, ...] = ()
+    """Only earlier releases use this field."""
+    delivered: dict[str, str] | None = None
+    """Fingerprint of each result that the consumer has, by `member/id`; `None` from an earlier release."""
 
     def to_json(self) -> str:
         """Returns the content of the state file."""
@@ -48,3 +72,164 @@ def load_state(path: Path, scope: dict[str, str]) -> PullState | None:
                 " Use a separate state file for each node and filter."
             )
     return state
+
+
+@dataclass(frozen=True, slots=True)
+class Pull:
+    """The content of one incremental export."""
+
+    listing: Listing[ControlResult]
+    causes: dict[str, str]
+    """Why a result of the listing is not usable, by `member/id`."""
+    delivered: dict[str, str]
+    """The next `PullState.delivered`."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Held:
+    """A result whose document the node has."""
+
+    outline: ControlResult
+    is_allowed: bool
+    """Whether the result is shared for the pull's purpose; always true without a purpose."""
+    digest: str | None = None
+    """Digest of the fields that the pull would have; `None` from a node without the feed."""
+
+
+def pull(
+    client: Client,
+    question: dict[str, Any],
+    before: PullState | None,
+    *,
+    withdrawn: bool,
+    wait: float | None,
+    allow_incomplete: bool,
+) -> Pull:
+    """Returns the rows that turn the results of the pulls up to `before` into those of a full export."""
+    results, member, purpose = client.control_results, question.get("member"), question.get("purpose")
+    seconds = wait if wait is not None else 0.0 if allow_incomplete else ARRIVAL_WAIT
+    missing = wait_for_arrival(lambda: results.coverage(purpose=purpose).missing(member), seconds)
+    if missing and not allow_incomplete:
+        raise IncompleteError(missing)
+
+    # Fingerprints are taken before any document is read, so the next pull notices a change in between.
+    held = _held(client, member, purpose)
+    outlines = (it for it in results.find(outline=True, **question) if not it.withdrawn)
+    matching = {_key(it): _fingerprint(it, held.get(_key(it))) for it in outlines}
+    changes = {**question, "changed_since": before.resume} if before else question
+    listing = results.collect(
+        withdrawn=withdrawn, wait=0 if missing else seconds, allow_incomplete=allow_incomplete, **changes
+    )
+    rows = {_key(it): it for it in listing.records}
+
+    delivered = {} if before is None else before.delivered
+    if delivered is None:
+        # An earlier release may have delivered any partner's result. Own results change only by themselves.
+        own = client.status().member
+        delivered = matching | {key: _UNKNOWN for key, it in held.items() if it.outline.member != own}
+    again = {key for key, it in matching.items() if key not in rows and delivered.get(key) != it}
+    rows |= {_key(it): it for it in _documents(client, question, again, held)}
+    ended = [key for key in delivered if key not in rows and (key in again or key not in matching)]
+    with ThreadPoolExecutor(REQUESTS) as requests:
+        rows |= zip(ended, requests.map(lambda key: _retraction(client, key, held), ended), strict=True)
+
+    causes = {key: cause for key, it in rows.items() if (cause := _cause(it, held.get(key)))}
+    delivered = delivered | {key: matching.get(key, _UNKNOWN) for key in rows}
+    return Pull(
+        replace(listing, records=tuple(rows.values())),
+        causes,
+        {key: it for key, it in delivered.items() if key not in causes},
+    )
+
+
+def _key(result: ControlResult | Gone) -> str:
+    return f"{result.member}/{result.id}"
+
+
+def _fingerprint(outline: ControlResult, held: _Held | None) -> str:
+    """Returns a hash of all that decides a result's rows."""
+    parts = (outline.version, outline.commitment, outline.partial, outline.sharing, held and held.digest)
+    return hashlib.sha256(json.dumps(write(parts)).encode()).hexdigest()[:16]
+
+
+def _held(client: Client, member: str | None, purpose: str | None) -> dict[str, _Held]:
+    """Returns the results that the node has, whatever the other filters. No read is reported."""
+    try:
+        return {
+            key: it for key, it in _feed(client, purpose).items() if member in (None, it.outline.member)
+        }
+    except PrecintoError as error:
+        if error.code != "node-outdated":
+            raise
+    scope: dict[str, Any] = {"member": member} if member else {}
+    return {
+        _key(it): _Held(it, not purpose or not it.sharing or purpose in it.sharing.purposes)
+        for it in client.control_results.find(outline=True, **scope)
+    }
+
+
+def _feed(client: Client, purpose: str | None) -> dict[str, _Held]:
+    held: dict[str, _Held] = {}
+    for page in client.feed(types=["control-result"], purpose=purpose):
+        for it in page.items:
+            match it:
+                case Reset():
+                    held.clear()
+                case RecordItem():
+                    is_allowed = not purpose or it.use is not None
+                    held[_key(it.record)] = _Held(it.record, is_allowed, (it.use or it).digest)
+                case Gone():
+                    held.pop(_key(it), None)
+    return held
+
+
+def _documents(
+    client: Client, question: dict[str, Any], keys: Collection[str], held: dict[str, _Held]
+) -> Iterable[ControlResult]:
+    """Reads the matching results with these keys, except those that the node no longer shows."""
+    results, purpose = client.control_results, question.get("purpose")
+    if purpose and any(held[key].digest is None for key in keys if key in held):
+        # A node without the feed applies a purpose only to a search.
+        return [it for it in results.find(**question) if _key(it) in keys]
+
+    def show(key: str) -> ControlResult | None:
+        member, _, record = key.partition("/")
+        try:
+            return results.show(record, member=member, purpose=purpose)
+        except PrecintoError as error:
+            if error.code != "unknown-record":
+                raise
+            return None
+
+    with ThreadPoolExecutor(REQUESTS) as requests:
+        return [it for it in requests.map(show, sorted(it for it in keys if it in held)) if it]
+
+
+def _retraction(client: Client, key: str, held: dict[str, _Held]) -> ControlResult:
+    """Returns a result with only its ledger entry."""
+    member, _, record = key.partition("/")
+    try:
+        result = held[key].outline if key in held else client.control_results.show(record, member=member)
+    except PrecintoError as error:
+        if error.code != "unknown-record":
+            raise
+        raise TableError(
+            f"the node's ledger lacks the result {key} of an earlier pull, as after a recovery."
+            " Wait until the node has caught up, or start again with a new state file and an empty table."
+        ) from None
+    return replace(result, document=None, sharing=None, partial=False)
+
+
+def _cause(result: ControlResult, held: _Held | None) -> str | None:
+    """Returns the cell of the column `cause`; `None` for a usable result."""
+    if result.withdrawn is WithdrawalReason.RIGHTS or result.state is CopyState.ERASED:
+        return "erased"
+    if result.withdrawn:
+        return "withdrawn"
+    if result.document is not None:
+        return None
+    if result.state is CopyState.EXPIRED:
+        return "expired"
+    if held:
+        return "not-matching" if held.is_allowed else "uncovered"
+    return "uncovered" if result.state is CopyState.UNCOVERED else "not-held"
