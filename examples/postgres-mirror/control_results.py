@@ -1,124 +1,141 @@
-"""Mirrors control results: those of the own administration, and what partners share.
+"""Stores the feed's control results: those of the own administration, and those that partners share.
 
-Mental model: the node's list of records, without their documents, is compared with the table, and what
-differs is fetched. So whatever was missed while something was away, an agreement that was signed later or
-a record that was taken back, is there after the next look. Owners of records are told of each document
-that is read: each version is read once.
+Owners are notified of each read, so a document is fetched only if its digest in the feed has changed.
 """
 
 from __future__ import annotations
 
-import logging
 import re
-import time
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from itertools import islice
-from typing import LiteralString
+from datetime import datetime
+from typing import Any, LiteralString, NamedTuple
 
-import psycopg
+from following import READERS, Connection, Part, Row
 from psycopg.types.json import Jsonb
 
-from precinto import Client, ControlResult, WithdrawalReason
-
-LOOK_EVERY = 2.0
-"""Seconds between two looks, at least."""
-REST = 10
-"""Times as long as a look took is the pause after it, so that many records do not keep a node busy."""
-READERS = 4
-"""Documents asked for at once."""
-ROWS = 100
-"""Of one database transaction."""
-
-Connection = psycopg.Connection[tuple[object, ...]]
-Key = tuple[object, ...]
-"""Member and id of a record."""
-State = tuple[object, ...]
-"""Whatever changes when there is something new in a record."""
-
-log = logging.getLogger("precinto-mirror")
+from precinto import ControlResult
+from precinto.feed import FeedItem, Gone, RecordItem
+from precinto.records import Purpose
 
 
-def follow(client: Client, connection: Connection) -> None:
-    """Looks again and again, until something breaks."""
-    while True:
-        began = time.monotonic()
-        fetched, removed = look(client, connection)
-        took = time.monotonic() - began
-        if fetched or removed:
-            log.info("%d control results fetched, %d removed in %.1f s", fetched, removed, took)
-        time.sleep(max(LOOK_EVERY, REST * took))
+class Stored(NamedTuple):
+    """The columns of a row that decide whether its documents are current."""
+
+    commitment: str
+    partial: bool
+    digest: str | None
+    """`None` in a row of an earlier release."""
+    training_digest: str | None
 
 
-def look(client: Client, connection: Connection) -> tuple[int, int]:
-    """Makes the table what the node has; how many rows were written, and how many removed."""
-    outline = {
-        (it.member, it.id): state(it)
-        for it in client.control_results.find(outline=True)
-        if it.withdrawn != WithdrawalReason.RIGHTS
-    }
-    with connection.transaction():
-        rows = connection.execute(
-            "SELECT member, record, commitment, withdrawn, partial FROM control_result"
-        ).fetchall()
-    mirrored = {row[:2]: row[2:] for row in rows}
-    gone = mirrored.keys() - outline.keys()
-    with connection.transaction(), connection.cursor() as cursor:
-        cursor.executemany("DELETE FROM control_result WHERE member = %s AND record = %s", list(gone))
-    differing = (key for key, wanted in outline.items() if mirrored.get(key) != wanted)
-    fetched = 0
-    while some := list(islice(differing, ROWS)):
-        found = [row_of(it) for it in fetch(client, some) if it.document is not None]
-        with connection.transaction(), connection.cursor() as cursor:
-            cursor.executemany(UPSERT, found)
-        fetched += len(found)
-    return fetched, len(gone)
+class ControlResults(Part):
+    """The table `control_result`."""
+
+    name = "results"
+    feed_type = "control-result"
+    purpose = Purpose.RISK_MODEL_TRAINING
+    lock = 0x637472  # "ctr"
+
+    def store(self, connection: Connection, items: list[FeedItem], listing: int, as_of: datetime) -> None:  # noqa: ARG002
+        """Stores the records with the documents that changed, and deletes those that are gone."""
+        gone = [(it.member, it.id) for it in items if isinstance(it, Gone)]
+        records = {(it.record.member, it.record.id): it for it in items if isinstance(it, RecordItem)}
+        keys = [[member for member, _ in records], [record for _, record in records]]
+        stored = {row[:2]: Stored(*row[2:]) for row in connection.execute(SELECT_STORED, keys)}
+        with ThreadPoolExecutor(READERS) as readers:
+            fetched = list(readers.map(self.fetch, records.values(), map(stored.get, records)))
+        # For a record that changed meanwhile, the feed has a further item.
+        gone += [key for key, it in zip(records, fetched, strict=True) if it is None]
+        rows = [{**it, "listing": listing} for it in fetched if it is not None]
+        with connection.cursor() as cursor:
+            cursor.executemany("DELETE FROM control_result WHERE member = %s AND record = %s", gone)
+            cursor.executemany(UPSERT_DOCUMENT, [it for it in rows if "document" in it])
+            cursor.executemany(UPDATE_TRAINING, [it for it in rows if "training_document" in it])
+            cursor.executemany(UPDATE_OUTLINE, rows)
+
+    def fetch(self, item: RecordItem, stored: Stored | None) -> Row | None:
+        """Returns an item's row with only the documents that changed; `None` if one is no longer there."""
+        results, row = self.client.control_results, outline_row(item)
+        if not stored or not (
+            stored.digest == item.digest or item.is_whole_copy(stored.commitment, partial=stored.partial)
+        ):
+            if (document := results.document_of(item.record)) is None:
+                return None
+            row |= {"document": Jsonb(document), "identifiers": identifiers(document)}
+        if item.use is None or item.use.digest == item.digest:
+            if stored and stored.training_digest not in (None, stored.digest):
+                row["training_document"] = None
+        elif not stored or stored.training_digest != item.use.digest or stored.digest == item.use.digest:
+            if (document := results.document_of(item.record, purpose=self.purpose)) is None:
+                return None
+            row["training_document"] = Jsonb(document)
+        return row
+
+    def delete_unlisted(self, connection: Connection, listing: int) -> None:
+        """Deletes the records that the node no longer has."""
+        connection.execute("DELETE FROM control_result WHERE listing < %s", [listing])
+
+    def before_request(self, connection: Connection) -> None:
+        """Deletes the records whose retention period has ended."""
+        connection.execute("DELETE FROM control_result WHERE keep_until <= now()")
 
 
-def fetch(client: Client, keys: list[tuple[str, str]]) -> Iterator[ControlResult]:
-    """Records with their documents."""
-    with ThreadPoolExecutor(READERS) as readers:
-        yield from readers.map(lambda key: client.control_results.show(key[1], member=key[0]), keys)
+SELECT_STORED: LiteralString = """
+    SELECT member, record, commitment, partial, digest, training_digest FROM control_result
+    WHERE (member, record) IN (SELECT * FROM unnest(%s::text[], %s::text[]))
+"""
 
-
-def state(it: ControlResult) -> State:
-    """As the table has it."""
-    return it.commitment, it.withdrawn and it.withdrawn.value, it.partial
-
-
-UPSERT: LiteralString = """
+UPSERT_DOCUMENT: LiteralString = """
     INSERT INTO control_result (
-        member, record, version, transaction, commitment, recorded_at, withdrawn, partial, finding,
-        categories, identifiers, document)
-    VALUES (%s, %s, %s, %s, %s, %s, %s, %s, %s, %s, %s, %s)
+        member, record, version, transaction, commitment, recorded_at, partial, finding, categories,
+        identifiers, document)
+    VALUES (
+        %(member)s, %(record)s, %(version)s, %(transaction)s, %(commitment)s, %(recorded_at)s, %(partial)s,
+        %(finding)s, %(categories)s, %(identifiers)s, %(document)s)
     ON CONFLICT (member, record) DO UPDATE SET
-        version = excluded.version, transaction = excluded.transaction,
-        commitment = excluded.commitment, recorded_at = excluded.recorded_at,
-        withdrawn = excluded.withdrawn, partial = excluded.partial, finding = excluded.finding,
-        categories = excluded.categories, identifiers = excluded.identifiers,
-        document = excluded.document
+        identifiers = excluded.identifiers, document = excluded.document
+"""
+
+UPDATE_TRAINING: LiteralString = """
+    UPDATE control_result SET training_document = %(training_document)s
+    WHERE member = %(member)s AND record = %(record)s
+"""
+
+UPDATE_OUTLINE: LiteralString = """
+    UPDATE control_result SET
+        version = %(version)s, transaction = %(transaction)s, commitment = %(commitment)s,
+        recorded_at = %(recorded_at)s, withdrawn = %(withdrawn)s, partial = %(partial)s,
+        finding = %(finding)s, categories = %(categories)s, agreements = %(agreements)s,
+        purposes = %(purposes)s, keep_until = %(keep_until)s, digest = %(digest)s,
+        training_digest = %(training_digest)s, training_until = %(training_until)s, listing = %(listing)s
+    WHERE member = %(member)s AND record = %(record)s
 """
 
 
-def row_of(it: ControlResult) -> tuple[object, ...]:
-    """In the order of the columns."""
-    identifiers = (it.document or {}).get("identifiers", ())
-    return (
-        it.member,
-        it.id,
-        it.version,
-        it.transaction,
-        it.commitment,
-        it.recorded,
-        it.withdrawn and it.withdrawn.value,
-        it.partial,
-        it.finding.value,
-        [category.value for category in it.categories],
-        [f"{own['scheme']} {normalized(own['value'])}" for own in identifiers if len(own) > 1],
-        Jsonb(it.document),
-    )
+def outline_row(item: RecordItem) -> Row:
+    """Returns the columns that need no document."""
+    it: ControlResult = item.record
+    return {
+        "member": it.member,
+        "record": it.id,
+        "version": it.version,
+        "transaction": it.transaction,
+        "commitment": it.commitment,
+        "recorded_at": it.recorded,
+        "withdrawn": it.withdrawn and it.withdrawn.value,
+        "partial": it.partial,
+        "finding": it.finding.value,
+        "categories": [category.value for category in it.categories],
+        "agreements": it.sharing and list(it.sharing.agreements),
+        "purposes": it.sharing and [purpose.value for purpose in it.sharing.purposes],
+        "keep_until": it.sharing and it.sharing.keep_until,
+        "digest": item.digest,
+        "training_digest": item.use and item.use.digest,
+        "training_until": item.use and item.use.keep_until,
+    }
 
 
-def normalized(identifier: str) -> str:
-    """As everybody can look for it: documents have it as it was written."""
-    return re.sub("[^0-9A-Z]", "", identifier.upper())
+def identifiers(document: dict[str, Any]) -> list[str]:
+    """Returns the consignment's identifiers without separators. An agreement can withhold parts."""
+    whole = (it for it in document.get("identifiers", ()) if it and "scheme" in it and "value" in it)
+    return [f"{it['scheme']} {re.sub('[^0-9A-Z]', '', it['value'].upper())}" for it in whole]

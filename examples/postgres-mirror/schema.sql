@@ -1,18 +1,27 @@
--- The mirror's tables and views. Idempotent: applied at every start.
+-- The mirror's tables and views. Idempotent: applied at every start, which also upgrades an earlier database.
 --
--- Nothing of AEOs is computed when it is written, except what was last recorded: a transition may take
--- effect in the future, and an authorization expires without anybody writing anything. How it stands
--- is computed when it is asked (aeo_standing), by the rule of the ledger: status and terms are each
--- what the last recorded transition of their kind says among those effective by now.
+-- The node decides statuses, eligibility and terms of use, and the tables store its answers. The views use the
+-- database's clock only to retract an answer whose time has run out, so a stopped mirror grants nothing new.
 
 CREATE TABLE IF NOT EXISTS mirror_state (
     one          boolean PRIMARY KEY DEFAULT true CHECK (one),
     channel      text NOT NULL,        -- genesis hash: another ledger needs another database
-    load_height  bigint NOT NULL,      -- the initial load reads the ledger as of this height
-    load_known   timestamptz NOT NULL, -- and this ledger time
-    load_cursor  text,                 -- next page of the initial load; NULL once it is complete
-    event_cursor text                  -- last event applied; NULL before the first
+    load_height  bigint NOT NULL,      -- height at which the initial load began
+    load_known   timestamptz NOT NULL, -- and its ledger time
+    load_cursor  text,                 -- next page of the initial load of authorizations; NULL once it is complete
+    event_cursor text                  -- the same as aeo_cursor
 );
+-- Authorizations and control results have a feed each, so that a backlog of documents delays no suspension.
+ALTER TABLE mirror_state
+    ADD COLUMN IF NOT EXISTS contact_at      timestamptz, -- when the last page was stored, by the database's clock
+    ADD COLUMN IF NOT EXISTS ledger_time     timestamptz, -- of the last page
+    ADD COLUMN IF NOT EXISTS cut_off_since   timestamptz, -- of the last page; NULL: the node had a quorum
+    ADD COLUMN IF NOT EXISTS aeo_cursor      text,
+    ADD COLUMN IF NOT EXISTS aeo_listing     bigint NOT NULL DEFAULT 0, -- number of the feed's resets
+    ADD COLUMN IF NOT EXISTS aeo_as_of       timestamptz, -- the node's time when the copy last equalled the node
+    ADD COLUMN IF NOT EXISTS results_cursor  text,
+    ADD COLUMN IF NOT EXISTS results_listing bigint NOT NULL DEFAULT 0,
+    ADD COLUMN IF NOT EXISTS results_as_of   timestamptz;
 
 -- One row per authorization, as last recorded.
 CREATE TABLE IF NOT EXISTS aeo_authorization (
@@ -59,7 +68,36 @@ ALTER TABLE aeo_transition ADD COLUMN IF NOT EXISTS valid_from date;
 CREATE INDEX IF NOT EXISTS aeo_transition_authorization
     ON aeo_transition (member, number, sequence);
 
--- How every authorization stands at this moment.
+-- The node's last answer on each authorization. Query aeo_standing instead.
+CREATE TABLE IF NOT EXISTS aeo_answer (
+    member       text NOT NULL,
+    number       text NOT NULL,
+    types        text[] NOT NULL,
+    roles        text[] NOT NULL,
+    consent      boolean NOT NULL,
+    valid_from   date NOT NULL,
+    valid_until  date,
+    standing     text NOT NULL,
+    since        timestamptz NOT NULL,
+    eligible     boolean, -- NULL only during the upgrade of an earlier database
+    reason       text,
+    arrangements jsonb,
+    as_of        timestamptz NOT NULL,       -- the node's time of the answer
+    listing      bigint NOT NULL DEFAULT 0,  -- mirror_state.aeo_listing when the row was written
+    PRIMARY KEY (member, number),
+    FOREIGN KEY (member, number) REFERENCES aeo_authorization
+);
+
+-- An earlier database computed the statuses. They serve until the feed has replaced them.
+DO $$ BEGIN
+    IF to_regclass('aeo_standing') IS NOT NULL AND NOT EXISTS (SELECT FROM aeo_answer) THEN
+        INSERT INTO aeo_answer (member, number, types, roles, consent, valid_from, valid_until, standing, since, as_of)
+        SELECT member, number, types, roles, consent, valid_from, valid_until, standing, since, now() FROM aeo_standing;
+    END IF;
+END $$;
+
+-- The status of every authorization. A valid one lapses if the node has not answered since its last day ended
+-- ('expired'), or since the time of a scheduled change ('unknown').
 CREATE OR REPLACE VIEW aeo_standing AS
 SELECT
     a.member,
@@ -67,57 +105,44 @@ SELECT
     a.operator,
     a.identifier_scheme,
     a.identifier,
-    terms.types,
-    terms.roles,
-    terms.consent,
-    terms.valid_from,
-    terms.valid_until,
-    judged.standing,
-    CASE judged.standing
-        WHEN 'expired' THEN (terms.valid_until + 1)::timestamp AT TIME ZONE 'UTC'
-        WHEN 'valid' THEN greatest(
-            CASE WHEN status.action <> 'certify' THEN status.effective_at END, terms.valid_from::timestamp AT TIME ZONE 'UTC')
-        WHEN 'not-yet-valid' THEN greatest(status.recorded_at, terms.recorded_at)
-        ELSE status.effective_at
-    END AS since,
+    n.types,
+    n.roles,
+    n.consent,
+    n.valid_from,
+    n.valid_until,
+    coalesce(lapse.standing, n.standing) AS standing,
+    coalesce(lapse.since, n.since) AS since,
     a.recorded_at,
-    a.height
+    a.height,
+    n.eligible AND lapse.standing IS NULL AS eligible,
+    coalesce(lapse.standing, n.reason) AS reason,
+    CASE WHEN lapse.standing IS NULL THEN n.arrangements ELSE '[]' END AS arrangements
 FROM aeo_authorization a
-CROSS JOIN LATERAL (
-    SELECT t.action, t.status, t.effective_at, t.recorded_at FROM aeo_transition t
-    WHERE t.member = a.member AND t.number = a.number AND t.action <> 'amend'
-        -- A grant is known to be coming before it takes effect.
-        AND (t.effective_at <= now() OR t.action = 'certify')
-    ORDER BY t.sequence DESC LIMIT 1
-) status
-CROSS JOIN LATERAL (
-    SELECT t.types, t.roles, t.consent, coalesce(t.valid_from, a.valid_from) AS valid_from, t.valid_until, t.recorded_at
-    FROM aeo_transition t
-    WHERE t.member = a.member AND t.number = a.number
-        AND (t.action = 'certify' OR t.action = 'amend' AND t.effective_at <= now())
-    ORDER BY t.sequence DESC LIMIT 1
-) terms
-CROSS JOIN LATERAL (SELECT (now() AT TIME ZONE 'UTC')::date AS today) clock
-CROSS JOIN LATERAL (
-    SELECT CASE
-        WHEN status.status IN ('revoked', 'withdrawn', 'annulled') THEN status.status
-        WHEN clock.today > terms.valid_until THEN 'expired'
-        WHEN status.status = 'suspended' THEN 'suspended'
-        WHEN clock.today < terms.valid_from THEN 'not-yet-valid'
-        ELSE 'valid'
-    END AS standing
-) judged;
+JOIN aeo_answer n USING (member, number)
+LEFT JOIN LATERAL (
+    SELECT due.standing, due.since
+    FROM (
+        SELECT 'unknown' AS standing, t.effective_at AS since FROM aeo_transition t
+        WHERE t.member = a.member AND t.number = a.number
+            AND t.effective_at > greatest(n.as_of, (SELECT aeo_as_of FROM mirror_state))
+        UNION ALL
+        SELECT 'expired', (n.valid_until + 1)::timestamp AT TIME ZONE 'UTC'
+    ) due
+    WHERE n.standing = 'valid' AND due.since <= now()
+    -- A scheduled change can be a renewal, so 'unknown' goes first.
+    ORDER BY due.standing DESC, due.since LIMIT 1
+) lapse ON true;
 
 -- What a risk engine joins with.
 CREATE OR REPLACE VIEW aeo_in_force AS
 SELECT
     member, number, operator, identifier_scheme, identifier, types, roles, consent,
-    valid_from, valid_until, since
+    valid_from, valid_until, since, eligible, reason, arrangements
 FROM aeo_standing
 WHERE standing = 'valid';
 
 -- Control results of the own administration, and those that partners share: one row per record, as its
--- newest version. What its owner takes back disappears.
+-- newest version. A record disappears when the node no longer has its document.
 CREATE TABLE IF NOT EXISTS control_result (
     member      text NOT NULL,        -- whose word it is
     record      text NOT NULL,
@@ -133,27 +158,40 @@ CREATE TABLE IF NOT EXISTS control_result (
     document    jsonb NOT NULL,       -- docs/using/RECORDS.md; decimals are text
     PRIMARY KEY (member, record)
 );
+ALTER TABLE control_result
+    ADD COLUMN IF NOT EXISTS agreements        text[],      -- in force; NULL for an own result
+    ADD COLUMN IF NOT EXISTS purposes          text[],      -- of these agreements; NULL for an own result
+    ADD COLUMN IF NOT EXISTS keep_until        timestamptz, -- end of the retention period; NULL: no limit
+    ADD COLUMN IF NOT EXISTS digest            text,        -- the feed's, of document
+    ADD COLUMN IF NOT EXISTS training_digest   text,        -- NULL: not shared for training
+    ADD COLUMN IF NOT EXISTS training_document jsonb,       -- the fields shared for training, unless they equal document
+    ADD COLUMN IF NOT EXISTS training_until    timestamptz,
+    ADD COLUMN IF NOT EXISTS listing           bigint NOT NULL DEFAULT 0; -- mirror_state.results_listing
 CREATE INDEX IF NOT EXISTS control_result_identifiers ON control_result USING gin (identifiers);
+CREATE INDEX IF NOT EXISTS control_result_keep_until ON control_result (keep_until) WHERE keep_until IS NOT NULL;
 
--- What a risk model learns from: a row for each declared line of what was looked at, and what came of it.
+-- The rows from which the node trains a risk model: one for each declared line of a result that has a label, or
+-- one without line columns if the result has no lines.
 CREATE OR REPLACE VIEW control_result_line AS
 SELECT
     r.member,
     r.record,
     r.version,
     r.transaction,
-    (r.document ->> 'controlled')::timestamptz AS controlled_at,
-    r.document #>> '{selection,reason}' AS selection,
+    (d.document ->> 'controlled')::timestamptz AS controlled_at,
+    d.document #>> '{selection,reason}' AS selection,
     r.finding,
     r.categories,
-    r.document #>> '{route,departure}' AS departure,
+    d.document #>> '{route,departure}' AS departure,
     (l.line ->> 'line')::integer AS line,
-    r.document ->> 'hs_edition' AS hs_edition,
+    d.document ->> 'hs_edition' AS hs_edition,
     l.line ->> 'hs' AS hs,
     l.line ->> 'origin' AS origin,
     (l.line ->> 'net_mass')::numeric AS net_mass,
     (l.line #>> '{value,amount}')::numeric AS value,
     l.line #>> '{value,currency}' AS currency
 FROM control_result r
-CROSS JOIN LATERAL jsonb_array_elements(r.document -> 'lines') AS l (line)
-WHERE r.withdrawn IS NULL AND r.finding <> 'not-verified';
+CROSS JOIN LATERAL (SELECT coalesce(r.training_document, r.document) AS document) d
+LEFT JOIN LATERAL jsonb_array_elements(d.document -> 'lines') AS l (line) ON true
+WHERE r.training_digest IS NOT NULL AND r.finding <> 'not-verified'
+    AND coalesce(least(r.training_until, r.keep_until) > now(), true);

@@ -42,8 +42,21 @@ class Postgres:
         try:
             with psycopg.connect(self.url) as connection:
                 return connection.execute(query, values).fetchall()
-        except (psycopg.OperationalError, psycopg.errors.UndefinedTable):
+        except (psycopg.OperationalError, psycopg.errors.UndefinedTable, psycopg.errors.UndefinedColumn):
             return []
+
+    def downgrade(self) -> None:
+        """Replaces the database by one of release 0.3.0 with the same rows. No mirror may be running."""
+        with psycopg.connect(self.url) as connection:
+            connection.execute("ALTER SCHEMA public RENAME TO current; CREATE SCHEMA public")
+            connection.execute((HERE / "tests/schema-0.3.0.sql").read_bytes())
+            for table in ("mirror_state", "aeo_authorization", "aeo_transition", "control_result"):
+                described = connection.execute(f"TABLE {table} LIMIT 0").description or ()
+                columns = ", ".join(it.name for it in described if it.name != "sequence")
+                order = "ORDER BY sequence" if table == "aeo_transition" else ""
+                copy = f"INSERT INTO {table} ({columns}) SELECT {columns} FROM current.{table} {order}"
+                connection.execute(copy)
+            connection.execute("DROP SCHEMA current CASCADE")
 
     def close(self) -> None:
         self.control("kill")

@@ -12,11 +12,13 @@ from processes import Mirror, Postgres
 from network import ROOT, Network, eventually
 
 GOOD = ROOT / "schemas/records/control-result/examples/good"
-SHARE = ["--party", "uy-dna", "--party", "br-rfb", "--share", "control-result", "--withhold", "/author"]
+NO_LINES = " WHERE document ->> 'reference' = 'NO-LINES'"
+OF_PERU = " WHERE member = 'pe-sunat'"
+SHARE = ["--party", "br-rfb", "--share", "control-result", "--withhold", "/author"]
 COLUMNS = "member, record, version, transaction, commitment, withdrawn, partial"
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def postgres() -> Iterator[Postgres]:
     postgres = Postgres()
     yield postgres
@@ -27,17 +29,28 @@ def example(name: str, **changes: Any) -> dict[str, Any]:
     return {**json.loads((GOOD / f"{name}.json").read_text()), **changes}
 
 
-def agree(network: Network) -> None:
-    """Uruguay and Brazil share control results, but for their authors."""
+def agree(network: Network, owner: str, name: str, purpose: str, *terms: str) -> None:
+    """A member and Brazil share control results, but for their authors."""
     agreement = ["--account", "supervisor", "agreement"]
-    terms = [*SHARE, "--purpose", "risk-model-training", "--from", "2026-01-01"]
-    for member, command in (("uy-dna", ["propose", "mirror", *terms]), ("br-rfb", ["sign", "mirror"])):
+    propose = [
+        "propose",
+        name,
+        "--party",
+        owner,
+        *SHARE,
+        "--purpose",
+        purpose,
+        "--from",
+        "2026-01-01",
+        *terms,
+    ]
+    for member, command in ((owner, propose), ("br-rfb", ["sign", name])):
         done = network.run("--at", member, *agreement, *command)
         assert done.returncode == 0, done.stderr
 
 
 def test_own_and_received_results_are_rows(network: Network, postgres: Postgres) -> None:
-    agree(network)
+    agree(network, "uy-dna", "mirror", "risk-model-training")
     with (
         network.client(1) as uruguay,
         network.client(2) as brazil,
@@ -53,7 +66,7 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
                 (it.member, it.id, it.version, it.transaction, it.commitment, it.withdrawn, it.partial)
                 for it in found
             ]
-            return sorted(expected) == sorted(postgres.rows(f"SELECT {COLUMNS} FROM control_result"))  # noqa: S608
+            return sorted(expected) == sorted(postgres.rows(f"SELECT {COLUMNS} FROM control_result"))
 
         def rows(query: str) -> list[tuple[Any, ...]]:
             return postgres.rows(query)
@@ -63,7 +76,7 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
             eventually("three rows", lambda: len(rows("SELECT 1 FROM control_result")) == 3)
             assert is_mirrored()
             container = "identifiers @> ARRAY['container CSQU3054383'] AND finding = 'discrepancy'"
-            assert rows(f"SELECT member, partial FROM control_result WHERE {container}") == [  # noqa: S608
+            assert rows(f"SELECT member, partial FROM control_result WHERE {container}") == [
                 ("uy-dna", True)
             ]
             # Nobody learns from what nobody looked at.
@@ -83,3 +96,73 @@ def test_own_and_received_results_are_rows(network: Network, postgres: Postgres)
             eventually("the same as at the node", is_mirrored)
         finally:
             mirror.kill()
+
+
+def test_the_copy_follows_the_agreements(network: Network, postgres: Postgres) -> None:
+    """Peru's results change their fields and their use, and no record changes."""
+
+    def agreement(member: str, *arguments: str) -> None:
+        done = network.run("--at", member, "--account", "supervisor", "agreement", *arguments)
+        assert done.returncode == 0, done.stderr
+
+    def shows(query: str, *expected: tuple[object, ...]) -> None:
+        eventually(f"{query} gives {expected}", lambda: postgres.rows(query) == list(expected), 60)
+
+    def listed(times: int) -> None:
+        eventually("a listing", lambda: mirror.log.read_text().count("control-result is complete") >= times)
+
+    terms = "SELECT purposes, keep_until > now(), document ? 'operators' FROM control_result" + OF_PERU
+    lines = "SELECT hs, origin IS NOT NULL FROM control_result_line" + OF_PERU
+    marks = "SELECT document ? 'mark', training_document ? 'mark' FROM control_result" + OF_PERU
+    agree(network, "pe-sunat", "op", "joint-operation", "--keep", "30")
+    with network.client(3) as peru:
+        peru.control_results.file([example("cocaine-in-reefer")])
+    mirror = Mirror(network, 2, postgres.url)
+    try:
+        shows(terms, (["joint-operation"], True, True))
+        assert postgres.rows(lines) == []
+
+        agree(network, "pe-sunat", "models", "risk-model-training", "--withhold", "/lines/*/origin")
+        shows(lines, ("080390", False))
+        shows("SELECT document #> '{lines,0}' ? 'origin' FROM control_result" + OF_PERU, (True,))
+
+        # A restart lists everything. The marks show that no document is read again.
+        mark = """'{"mark": 1}'"""
+        change = f"document = document || {mark}, training_document = training_document || {mark}"
+        assert postgres.rows(f"UPDATE control_result SET {change} {OF_PERU} RETURNING 1")
+        listings = mirror.log.read_text().count("control-result is complete")
+        network.kill(2)
+        network.start(2)
+        listed(listings + 1)
+        assert postgres.rows(marks) == [(True, True)]
+
+        agreement("pe-sunat", "leave", "models")
+        shows(lines)
+        agree(network, "pe-sunat", "op2", "joint-operation", "--replaces", "op", "--withhold", "/operators")
+        shows("SELECT agreements, document ? 'operators' FROM control_result" + OF_PERU, (["op2"], False))
+
+        # An earlier release kept withheld fields, and can have a record that the node no longer has.
+        with network.client(2) as brazil:
+            rice, bare = (example("rice-as-declared", reference=it) for it in ("WHOLE", "NO-LINES"))
+            del bare["lines"]
+            brazil.control_results.file([rice, bare])
+        shows("SELECT hs FROM control_result_line WHERE hs IS NULL", (None,))
+        mirror.kill()
+        postgres.downgrade()
+        assert postgres.rows(
+            """UPDATE control_result SET document = document || '{"mark": 1}' RETURNING 1"""
+        )
+        assert postgres.rows(f"UPDATE control_result SET record = 'gone' {NO_LINES} RETURNING 1")
+        mirror = Mirror(network, 2, postgres.url)
+        listed(1)
+        assert postgres.rows(marks) == [(False, None)]
+        whole = "SELECT document ? 'mark' FROM control_result WHERE document ->> 'reference' = 'WHOLE'"
+        assert postgres.rows(whole) == [(True,)]
+        assert postgres.rows("SELECT 1 FROM control_result WHERE record = 'gone'") == []
+        assert postgres.rows(lines) == []
+    finally:
+        mirror.kill()
+    # A stopped mirror's training data ends with the retention period.
+    assert postgres.rows("SELECT 1 FROM control_result_line")
+    assert postgres.rows("UPDATE control_result SET training_until = now() RETURNING 1")
+    assert postgres.rows("SELECT 1 FROM control_result_line") == []

@@ -16,6 +16,18 @@ from network import Network, eventually
 from precinto import Amendment, Certification, Change, Client, Decision
 
 LOADED = 500
+ARRANGEMENT = [
+    "--party",
+    "uy-dna",
+    "--party",
+    "br-rfb",
+    "--types",
+    "AEOS",
+    "--roles",
+    "importer",
+    "--from",
+    "2020-01-01",
+]
 
 
 @pytest.fixture(scope="module")
@@ -26,8 +38,9 @@ def ledger(network: Network) -> Network:
     return network
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def postgres() -> Iterator[Postgres]:
+    """One database, so that only the first test loads the list."""
     postgres = Postgres()
     yield postgres
     postgres.close()
@@ -83,7 +96,7 @@ def equals_the_ledger(postgres: Postgres, client: Client) -> None:
     """Waits until it does; the ledger must be at rest."""
     order = 'ORDER BY member COLLATE "C", number COLLATE "C"'
     until = time.monotonic() + 180
-    query = f"SELECT {COLUMNS} FROM aeo_standing {order}"  # noqa: S608
+    query = f"SELECT {COLUMNS} FROM aeo_standing {order}"
     # Both anew each time: the client's node may be behind, too.
     while (mirrored := postgres.rows(query)) != (expected := ledgers_list(client)):
         if time.monotonic() > until:
@@ -95,6 +108,46 @@ def equals_the_ledger(postgres: Postgres, client: Client) -> None:
 
 def standing(postgres: Postgres, number: int) -> list[tuple[Any, ...]]:
     return postgres.rows("SELECT standing FROM aeo_standing WHERE number = %s", f"MI-{number}")
+
+
+def pages_loaded(postgres: Postgres, pages: int) -> list[tuple[Any, ...]]:
+    """Something, once a load has begun and there are so many pages."""
+    query = "SELECT 1 FROM mirror_state WHERE (SELECT count(*) FROM aeo_authorization) >= 100 * %s"
+    return postgres.rows(query, pages)
+
+
+def test_a_load_that_is_killed_goes_on(ledger: Network, postgres: Postgres) -> None:
+    with ledger.client(1) as uruguay, ledger.client(1, "supervisor") as chief:
+        # Something of every kind that a list alone would not tell.
+        tomorrow = datetime.now(UTC) + timedelta(days=1)
+        uruguay.aeo.suspend(change(10, effective=tomorrow))
+        terms = {"scheme": "aeo", "identifier": "MIRROR11", "number": "MI-11", "types": ["AEOC"]}
+        ended = Amendment(**terms, roles=["carrier"], valid_until=date(2026, 1, 1), consent=False)  # type: ignore[arg-type]
+        uruguay.aeo.amend(ended)
+        proposal = uruguay.aeo.annul(change(12, "false-information")).id
+        chief.aeo.approve(Decision(number="MI-12", proposal=proposal))
+        next_year = (tomorrow + timedelta(days=300)).date()
+        uruguay.aeo.certify(form("MIRRORNEXT", "MI-NEXT", valid_from=next_year))
+        uruguay.aeo.certify(form("MIRRORPRIVATE", "MI-PRIVATE", publish=False, valid_until=None))
+
+        kills = 0
+        for begun in (1, 3):
+            mirror = Mirror(ledger, 1, postgres.url)
+            eventually("pages are loaded", partial(pages_loaded, postgres, begun))
+            mirror.kill()
+            kills += len(postgres.rows("SELECT 1 FROM mirror_state WHERE load_cursor IS NOT NULL"))
+            # The ledger goes on in between.
+            uruguay.aeo.suspend(change(20 + begun))
+        assert kills, "the load was never killed in the middle"
+        mirror = Mirror(ledger, 1, postgres.url)
+        try:
+            equals_the_ledger(postgres, uruguay)
+        finally:
+            mirror.kill()
+        scheduled = "SELECT action FROM aeo_transition WHERE number = 'MI-10' AND effective_at > now()"
+        assert postgres.rows(scheduled) == [("suspend",)]
+        assert standing(postgres, 11) == [("expired",)]
+        assert standing(postgres, 12) == [("annulled",)]
 
 
 def test_news_change_the_row_and_force(ledger: Network, postgres: Postgres) -> None:
@@ -124,54 +177,26 @@ def test_news_change_the_row_and_force(ledger: Network, postgres: Postgres) -> N
     finally:
         mirror.kill()
 
-
-def pages_loaded(postgres: Postgres, pages: int) -> list[tuple[Any, ...]]:
-    """Something, once a load has begun and there are so many pages."""
-    query = "SELECT 1 FROM mirror_state WHERE (SELECT count(*) FROM aeo_authorization) >= 100 * %s"
-    return postgres.rows(query, pages)
-
-
-def test_a_load_that_is_killed_goes_on(ledger: Network, postgres: Postgres) -> None:
-    with ledger.client(1) as uruguay, ledger.client(1, "supervisor") as chief:
-        # Something of every kind that a list alone would not tell.
-        tomorrow = datetime.now(UTC) + timedelta(days=1)
-        uruguay.aeo.suspend(change(10, effective=tomorrow))
-        terms = {"scheme": "aeo", "identifier": "MIRROR11", "number": "MI-11", "types": ["AEOC"]}
-        ended = Amendment(**terms, roles=["carrier"], valid_until=date(2026, 1, 1), consent=False)  # type: ignore[arg-type]
-        uruguay.aeo.amend(ended)
-        proposal = uruguay.aeo.annul(change(12, "false-information")).id
-        chief.aeo.approve(Decision(number="MI-12", proposal=proposal))
-        next_year = (tomorrow + timedelta(days=300)).date()
-        uruguay.aeo.certify(form("MIRRORNEXT", "MI-NEXT", valid_from=next_year))
-        uruguay.aeo.certify(form("MIRRORPRIVATE", "MI-PRIVATE", publish=False, valid_until=None))
-
-        kills = 0
-        for begun in (1, 2, 3):
-            mirror = Mirror(ledger, 1, postgres.url)
-            eventually("pages are loaded", partial(pages_loaded, postgres, begun))
-            mirror.kill()
-            # If it was complete before the kill, the next mirror begins anew.
-            complete = "DELETE FROM mirror_state WHERE load_cursor IS NULL RETURNING 1"
-            kills += not postgres.rows(complete)
-            # The ledger goes on in between.
-            uruguay.aeo.suspend(change(20 + begun))
-        assert kills, "the load was never killed in the middle"
-        mirror = Mirror(ledger, 1, postgres.url)
-        try:
-            equals_the_ledger(postgres, uruguay)
-        finally:
-            mirror.kill()
-        scheduled = "SELECT action FROM aeo_transition WHERE number = 'MI-10' AND effective_at > now()"
-        assert postgres.rows(scheduled) == [("suspend",)]
-        assert standing(postgres, 11) == [("expired",)]
-        assert standing(postgres, 12) == [("annulled",)]
+    # Time passes while the mirror is stopped: a last day ends, and the scheduled suspension is due.
+    for passing in (
+        "UPDATE aeo_answer SET valid_until = current_date - 2 WHERE number = 'MI-4'",
+        "UPDATE aeo_transition SET effective_at = now() WHERE number = 'MI-2' AND action = 'suspend'",
+    ):
+        assert postgres.rows(f"{passing} RETURNING 1")
+    assert (standing(postgres, 4), standing(postgres, 2)) == ([("expired",)], [("unknown",)])
+    assert not postgres.rows("SELECT 1 FROM aeo_in_force WHERE number IN ('MI-2', 'MI-4')")
+    # The next mirror restores both from the node.
+    assert postgres.rows("DELETE FROM aeo_transition WHERE number = 'MI-2' RETURNING 1")
+    assert postgres.rows("UPDATE mirror_state SET aeo_cursor = NULL RETURNING 1")
 
 
 def test_node_and_database_may_restart(ledger: Network, postgres: Postgres) -> None:
     mirror = Mirror(ledger, 4, postgres.url)
     try:
         with ledger.client(1) as uruguay, ledger.client(4) as chile:
-            equals_the_ledger(postgres, chile)
+            eventually("the listing", lambda: "authorization is complete" in mirror.log.read_text())
+            # The mark shows that the listing after the restart fetches no history of the same length.
+            assert postgres.rows("UPDATE aeo_authorization SET status = 'mark' RETURNING 1")
             ledger.kill(4)
             uruguay.aeo.suspend(change(30))
             postgres.control("kill")
@@ -181,6 +206,8 @@ def test_node_and_database_may_restart(ledger: Network, postgres: Postgres) -> N
             eventually("the news arrive", lambda: standing(postgres, 31) == [("suspended",)] or None, 180)
             equals_the_ledger(postgres, chile)
             assert mirror.process.poll() is None
+            fetched = "SELECT number FROM aeo_authorization WHERE status <> 'mark' ORDER BY 1"
+            assert postgres.rows(fetched) == [("MI-30",), ("MI-31",)]
             before = postgres.rows("SELECT count(*) FROM aeo_transition")
             postgres.control("restart")
             uruguay.aeo.suspend(change(32))
@@ -199,8 +226,66 @@ def test_what_no_waiting_mends_ends_it(ledger: Network, postgres: Postgres) -> N
         assert "another mirror" in second.log.read_text()
     finally:
         first.kill()
-    with psycopg.connect(postgres.url) as connection:
-        connection.execute("UPDATE mirror_state SET channel = 'another'")
+    ((channel,),) = postgres.rows("SELECT channel FROM mirror_state")
+    assert postgres.rows("UPDATE mirror_state SET channel = 'another' RETURNING 1")
     third = Mirror(ledger, 2, postgres.url)
     assert third.process.wait(180) == 1
     assert "mirrors channel another" in third.log.read_text()
+    assert postgres.rows("UPDATE mirror_state SET channel = %s RETURNING 1", channel)
+
+
+def test_an_earlier_database_gets_the_statuses_that_no_recording_announces(
+    ledger: Network, postgres: Postgres
+) -> None:
+    """The last test of the module: it needs a loaded database, removes a member and ends the quorum."""
+
+    def run(member: str, account: str, *arguments: str) -> None:
+        done = ledger.run("--at", member, "--account", account, *arguments)
+        assert done.returncode == 0, done.stderr
+
+    def shows(number: str, *expected: object) -> None:
+        query = "SELECT standing, eligible, reason FROM aeo_standing WHERE number = %s"
+        eventually(f"{number} is {expected}", lambda: postgres.rows(query, number) == [expected], 60)
+
+    postgres.downgrade()
+    with psycopg.connect(postgres.url) as connection:
+        connection.execute("CREATE VIEW national AS SELECT number FROM aeo_in_force")
+    mirror = Mirror(ledger, 2, postgres.url)
+    try:
+        with ledger.client(1) as uruguay, ledger.client(2) as brazil, ledger.client(4) as chile:
+            chile.aeo.certify(form("MIRRORCHILE", "CL-81"))
+            uruguay.aeo.suspend(change(85))
+            uruguay.aeo.reinstate(change(85, effective=datetime.now(UTC) + timedelta(days=60)))
+            shows("CL-81", "valid", False, "no-arrangement")
+            assert postgres.rows("SELECT 1 FROM national WHERE number = 'CL-81'")
+
+            run("uy-dna", "supervisor", "aeo", "mra", "propose", "south", *ARRANGEMENT)
+            run("br-rfb", "supervisor", "aeo", "mra", "accept", "south")
+            shows("MI-86", "valid", True, "due")
+            shows("MI-85", "suspended", False, "suspended")
+            due = datetime.now(UTC) + timedelta(seconds=1)
+            uruguay.aeo.suspend(change(86, effective=due))
+            # Ledger time advances only with blocks.
+            eventually("the time has come", lambda: datetime.now(UTC) > due)
+            uruguay.aeo.suspend(change(87))
+            shows("MI-86", "suspended", False, "suspended")
+
+            run("uy-dna", "admin", "proposal", "new", "--reason", "leaves", "--remove-member", "cl-sna")
+            for member in ("uy-dna", "br-rfb", "pe-sunat"):
+                run(member, "admin", "proposal", "vote", "1", "yes")
+            eventually(
+                "the removal", lambda: not postgres.rows("SELECT 1 FROM national WHERE number = 'CL-81'")
+            )
+            equals_the_ledger(postgres, brazil)
+            assert postgres.rows("SELECT standing FROM aeo_standing WHERE number = 'CL-81'") == [
+                ("issuer-left",)
+            ]
+            silence = "SELECT ledger_time >= aeo_as_of, cut_off_since, load_cursor FROM mirror_state"
+            assert postgres.rows(silence) == [(True, None, None)]
+
+            ledger.kill(1, 3)
+            eventually(
+                "the mark", lambda: postgres.rows("SELECT 1 FROM mirror_state WHERE cut_off_since < now()")
+            )
+    finally:
+        mirror.kill()
