@@ -9,10 +9,12 @@ import json
 import sys
 import time
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from precinto import BatchMode, Client, ControlResult, Outcome, PrecintoError, WithdrawalReason
+from precinto import BatchMode, Client, ControlResult, Outcome, PrecintoError
+from precinto.feed import Gone, RecordItem, Reset, Synced
 from precinto.records import TableError, read_table
 
 LOOK_EVERY = 5.0
@@ -38,14 +40,15 @@ def main() -> int:
     asked = parser.parse_args()
     for name in ("in", "filed", "refused", "out"):
         (asked.folder / name).mkdir(parents=True, exist_ok=True)
-    given = read_given(asked.folder / "out")
+    outbox = Outbox(asked.folder / "out")
     reported: set[Path] = set()
     with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
         while True:
             began = time.monotonic()
+            outbox.remove_expired()
             try:
                 take_in(client, asked.folder, reported)
-                give_out(client, asked.folder / "out", given)
+                outbox.update(client)
             except PrecintoError as error:
                 # The node may be back at the next look.
                 print(error, file=sys.stderr)
@@ -139,58 +142,107 @@ def read(file: Path) -> Iterator[tuple[str, dict[str, Any]]]:
                 yield f"line {number}", json.loads(line)
 
 
-State = tuple[str, str | None, bool]
-"""Of a record: its commitment, why it no longer counts, and whether fields are missing."""
+class Outbox:
+    """The directory `out`: a file for each partner's record in the node's feed.
 
-
-def read_given(folder: Path) -> dict[str, State]:
-    """What the folder has of each record, by the names of the files."""
-    given = {}
-    for file in folder.glob("*.json"):
-        try:
-            content = json.loads(file.read_text(encoding="utf-8"))
-            given[file.name] = (content["commitment"], content["withdrawn"], content["partial"])
-        except (ValueError, KeyError, TypeError):
-            print(f"{file}: was modified externally and will be rewritten", file=sys.stderr)
-    return given
-
-
-def give_out(client: Client, folder: Path, given: dict[str, State]) -> None:
-    """Writes what is new of what partners share, and removes what they no longer do.
-
-    Their nodes are told of everything that is read here, so each version is read once.
+    The files are the only stored state. Each run starts with the feed's complete listing, and reads a
+    document only if its digest differs from the file's, because the owner is notified of every read.
     """
-    own = client.status().member
-    outline = client.control_results.find(outline=True)
-    shared = {
-        name(it): it for it in outline if it.member != own and it.withdrawn != WithdrawalReason.RIGHTS
-    }
-    there = {file.name for file in folder.glob("*.json")}
-    for file, record in shared.items():
-        if file in there and given.get(file) == state(record):
-            continue
-        whole = client.control_results.show(record.id, member=record.member)
-        if whole.document is not None:
-            draft = folder / f"{file}.part"
-            draft.write_text(json.dumps(as_json(whole)), encoding="utf-8")
-            draft.replace(folder / file)
-            given[file] = state(whole)
-    for file in there - shared.keys():
-        (folder / file).unlink()
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.cursor: str | None = None
+        self.heads: dict[str, dict[str, Any]] = {}
+        """The content of each file except the document, by the file's name."""
+        self.unlisted: set[str] = set()
+        """Files that the current listing has not named yet."""
+        for file in folder.glob("*.json"):
+            if content := self.load(file.name):
+                self.heads[file.name] = {name: it for name, it in content.items() if name != "document"}
+
+    def load(self, name: str) -> dict[str, Any] | None:
+        """Returns the content of a file; `None` if the file is missing or damaged."""
+        try:
+            content: dict[str, Any] = json.loads((self.folder / name).read_text(encoding="utf-8"))
+            is_expired(content)
+            if {"commitment", "partial", "document"} <= content.keys():
+                return content
+        except FileNotFoundError:
+            return None
+        except (ValueError, TypeError, AttributeError):
+            pass
+        print(f"{self.folder / name}: was modified externally and will be rewritten", file=sys.stderr)
+        return None
+
+    def remove_expired(self) -> None:
+        """Removes the files whose retention period has ended, also while the node is unreachable."""
+        for name in [name for name, it in self.heads.items() if is_expired(it)]:
+            self.remove(name)
+
+    def update(self, client: Client) -> None:
+        """Applies the feed's items since the last call."""
+        own, there = client.status().member, {file.name for file in self.folder.glob("*.json")}
+        if there != self.heads.keys():
+            # Somebody added or removed a file, which only a complete listing corrects.
+            self.cursor, self.heads = None, {name: it for name, it in self.heads.items() if name in there}
+        for page in client.feed(after=self.cursor, types=["control-result"]):
+            for item in page.items:
+                match item:
+                    case Reset():
+                        self.unlisted = {file.name for file in self.folder.glob("*.json")}
+                    case RecordItem() if item.record.member != own:
+                        self.store(client, item)
+                    case Gone():
+                        self.remove(file_name(item))
+                    case Synced():
+                        for name in list(self.unlisted):
+                            self.remove(name)
+            self.cursor = page.next
+
+    def store(self, client: Client, item: RecordItem) -> None:
+        """Writes a record's file, unless the file is current."""
+        name, head = file_name(item.record), head_of(item)
+        self.unlisted.discard(name)
+        if self.heads.get(name) == head:
+            return
+        old = self.load(name) if name in self.heads else None
+        if old and (
+            old.get("digest") == item.digest
+            or item.is_whole_copy(old["commitment"], partial=old["partial"])
+        ):
+            document = old["document"]
+        elif (document := client.control_results.document_of(item.record)) is None:
+            # The record changed meanwhile, and the feed has a further item.
+            self.remove(name)
+            return
+        draft = self.folder / f"{name}.part"
+        draft.write_text(json.dumps({**head, "document": document}), encoding="utf-8")
+        draft.replace(self.folder / name)
+        self.heads[name] = head
+
+    def remove(self, name: str) -> None:
+        """Removes a file, if it exists."""
+        (self.folder / name).unlink(missing_ok=True)
+        self.heads.pop(name, None)
+        self.unlisted.discard(name)
 
 
-def name(record: ControlResult) -> str:
-    """Its file: the same for all versions."""
+def file_name(record: ControlResult | Gone) -> str:
+    """Returns the name of a record's file, which is the same for all versions."""
     return f"{record.member}-{record.id}.json"
 
 
-def state(record: ControlResult) -> State:
-    """Whatever changes when there is something new in it."""
-    return record.commitment, record.withdrawn, record.partial
+def is_expired(head: dict[str, Any]) -> bool:
+    """Whether a file's retention period has ended. Files of earlier releases state none."""
+    until = head.get("keep_until")
+    return until is not None and datetime.fromisoformat(until) <= datetime.now(UTC)
 
 
-def as_json(record: ControlResult) -> dict[str, Any]:
-    """What its file says."""
+def head_of(item: RecordItem) -> dict[str, Any]:
+    """Returns the content of a record's file except the document."""
+    record: ControlResult = item.record
+    sharing = record.sharing
+    until = sharing.keep_until if sharing else None
     return {
         "member": record.member,
         "record": record.id,
@@ -199,7 +251,10 @@ def as_json(record: ControlResult) -> dict[str, Any]:
         "commitment": record.commitment,
         "withdrawn": record.withdrawn,
         "partial": record.partial,
-        "document": record.document,
+        "agreements": list(sharing.agreements) if sharing else [],
+        "purposes": list(sharing.purposes) if sharing else [],
+        "keep_until": until.isoformat(timespec="milliseconds") if until else None,
+        "digest": item.digest,
     }
 
 

@@ -7,8 +7,11 @@ import os
 import subprocess
 import sys
 import time
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
+
+from directory_drop import Outbox
 
 from network import ROOT, Network, eventually
 
@@ -27,9 +30,8 @@ def look(network: Network, node: int, folder: Path, notice: str = "") -> None:
 
 def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Path) -> None:
     as_supervisor = ["--account", "supervisor", "agreement"]
-    proposed = network.run(
-        "--at", "uy-dna", *as_supervisor, "propose", "drop", *SHARE, "--purpose", "joint-operation"
-    )
+    terms = [*SHARE, "--purpose", "joint-operation", "--keep", "30"]
+    proposed = network.run("--at", "uy-dna", *as_supervisor, "propose", "drop", *terms)
     assert proposed.returncode == 0, proposed.stderr
     assert network.run("--at", "br-rfb", *as_supervisor, "sign", "drop").returncode == 0
 
@@ -59,6 +61,25 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
         assert arrived() == [file]
     assert file.stat().st_mtime_ns == written
 
+    assert (shared["agreements"], shared["purposes"]) == (["drop"], ["joint-operation"])
+    assert datetime.fromisoformat(shared["keep_until"]) > datetime.now(UTC) + timedelta(days=29)
+
+    # A file of an earlier release gains the terms. The added field shows that nothing is read again.
+    marked = {**shared, "document": {**rice, "marked": True}}
+    added = ("agreements", "purposes", "keep_until", "digest")
+    file.write_text(json.dumps({name: it for name, it in marked.items() if name not in added}))
+    (theirs / "out/uy-dna-gone.json").write_text(json.dumps(shared))
+    assert arrived() == [file]
+    assert json.loads(file.read_text()) == marked
+
+    narrower = [*SHARE, "--purpose", "operator-training", "--withhold", "/author", "--replaces", "drop"]
+    assert network.run("--at", "uy-dna", *as_supervisor, "propose", "less", *narrower).returncode == 0
+    assert network.run("--at", "br-rfb", *as_supervisor, "sign", "less").returncode == 0
+    eventually(
+        "fewer fields", lambda: arrived() and "author" not in json.loads(file.read_text())["document"]
+    )
+    assert json.loads(file.read_text())["purposes"] == ["operator-training"]
+
     (ours / "in/1.json").write_text(json.dumps({**rice, "office": "OTHER"}))
     time.sleep(0.02)
     (ours / "in/2.json").write_text(json.dumps(rice))
@@ -79,6 +100,14 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     )
     assert withdrawn.returncode == 0, withdrawn.stderr
     eventually("its removal", lambda: not arrived())
+
+
+def test_a_retention_period_ends_without_the_node(tmp_path: Path) -> None:
+    for name, until in (("ended", "2020-01-01T00:00:00.000+00:00"), ("unlimited", None)):
+        content = {"commitment": "", "partial": False, "keep_until": until, "document": {}}
+        (tmp_path / f"{name}.json").write_text(json.dumps(content))
+    Outbox(tmp_path).remove_expired()
+    assert [it.name for it in tmp_path.iterdir()] == ["unlimited.json"]
 
 
 def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: Path) -> None:
