@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Page } from "playwright-core";
-import { cli, COMMITTED, inspect, MARKUP, press, see, story, unique } from "./browser";
+import { alter, cli, COMMITTED, inspect, MARKUP, press, see, story, unique } from "./browser";
 
 const id = unique();
 /** A word that no other name resembles. The search reads a word with a digit as a number. */
@@ -16,13 +16,24 @@ const dunsOf = (at: number): string => String(1e8 + (parseInt(id, 36) % 8e7) * 1
 async function post(page: Page, path: string, data: object) {
   const response = await page.request.post(path, { data, headers: { Origin: new URL(page.url()).origin } });
   assert(response.ok(), await response.text());
-  return response.json();
+  return response.status() === 204 ? undefined : response.json();
 }
 
 async function saved(page: Page, button: string): Promise<string> {
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
   return download.path();
 }
+
+/** A seizure of today from a consignment of the operator. */
+const seizure = (at: number, role: string) => ({
+  ...{ reference: `${numberOf(at)}/${role}`, kind: "control", office: "001", direction: "import", transport_mode: "1" },
+  ...{ selection: { reason: "officer" }, controls: ["40"], result: "B1", author: { method: "goods" } },
+  controlled: new Date().toISOString().replace(/\.\d+/, ""),
+  identifiers: [{ scheme: "ucr", value: numberOf(at).replaceAll("-", "") }],
+  operators: [{ role, scheme: "duns", value: dunsOf(at) }],
+  irregularities: [{ type: "tobacco", severity: "serious" }],
+});
+const FILE = `/v1/records/control-result?complete=true&${COMMITTED}`;
 
 story("an officer checks a list, watches it, and learns of a suspension and a renewal", async ({ open, step }) => {
   const uruguay = await open("uy-dna", "officer", "/favicon.svg");
@@ -55,6 +66,14 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert(tries < 120, "the names did not arrive");
     await brazil.waitForTimeout(500);
   }
+  const { time_ms } = await (await brazil.request.get("/v1/aeo/changes?limit=0")).json();
+  await post(brazil, "/v1/aeo/changes/dismiss", { until_ms: time_ms });
+  await post(uruguay, FILE, { records: [seizure(1, "importer")] });
+  const counted = () => post(brazil, "/v1/aeo/check?findings=true", { entries: [dunsOf(1)] });
+  for (let tries = 0; !(await counted()).rows[0].findings; tries++) {
+    assert(tries < 120, "the finding did not arrive");
+    await brazil.waitForTimeout(500);
+  }
   const addresses: string[] = [];
   brazil.on("request", (it) => addresses.push(decodeURIComponent(it.url())));
   const results = brazil.getByRole("region", { name: "Results" });
@@ -75,6 +94,8 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert.equal(await brazil.locator("main img").count(), 0);
     await press(results, "Next");
     await see(row(dunsOf(1)), "Identifier");
+    const link = await row(dunsOf(1)).getByRole("link", { name: "1 finding" }).getAttribute("href");
+    assert.equal(link, `/controls?operator=duns+${dunsOf(1)}%2Ceori+UY${dunsOf(1)}&finding=discrepancy`);
     await press(results, "1 Unconfirmed");
     await inspect(brazil, "list-check");
   });
@@ -114,10 +135,17 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert.equal(lines.length, 66);
     assert.match(lines[1] ?? "", /^1,"box 0","Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z"$/);
     assert(lines[2]?.startsWith(`2,"box 1","'=${word}`), lines[2]);
+    assert.match(lines[0] ?? "", /"Status","Partners’ serious findings \(90 days\)"/);
+    assert.match(lines[1] ?? "", /"Valid",0,/);
+    assert.match(lines[2] ?? "", /"Valid","Not counted",/);
+    assert.match(lines[64] ?? "", /"Valid",1,/);
     const [proven] = (await cli("verify", await saved(brazil, "Download the proof"))).proves;
     assert.deepEqual([proven.rows.length, proven.rows[0].eligible], [64, true]);
+    assert(!addresses.some((it) => it.includes("proof=") && it.includes("findings")));
+    await brazil.route(/check\?findings=true/, (route) => route.fulfill({ status: 503, json: {} }), { times: 1 });
     await press(results, "Refresh");
     await see(results, "2 of 64 entries.");
+    await see(results, "The node could not count partners’ findings.");
   });
 
   await step("a manifest's row is compared as a whole, and the answer leads the page", async () => {
@@ -135,20 +163,97 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     await inspect(brazil, "list-manifest");
   });
 
-  await step("the header counts a watched operator's change, and Today names it until it is dismissed", async () => {
-    const count = brazil.getByRole("link", { name: "1 change of watched operators" });
-    await count.click();
-    const changes = brazil.getByRole("region", { name: "lost or regained" });
+  const changes = brazil.getByRole("region", { name: "Changes and findings" });
+  const counter = (count: number) => brazil.getByRole("link", { name: new RegExp(`^${count} new change`) });
+
+  await step("the header counts a change and a finding, and Today names each until it is dismissed", async () => {
+    await counter(2).click();
     const first = changes.locator("tbody tr").first().filter({ hasText: names[0] });
     await see(first, "Suspended");
     await see(first, numberOf(0));
-    await inspect(brazil, "today-changes");
+    const finding = changes.getByRole("row", { name: "In the consignment: Importer" });
+    await see(finding, names[1] ?? "");
+    assert.equal(await finding.getByRole("link", { name: "Suspend" }).count(), 0, "only the issuer suspends");
+    await press(finding, /^Dismiss/);
+    await counter(1).waitFor();
     await press(first, /^Dismiss/);
-    await count.waitFor({ state: "detached" });
+    await counter(1).waitFor({ state: "detached" });
     await write("/v1/aeo/authorizations/reinstate", { number: numberOf(0), class: "security" });
     await see(first, "Valid again");
+  });
+
+  await step("Today announces a lost eligibility, a scheduled suspension and the end of an arrangement", async () => {
+    const mra = (member: string, line: string) =>
+      cli("--at", member, "--account", "supervisor", "aeo", "mra", ...line.split(" "));
+    await mra(
+      "uy-dna",
+      `propose w-${id} --party uy-dna --party br-rfb --types AEOS --roles exporter --from 2020-01-01`,
+    );
+    await mra("br-rfb", `accept w-${id}`);
+    await see(changes, `The arrangement w-${id} with Uruguay began`);
+    await mra("uy-dna", `leave w-${id}`);
+    await see(changes, new RegExp(`The arrangement w-${id} with Uruguay ended: \\d+ operators`));
+    await write("/v1/aeo/authorizations/amend", {
+      number: numberOf(0),
+      types: terms.types,
+      roles: terms.roles,
+      consent: false,
+    });
+    await see(changes.getByRole("row", { name: "No longer eligible" }), "The holder has not consented");
+    await see(changes.getByRole("row", { name: "Valid again, but not eligible" }), "The holder has not consented");
+    const year = new Date().getUTCFullYear() + 1;
+    await write("/v1/aeo/authorizations/suspend", {
+      number: numberOf(0),
+      class: "security",
+      effective: `${year}-06-15`,
+    });
+    await see(changes, `Scheduled: Suspended from 15 Jun ${year}`);
+    // The finding arrives after its event, on the open page.
+    await post(uruguay, FILE, { records: [seizure(1, "carrier")] });
+    await see(changes, "In the consignment: Carrier");
+    await brazil.reload();
+    await see(brazil.getByRole("row", { name: "Uruguay suspends" }), `with effect from 15 Jun ${year}`);
+    await counter(5).waitFor();
+    await inspect(brazil, "today-changes");
+    await press(changes.getByRole("listitem"), /^Dismiss/);
+    await counter(4).waitFor();
+    await write("/v1/aeo/authorizations/amend", {
+      number: numberOf(0),
+      types: terms.types,
+      roles: terms.roles,
+      consent: true,
+    });
+    await see(changes, "Now eligible for AEOS (Exporter).");
+  });
+
+  await step("a partner's finding leads the issuer to Suspend, as soon as the node can list it", async () => {
+    await post(brazil, FILE, { records: [seizure(1, "exporter")] });
+    let isListed = false;
+    const limits: (string | null)[] = [];
+    uruguay.on(
+      "request",
+      (it) => it.url().includes("/changes?") && limits.push(new URL(it.url()).searchParams.get("limit")),
+    );
+    await alter(uruguay, /aeo\/changes\?/, (it) =>
+      isListed ? it : { ...it, findings: [], total_findings: undefined },
+    );
+    await uruguay.goto("/");
+    await see(uruguay, "This node cannot list partners’ findings yet.");
+    await uruguay.waitForResponse(/changes\?limit=0/);
+    assert.equal(limits.filter((it) => it !== "0").length, 1, "the page waits without reading names");
+    isListed = true;
+    const finding = uruguay.getByRole("row", { name: "In the consignment: Exporter" }).filter({ hasText: numberOf(1) });
+    await see(finding, "Brazil");
+    await uruguay.unrouteAll({ behavior: "wait" });
+    await inspect(uruguay, "today-findings");
+    await finding.getByRole("link", { name: "Suspend…" }).click();
+    await press(uruguay.getByRole("dialog", { name: "Suspension" }), "Cancel");
+    await uruguay.waitForURL(`**/operators/uy-dna/${numberOf(1)}`);
+  });
+
+  await step("all notices are dismissed together, and an operator leaves the watch list", async () => {
     await write("/v1/aeo/authorizations/withdraw", { number: numberOf(1), class: "holder-request" });
-    await see(changes.getByRole("row", { name: names[1] }), "Withdrawn");
+    await see(changes.getByRole("row", { name: "No longer valid" }), "Withdrawn");
     await press(changes, /^Dismiss all/);
     await see(changes, "There is no new change");
     await changes.getByRole("link", { name: "Watch list" }).click();

@@ -26,6 +26,8 @@ const BATCH_MS = 500;
 const REOPEN_MS = 3_000;
 /** A row can enter a list without an event: a partner's record arrives late, or a scheduled change takes effect. */
 const LIST_MS = 600_000;
+/** The pauses before each look for a record that a query awaits. A stream of events causes one look in `ARRIVALS_MS`. */
+const [LOOKS_MS, ARRIVALS_MS] = [[2_000, 10_000, 60_000], 10_000];
 
 interface Reading {
   /** The ledger's head when the last request started. */
@@ -34,6 +36,10 @@ interface Reading {
   shown: Head;
   /** The height of the last event that concerns the query, and the ledger time after which the result is old. */
   limit: Head;
+  /** While a record is awaited: the browser's time of the next look, and the number of looks since the last event. */
+  look?: { at: number; count: number };
+  /** The browser's time of the last look. */
+  looked?: number;
 }
 
 const cache = queries.getQueryCache();
@@ -75,6 +81,21 @@ export const isOld = (query: Query): boolean => hasChanged(query, "shown");
 const isDue = (query: Query): boolean =>
   Boolean(query.meta?.follows ?? sourceOf(query)?.follows) && hasChanged(query, "asked");
 
+function awaitRecord(reading: Reading): void {
+  const at = Math.max(Date.now() + (LOOKS_MS[0] ?? 0), (reading.looked ?? 0) + ARRIVALS_MS);
+  reading.look = { at: Math.min(at, reading.look?.at ?? at), count: 0 };
+}
+
+/** Refetches a query if its look for an awaited record is due, and schedules the next look. */
+function lookForRecord(query: Query): void {
+  const [reading, now] = [readingOf(query), Date.now()];
+  if (!reading.look || now < reading.look.at || query.state.fetchStatus !== "idle") return;
+  const count = reading.look.count + 1;
+  const pause = LOOKS_MS[count];
+  [reading.look, reading.looked] = [pause ? { at: now + pause, count } : undefined, now];
+  void queries.invalidateQueries({ queryKey: query.queryKey, exact: true });
+}
+
 /** Includes a query that follows the ledger, if its refetch has failed. */
 const isOutdated = (query: Query): boolean => query.isActive() && hasChanged(query, "shown") && !isDue(query);
 
@@ -101,6 +122,7 @@ export function follow(height: number): () => void {
     advance(event);
     for (const query of cache.getAll()) {
       if (sourceOf(query)?.concerns(event, query)) readingOf(query).limit.height = event.height;
+      if (sourceOf(query)?.awaits?.(event, query)) awaitRecord(readingOf(query));
     }
   }
   function adjust(): void {
@@ -115,6 +137,7 @@ export function follow(height: number): () => void {
     if (document.hidden || stream?.readyState === EventSource.OPEN) lastOpen = Date.now();
     interrupted = Date.now() - lastOpen > REOPEN_MS;
     void queries.invalidateQueries({ predicate: isDue });
+    cache.getAll().forEach(lookForRecord);
     for (const listener of listeners) listener();
   }, BATCH_MS);
   document.addEventListener("visibilitychange", adjust);

@@ -12,6 +12,8 @@ export interface Source {
   concerns: Concerns;
   /** Whether the query is refetched unasked. Not for a list whose rows would move, or for reads of many records. */
   follows?: boolean;
+  /** The events after which a partner's record may arrive, which no event announces. Only for a query that reads none. */
+  awaits?: Concerns;
 }
 
 const any: Concerns = () => true;
@@ -43,9 +45,19 @@ const details: Concerns = (event, query) => {
   return changed ? changed.number === shown?.number && changed.consent !== shown.consent : changesSharing(event);
 };
 
-/** A grant makes no operator lose or regain its status. */
-const changesStatus: Concerns = (event, query) =>
-  (event.transition ? event.transition.action !== "certify" : events()(event, query)) || changesSharing(event);
+/** A grant makes no operator lose or regain anything. A record counts only if it is one of the shown findings. */
+const changesNotices: Concerns = (event, query) => {
+  const findings = (query.state.data as Schemas["ChangesAnswer"] | undefined)?.findings;
+  if (event.transition) return event.transition.action !== "certify";
+  if (event.mra) return event.topic !== "aeo.mra-proposed";
+  return findings?.some((it) => it.id === event.record?.id) || events()(event, query) || changesSharing(event);
+};
+
+/** A finding needs a control result, an agreement, and an identifier that leads to an authorization. */
+const changesFindings: Concerns = (event, query) =>
+  event.transition?.action === "certify" ||
+  Boolean(event.alias) ||
+  records("control-results", "aeo-details")(event, query);
 
 /** The key names the shown authorization and its operator. The result has the operator's other authorizations. */
 const otherAuthorizations: Concerns = (event, query) => {
@@ -75,7 +87,8 @@ const SOURCES: Record<string, Source> = {
   "model-health": { concerns: (event, query) => changesSharing(event) || events()(event, query), follows: true },
   authorizations: { concerns: records("aeo", "aeo-details") },
   "list-check": { concerns: records("aeo", "aeo-details") },
-  "status-changes": { concerns: changesStatus, follows: true },
+  "status-changes": { concerns: changesNotices, follows: true },
+  "status-changes/0": { concerns: changesNotices, follows: true, awaits: changesFindings },
   "other-authorizations": { concerns: otherAuthorizations, follows: true },
   "details-record": { concerns: records() },
   cards: { concerns: events("models") },

@@ -5,7 +5,7 @@ import { useSession } from "../api/session";
 import { useText } from "../text";
 import { Empty } from "../ui/feedback";
 import { Section } from "../ui/layout";
-import { recordPath } from "./paths";
+import { irregularitiesPath, recordPath } from "./paths";
 import css from "./records.module.css";
 import { ResultList } from "./ResultList";
 import { type } from "./results";
@@ -25,10 +25,7 @@ export function OperatorResults({
           <ResultList narrow query={{ identifier: operator, limit: 10 }} empty={t("noneOfOperator")} />
           <small>
             {t("anyRole")}{" "}
-            <Link
-              className={css.screenOnly}
-              href={`/controls?${new URLSearchParams({ operator, finding: "discrepancy" })}`}
-            >
+            <Link className={css.screenOnly} href={irregularitiesPath(operator)}>
               {t("discrepancies")}
             </Link>
           </small>

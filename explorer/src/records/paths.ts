@@ -4,6 +4,10 @@ import type { Role, Session } from "../api/session";
 export const READERS: Role[] = ["inspector", "officer", "supervisor", "analyst", "auditor"];
 export const IMAGE_READERS: Role[] = ["annotator", "officer", "supervisor", "analyst", "auditor"];
 
+/** Returns the address of the list of irregularities that name an operator. `operator` has its identifiers. */
+export const irregularitiesPath = (operator: string): string =>
+  `/controls?${new URLSearchParams({ operator, finding: "discrepancy" })}`;
+
 /** Returns the address of a record's page, if the record has one that the account may open. */
 export function recordPath(
   session: Session,

@@ -1,4 +1,5 @@
-/** The account's watch list, and the changes of status that the account has not dismissed. */
+/** The account's watch list, and the changes and findings that the account has not dismissed. */
+import type { Query } from "@tanstack/react-query";
 import { api, ok, queries, type Schemas } from "../api/client";
 import { refresh } from "../api/live";
 
@@ -14,9 +15,27 @@ export async function changeWatchList(body: Schemas["WatchForm"]): Promise<void>
   await refresh("status-changes");
 }
 
-/** With the limit 0, the query has only the counts, and reads no name. */
+export type Notices = Schemas["ChangesAnswer"];
+
+/** Each shown name and finding is a reported read. */
 export const statusChanges = (limit: number) => ({
   queryKey: ["status-changes", limit],
-  queryFn: (): Promise<Schemas["ChangesAnswer"]> => ok(api.GET("/v1/aeo/changes", { params: { query: { limit } } })),
+  queryFn: (): Promise<Notices> => ok(api.GET("/v1/aeo/changes", { params: { query: { limit } } })),
   gcTime: 0,
 });
+
+export const REREAD_MS = 2_000;
+/** A record can arrive long after its event, if its owner's node was unreachable. */
+const LATE_RECORD_MS = 300_000;
+
+/** Only the counts and the arrangements. The query reads no name and no finding, so it may be repeated. */
+export const NOTICE_COUNTS = {
+  ...statusChanges(0),
+  refetchInterval({ state: { data } }: Query<Notices, Error, Notices, (string | number)[]>): number {
+    // A node that is cut off cannot list findings until it has caught up.
+    return data && data.total_findings === undefined ? REREAD_MS * (data.cut_off ? 15 : 1) : LATE_RECORD_MS;
+  },
+};
+
+export const countOf = ({ total, arrangements, total_findings }: Notices): number =>
+  total + (arrangements?.length ?? 0) + (total_findings ?? 0);

@@ -1,13 +1,14 @@
-/** The number of watched operators' changes that the account has not dismissed. */
+/** The number of changes and findings that the account has not dismissed. */
 import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
-import { statusChanges } from "../shared/watching";
+import { countOf, NOTICE_COUNTS } from "../shared/watching";
 import { useFormat, useText } from "../text";
 import css from "./watch.module.css";
 
 export function WatchCount(): ReactElement {
-  const [t, format, count] = [useText("watch"), useFormat(), useQuery(statusChanges(0)).data?.watched ?? 0];
+  const [t, format, { data }] = [useText("watch"), useFormat(), useQuery(NOTICE_COUNTS)];
+  const count = data ? countOf(data) : 0;
   const label = t("count", { count });
   return (
     <span className={css.count} aria-live="polite">

@@ -8,6 +8,7 @@ import { announce } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
+import { useFilters } from "../../ui/state";
 import type { DetailsRecord, Other } from "./Company";
 import { Correct } from "./Correct";
 import { Period, type PeriodChange } from "./Period";
@@ -40,9 +41,14 @@ export function Changes({
   others: Other[];
 }): ReactElement | null {
   const [t, { can }] = [useText("operators"), useSession()];
-  const [open, setOpen] = useState<Change | "amend">();
+  // A link with `?do=suspend` opens that dialog, if the status allows the change.
+  const linked = useFilters("do");
+  const [open, setOpen] = useState(OFFERED[authorization.standing]?.find((it) => it === linked.value.do));
   const [company, [form, setForm]] = [useText("company"), useState<"renew" | "correct" | PeriodChange>()];
-  const close = (): void => setOpen(undefined);
+  function close(): void {
+    setOpen(undefined);
+    if (linked.value.do) linked.set({ do: "" });
+  }
   if (!can("officer")) return null;
   const isOpen = OFFERED[authorization.standing]?.includes("amend");
   const isRenewable = isOpen || authorization.standing === "expired";

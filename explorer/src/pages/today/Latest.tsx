@@ -3,12 +3,13 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { api, ok } from "../../api/client";
 import { type Listed, Sentence } from "../../shared/ledger";
-import { useText } from "../../text";
+import { useFormat, useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Time } from "../../ui/marks";
 import { List, type Rows } from "../../ui/tables";
+import { laterEffectMs } from "./effective";
 
-type Change = Listed & { similar: number };
+type Change = Listed & { similar: number; from_ms?: number };
 
 const ROWS = 8;
 const MAX_PAGES = 3;
@@ -31,7 +32,8 @@ async function load(): Promise<Rows<Change>> {
     if (!page.next) break;
     cursor = page.next;
   }
-  return { rows: await Promise.all([...changes.values()].slice(0, ROWS).map(named)) };
+  const completed = async (it: Change): Promise<Change> => ({ ...(await named(it)), from_ms: await laterEffectMs(it) });
+  return { rows: await Promise.all([...changes.values()].slice(0, ROWS).map(completed)) };
 }
 
 /** Adds the operator's name. Reads of names are reported to their owners, so only the shown rows get one. */
@@ -45,7 +47,7 @@ async function named(change: Change): Promise<Change> {
 }
 
 export function Latest(): ReactElement {
-  const [t, c] = [useText("today"), useText("common")];
+  const [t, c, format] = [useText("today"), useText("common"), useFormat()];
   return (
     <Section title={t("latest")} actions={<Link href="/ledger">{t("allChanges")}</Link>}>
       <List<Change>
@@ -58,7 +60,8 @@ export function Latest(): ReactElement {
             title: c("transaction"),
             cell: (it) => (
               <>
-                <Sentence of={it} /> {it.similar > 0 && <small>{t("similar", { count: it.similar })}</small>}
+                <Sentence of={it} /> {it.from_ms && <>{t("withEffect", { day: format.day(it.from_ms) })} </>}
+                {it.similar > 0 && <small>{t("similar", { count: it.similar })}</small>}
               </>
             ),
           },

@@ -1,9 +1,11 @@
 /** Checks the status and the eligibility of all operators on a pasted list or in a file. */
 import { type ReactElement, useReducer, useRef, useState } from "react";
 import { ApiError, queries } from "../../../api/client";
+import { useSession } from "../../../api/session";
 import { Notices } from "../../../import/parts";
 import { asTexts, type Question, Questions, questionsOf } from "../../../import/Questions";
 import { MAX_FILE_MIB, read, type Reading, type Upload } from "../../../import/reading";
+import { READERS } from "../../../records/paths";
 import { SCHEME_OPTIONS } from "../../../shared/operators";
 import { useText } from "../../../text";
 import { Button, Field, Input, Select, TextArea } from "../../../ui/fields";
@@ -36,6 +38,7 @@ export function CheckList(): ReactElement {
   const [t, i] = [useText("listCheck", "operators", "common"), useText("import", "common")];
   const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...OPTIONS });
   const { text, sheet, encoding, separator, ...question } = draft.value;
+  const withFindings = useSession().can(...READERS);
   const view = useFilters("outcome", "page");
   const [, render] = useReducer((count: number) => count + 1, 0);
   const { file, reading, column, parts, request, problem } = kept;
@@ -93,7 +96,7 @@ export function CheckList(): ReactElement {
     keep({
       reading: { ...how, rows: [] },
       ...(!isFitting && { column: undefined, parts: undefined }),
-      request: how.problem ? undefined : { entries, question: withoutBlanks(question) },
+      request: how.problem ? undefined : { entries, question: withoutBlanks(question), withFindings },
     });
   }
 

@@ -15,7 +15,7 @@ import { useFilters } from "../../../ui/state";
 import { Table } from "../../../ui/tables";
 import css from "./check.module.css";
 import { CHECKED, type Checked, decide, kept, type Outcome, OUTCOMES, proofOf, type Row } from "./checking";
-import { Company, shortened, useEvidence, useReason, Values, valuesOf } from "./parts";
+import { Company, Findings, shortened, useEvidence, useReason, Values, valuesOf } from "./parts";
 import { Queue } from "./Queue";
 
 const PAGE_ROWS = 50;
@@ -71,6 +71,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
       <Loaded query={query}>
         {(checked) => (
           <>
+            {checked.findings === "failed" && <Note tone="suspended">{t("findingsFailed")}</Note>}
             <Rows checked={checked} />
             <Files checked={checked} columnsRead={columnsRead} />
           </>
@@ -109,6 +110,7 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
       [it.name, it.member, it.number, standingText(it)].filter(Boolean).join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
     const own = ownHeadings().map((title, at): Column => [title, (it) => it.cells[at]]);
+    const findings: Column = [t("findingsExport"), (it) => it.findings ?? t("notCounted")];
     const columns: Column[] = [
       [t("line"), (it) => it.line],
       ...(own.length > 0 ? own : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
@@ -122,6 +124,7 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
       [t("issuer"), (it) => it.authorization?.member],
       [t("number"), (it) => it.authorization?.number],
       [t("status"), ({ authorization: it }) => it && standingText(it)],
+      ...(checked.findings ? [findings] : []),
       [t("others"), (it) => it.others.map(named).join("; ")],
       [t("columnsRead"), () => columnsRead],
       [t("role"), () => (question.role ? t.code("role", question.role) : t("any"))],
@@ -282,8 +285,10 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
             title: t("status"),
             cell: ({ authorization: it, eligible }) => it && <Standing standing={it.standing} isRefused={!eligible} />,
           },
+          checked.findings === "counted" && { title: t("findings"), cell: (it) => <Findings of={it} /> },
         ]}
       />
+      {checked.findings === "counted" && <small>{t("findingsHint")}</small>}
       {pages > 1 && (
         <Actions>
           {go("first", 1)}

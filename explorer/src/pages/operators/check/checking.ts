@@ -25,6 +25,8 @@ export type Question = Pick<Schemas["CheckForm"], "date" | "role" | "type" | "sc
 export interface Request {
   entries: Entry[];
   question: Question;
+  /** Whether the account may read control results, and so gets the counts of findings. */
+  withFindings: boolean;
 }
 
 /** The input that does not fit into the tab's storage. It outlives the page, so that Back shows the results again. */
@@ -43,7 +45,9 @@ export const kept: {
 export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid"] as const;
 export type Outcome = (typeof OUTCOMES)[number];
 export type Row = Schemas["CheckRow"] & Entry & { position: number; outcome: Outcome };
-export type Checked = Omit<Schemas["CheckAnswer"], "rows"> & {
+/** `findings` says whether the rows have the counts of findings; absent if none were requested. */
+type Answer = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
+export type Checked = Omit<Answer, "rows"> & {
   rows: Row[];
   question: Question;
   changes_ms?: number | null;
@@ -55,8 +59,14 @@ function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number): Row
   return { ...result, ...entry, position, outcome: authorization ? (eligible ? "eligible" : "not-eligible") : open };
 }
 
-const send = (question: Question & { known?: string }, rows: Parts[]): Promise<Schemas["CheckAnswer"]> =>
-  ok(api.POST("/v1/aeo/check", { body: { ...question, rows } }));
+/** A check that fails with the findings is repeated without them, because eligibility does not depend on them. */
+async function send(question: Question & { known?: string }, rows: Parts[], withFindings = false): Promise<Answer> {
+  const post = (findings?: true): Promise<Answer> =>
+    ok(api.POST("/v1/aeo/check", { params: { query: { findings } }, body: { ...question, rows } }));
+  if (!withFindings) return post();
+  const counted = await post(true).catch(() => undefined);
+  return counted ? { ...counted, findings: "counted" } : { ...(await post()), findings: "failed" };
+}
 
 const sent = (entry: Entry): Parts => entry.picked ?? entry.parts;
 
@@ -67,10 +77,10 @@ const repeated = ({ question, effective_ms, known_ms }: Checked) => ({
   known: String(known_ms),
 });
 
-async function check({ entries, question }: Request): Promise<Checked> {
+async function check({ entries, question, withFindings }: Request): Promise<Checked> {
   // The next scheduled change of any authorization makes the results outdated.
   const { changes_ms } = await ok(api.GET("/v1/aeo/changes", { params: { query: { limit: 0 } } }));
-  const answer = await send(question, entries.map(sent));
+  const answer = await send(question, entries.map(sent), withFindings);
   return { ...answer, rows: answer.rows.map((it, at) => rowOf(it, entries[at] as Entry, at)), question, changes_ms };
 }
 
@@ -89,15 +99,15 @@ export type Decision = { candidate: Authorization; country?: string } | "reject"
 
 /** Applies a decision to one row, and checks only that row again. Returns `false` if no entry names only the candidate. */
 export async function decide(checked: Checked, row: Row, decision: Decision): Promise<boolean> {
-  const { request } = kept;
+  const [{ request }, withFindings] = [kept, checked.findings === "counted"];
   const entry: Entry = { line: row.line, parts: row.parts, cells: row.cells, isRejected: decision === "reject" };
   let result: Schemas["CheckRow"] | undefined = row;
-  if (decision === "undo") [result] = (await send(repeated(checked), [entry.parts])).rows;
+  if (decision === "undo") [result] = (await send(repeated(checked), [entry.parts], withFindings)).rows;
   else if (decision !== "reject") {
     const { identifier, number, operator } = decision.candidate;
     const byIdentifier = identifier ? [{ identifier: `${identifier.scheme} ${identifier.value}` }] : [];
     const tried = [...byIdentifier, { number }, { number, country: decision.country }];
-    const { rows } = await send(repeated(checked), tried);
+    const { rows } = await send(repeated(checked), tried, withFindings);
     const at = rows.findIndex(
       (it) => it.authorization && [it.authorization, ...it.others].some((of) => of.operator === operator),
     );

@@ -1,7 +1,10 @@
 /** The pieces of a checked row that the table, the queue and the export share. */
 import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { irregularitiesPath } from "../../../records/paths";
 import { type Authorization, OperatorLink, useFlawText } from "../../../shared/operators";
-import { useText } from "../../../text";
+import { useFormat, useText } from "../../../text";
+import { Status } from "../../../ui/marks";
 import css from "./check.module.css";
 import { type Checked, PARTS, type Row } from "./checking";
 
@@ -32,6 +35,16 @@ export function Company({ of }: { of: Authorization }): ReactElement {
       {of.name && <code className={css.number}>{of.number}</code>}
     </>
   );
+}
+
+/** The count of partners' serious findings on a row's firm. A row without a count must not look like one with none. */
+export function Findings({ of: { findings, read_as, authorization } }: { of: Row }): ReactElement {
+  const [t, format] = [useText("listCheck"), useFormat()];
+  if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
+  if (findings === 0) return <>{format.number(0)}</>;
+  const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
+  const [operator, text] = [[...new Set(identifiers)].join(","), t("findingCount", { count: findings })];
+  return <Status tone="ended">{operator ? <Link href={irregularitiesPath(operator)}>{text}</Link> : text}</Status>;
 }
 
 /** Returns a function that says why a row is eligible or not. */

@@ -1,0 +1,44 @@
+/** The arrangements that began or ended: one notice for all of a partner's operators. */
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { useText } from "../../text";
+import { Button } from "../../ui/fields";
+import { Time, useMembers } from "../../ui/marks";
+import type { Dismiss } from "./notices";
+import css from "./today.module.css";
+
+/** Marks the place of the link in a sentence. */
+const LINK = "\uFFFC";
+
+export function ArrangementNotices(props: { rows: Schemas["ArrangementNotice"][]; dismiss: Dismiss }): ReactElement {
+  const [t, members] = [useText("watch"), useMembers()];
+  return (
+    <ul className={css.matters}>
+      {props.rows.map(({ mra, partner, lost, changed_ms, authorizations: count }) => {
+        const values = { id: LINK, partner: members.name(partner), count };
+        const [before, after] = t(lost ? "arrangementEnded" : "arrangementBegan", values).split(LINK);
+        return (
+          <li key={`${mra}/${partner}`}>
+            <div>
+              <span className={lost ? css.loss : undefined}>
+                {before}
+                <Link href="/operators/arrangements">{mra}</Link>
+                {after}
+              </span>
+              <small className={css.detail}>
+                <Time at={changed_ms} />
+              </small>
+            </div>
+            <Button
+              aria-label={`${t("dismiss")}: ${mra}, ${values.partner}`}
+              {...props.dismiss({ arrangements: [{ mra, partner, changed_ms }] })}
+            >
+              {t("dismiss")}
+            </Button>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}

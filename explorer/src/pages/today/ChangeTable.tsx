@@ -1,0 +1,98 @@
+/** What authorizations lost or gained, or are going to lose. */
+import type { ReactElement, ReactNode } from "react";
+import type { Schemas } from "../../api/client";
+import { OperatorLink, Standing } from "../../shared/operators";
+import { useFormat, useText } from "../../text";
+import { Button } from "../../ui/fields";
+import { Issuer, Time } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import { Holder } from "./Holder";
+import type { Dismiss } from "./notices";
+import css from "./today.module.css";
+
+type Change = Schemas["StatusChange"];
+
+/** With these reasons, the question of benefits does not arise. */
+const WITHOUT_BENEFITS = ["own-authorization", "no-arrangement"];
+
+const isRefused = ({ decision }: Change): boolean =>
+  Boolean(decision && !decision.eligible && !WITHOUT_BENEFITS.includes(decision.reason));
+
+/** Returns a function that words a change, and its reason or extent. */
+function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
+  const [t, o, format] = [useText("watch"), useText("listCheck", "operators"), useFormat()];
+  function named(pairs: Schemas["TypeAndRole"][]): string {
+    const roles = (type: string): string[] => pairs.flatMap((it) => (it.type === type ? o.code("role", it.role) : []));
+    return format.list([...new Set(pairs.map((it) => it.type))].map((it) => `${it} (${roles(it).join(", ")})`));
+  }
+  return (change) => {
+    const { cause, lost, decision, scheduled, benefits = [], valid_instead: other } = change;
+    const reason = decision && o.code("reason", decision.reason);
+    if (scheduled) {
+      const status = o.code("standing", scheduled.standing);
+      return [t("scheduled", { status, day: format.day(scheduled.effective_ms) })];
+    }
+    if (cause === "eligibility") {
+      if (!lost) return [t("gained"), t("gainedFor", { benefits: named(benefits) })];
+      if (!decision?.eligible) return [t("ineligible"), reason];
+      return [t("partlyLost"), t("lostFor", { benefits: named(benefits) })];
+    }
+    if (!lost) return isRefused(change) ? [t("regainedOnly"), reason] : [t("regained")];
+    return [
+      t("lost"),
+      other && (
+        <>
+          {o("validOther")} <OperatorLink of={other} />
+        </>
+      ),
+    ];
+  };
+}
+
+export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismiss }): ReactElement {
+  const [t, wording] = [useText("watch", "operators", "common"), useWording()];
+  return (
+    <Table
+      label={t("statusChanges")}
+      rows={rows}
+      rowKey={({ authorization: it, cause, lost }) => `${it.member}/${it.number}/${cause}/${lost}`}
+      empty=""
+      columns={[
+        { title: t("operator"), cell: (it) => <Holder {...it} /> },
+        {
+          title: t("change"),
+          cell(change) {
+            const [what, detail] = wording(change);
+            return (
+              <>
+                <span className={change.lost ? css.loss : undefined}>{what}</span>
+                {detail && <small className={css.detail}>{detail}</small>}
+              </>
+            );
+          },
+        },
+        {
+          title: t("statusNow"),
+          cell: (it) => <Standing standing={it.authorization.standing} isRefused={isRefused(it)} />,
+        },
+        { title: t("issuer"), cell: (it) => <Issuer id={it.authorization.member} /> },
+        { title: t("date"), cell: (it) => <Time at={it.changed_ms} /> },
+        {
+          title: t("actions"),
+          numeric: true,
+          cell(change) {
+            const [{ member, number, name }, { changed_ms }] = [change.authorization, change];
+            return (
+              <Button
+                aria-label={`${t("dismiss")}: ${name ?? number}, ${wording(change)[0]}`}
+                {...dismiss({ changes: [{ member, number, changed_ms }] })}
+              >
+                {t("dismiss")}
+              </Button>
+            );
+          },
+        },
+      ]}
+    />
+  );
+}

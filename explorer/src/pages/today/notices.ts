@@ -1,0 +1,55 @@
+/** Reads and dismisses the account's changes and findings. */
+import { keepPreviousData, useMutation, useQuery, type UseQueryResult } from "@tanstack/react-query";
+import { useEffect } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { refresh } from "../../api/live";
+import { NOTICE_COUNTS, type Notices, REREAD_MS, statusChanges } from "../../shared/watching";
+
+/** Findings arrive without an event. The counts watch for them, so the names are read again only if there is news. */
+export function useNotices(limit: number): UseQueryResult<Notices> {
+  const query = useQuery({
+    ...statusChanges(limit),
+    placeholderData: keepPreviousData,
+    // A node that is updating its index responds without names. Such a response is not reported as a read.
+    refetchInterval: ({ state }) => !!state.data?.indexing && REREAD_MS,
+  });
+  const { data, dataUpdatedAt, errorUpdatedAt, isFetching, refetch } = query;
+  const differs = (counts?: Notices): boolean =>
+    Boolean(data) && counts?.total_findings !== undefined && counts.total_findings !== data?.total_findings;
+  const counts = useQuery({
+    ...NOTICE_COUNTS,
+    // Counts that differ may be older than the list, so only newer ones decide.
+    refetchInterval: ({ state }) => !query.isError && differs(state.data) && REREAD_MS,
+  });
+  const isOld = differs(counts.data) && !isFetching && counts.dataUpdatedAt > Math.max(dataUpdatedAt, errorUpdatedAt);
+  useEffect(() => void (isOld && refetch()), [isOld, refetch]);
+  return query;
+}
+
+export type Dismissal = Schemas["DismissForm"];
+
+/** Returns the properties of a button that dismisses something. */
+export type Dismiss = (body: Dismissal) => { "aria-disabled": boolean; onClick: () => void };
+
+export function useDismiss(onDone: () => void): [dismiss: Dismiss, error: Error | null] {
+  const { mutate, isPending, error } = useMutation({
+    async mutationFn(body: Dismissal) {
+      await ok(api.POST("/v1/aeo/changes/dismiss", { body }));
+      await refresh("status-changes");
+      onDone();
+    },
+  });
+  return [(body) => ({ "aria-disabled": isPending, onClick: () => isPending || mutate(body) }), error];
+}
+
+/** Names the changes that took effect after the newest block too, as they do at a node that is cut off. */
+export function everything({ changes, arrangements = [], time_ms }: Notices): Dismissal {
+  const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
+  return {
+    until_ms: time_ms,
+    changes: changes
+      .filter(isLater)
+      .map(({ authorization: { member, number }, changed_ms }) => ({ member, number, changed_ms })),
+    arrangements: arrangements.filter(isLater).map(({ mra, partner, changed_ms }) => ({ mra, partner, changed_ms })),
+  };
+}
