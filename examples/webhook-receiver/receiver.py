@@ -55,7 +55,10 @@ class Receiver(BaseHTTPRequestHandler):
         if "missed" in delivery:
             # The node was away for too long: read from another node, or compare with its lists.
             print(json.dumps({"missed": delivery["missed"]}), flush=True)
-        for event in delivery["events"]:
+        for item in delivery.get("items", []):
+            # A page of the feed: store each item by its key, or delete the key. A repetition does no harm.
+            print(json.dumps(item), flush=True)
+        for event in delivery.get("events", []):
             if place(event) > Receiver.seen:
                 print(json.dumps(event), flush=True)
                 Receiver.seen = place(event)

@@ -75,6 +75,7 @@ pub use ports::{
         Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords, OutstandingErasures, Partner,
         ReadBy, Recovery, ReplacedErasure, Told, UnerasedRecord,
     },
+    feed::{ChangesQuestion, RecordChanges, ShownRecord},
     governance::{
         AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
     },

@@ -20,7 +20,7 @@ use crate::{
         analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort, port::NodePort,
         records::RecordsPort, search::SearchPort, tlog::TlogPort,
     },
-    routes::mappings::Mappings,
+    routes::{feed::StateFeed, mappings::Mappings},
     training::Trainer,
     watching::Watching,
     webhooks::Webhooks,
@@ -86,6 +86,7 @@ pub(crate) struct Shared {
     pub(crate) accounts: Accounts,
     pub(crate) sso: Option<Sso>,
     pub(crate) webhooks: Webhooks,
+    pub(crate) feed: Arc<StateFeed>,
     pub(crate) watching: Watching,
     pub(crate) mappings: Mappings,
     pub(crate) keys: Arc<Keys>,
@@ -108,7 +109,12 @@ pub(crate) struct Shared {
 
 impl AppState {
     pub(crate) fn new(config: ApiConfig) -> AppState {
+        let feed =
+            StateFeed::new(config.node.clone(), config.search.clone(), config.records.clone());
+        let feed = Arc::new(feed);
+        config.webhooks.follow(feed.clone(), config.trail.clone());
         let shared = Arc::new(Shared {
+            feed,
             node: config.node,
             tlog: config.tlog,
             records: config.records,

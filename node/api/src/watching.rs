@@ -21,8 +21,12 @@ pub(crate) struct Watch {
     pub(crate) operators: BTreeSet<String>,
     /// The ledger time up to which all changes are dismissed; absent until the account first looks.
     pub(crate) seen_ms: Option<u64>,
-    /// The times of later changes that are dismissed, by `member/number`.
+    /// The times of later changes that are dismissed, by `member/number` or `cause:member/number`; those of arrangements by `mra:id/partner`.
     pub(crate) dismissed: BTreeMap<String, u64>,
+    /// The recording times of the dismissed findings, by `member/id`. `seen_ms` does not cover findings, because a record
+    /// can arrive long after its recording.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) findings: BTreeMap<String, u64>,
 }
 
 /// The watch lists of one channel.

@@ -33,6 +33,7 @@ mod codes;
 mod completion;
 mod decimal;
 mod facts;
+pub mod firm;
 mod history;
 mod lists;
 mod nearest;

@@ -1,21 +1,51 @@
-//! Authorizations that lost or regained their validity.
+//! Authorizations that lost or regained their validity, or are going to lose it.
 
 use precinto_protocol::{
     aeo::{AsOf, Standing, StandingAuthorization},
     proof::Removals,
 };
 
-use crate::register::{Entry, Register};
+use crate::{
+    Benefits,
+    register::{Entry, Register},
+};
 
-/// The last time that an authorization lost or regained its validity.
+/// What an authorization lost or gained.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Cause {
+    /// Its validity.
+    Status,
+    /// These benefits, while it stayed valid.
+    Eligibility(Benefits),
+    /// Its validity from a time to come, when it gets this status.
+    Scheduled(Standing, u64),
+}
+
+impl Cause {
+    /// The names of the causes.
+    pub const NAMES: [&str; 3] = ["status", "eligibility", "scheduled"];
+
+    /// Returns the name of the cause.
+    pub fn name(&self) -> &'static str {
+        Cause::NAMES[match self {
+            Cause::Status => 0,
+            Cause::Eligibility(_) => 1,
+            Cause::Scheduled(..) => 2,
+        }]
+    }
+}
+
+/// A change that officers are told of.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Change<'a> {
     /// The authorization with its present status, before the removal of its issuer is considered.
     pub authorization: &'a StandingAuthorization,
-    /// Whether the authorization lost its validity.
+    /// Whether the change is a loss.
     pub lost: bool,
     /// The ledger time from which a query had the new result. A backdated change counts from its recording.
     pub changed_ms: u64,
+    /// What was lost or gained.
+    pub cause: Cause,
 }
 
 impl Entry {
@@ -62,7 +92,37 @@ impl Register {
                         (true, entry.last_change(&points)?)
                     }
                 };
-            (changed_ms > after_ms).then_some(Change { authorization, lost, changed_ms })
+            (changed_ms > after_ms).then_some(Change {
+                authorization,
+                lost,
+                changed_ms,
+                cause: Cause::Status,
+            })
+        })
+    }
+
+    /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms` and is not yet in effect.
+    pub fn scheduled<'a>(
+        &'a self,
+        after_ms: u64,
+        now: AsOf,
+        removals: &'a Removals,
+    ) -> impl Iterator<Item = Change<'a>> {
+        self.entries.iter().filter_map(move |entry| {
+            let status = |effective_ms| Some(entry.at(AsOf { effective_ms, ..now })?.standing);
+            let coming = entry.moments.iter().filter(|it| it.effective_ms > now.effective_ms);
+            let losses = coming.filter(|it| status(it.effective_ms - 1) == Some(Standing::Valid));
+            let (next, standing) = losses
+                .filter_map(|it| Some((it, status(it.effective_ms)?)))
+                .filter(|it| !matches!(it.1, Standing::Valid | Standing::Expired))
+                .min_by_key(|it| (it.0.effective_ms, std::cmp::Reverse(it.0.recorded_ms)))?;
+            let has_left = removals.removed_ms(entry.key().0, now.recorded_ms).is_some();
+            (next.recorded_ms > after_ms && !has_left).then_some(Change {
+                authorization: &entry.present,
+                lost: true,
+                changed_ms: next.recorded_ms,
+                cause: Cause::Scheduled(standing, next.effective_ms),
+            })
         })
     }
 }

@@ -29,7 +29,7 @@ const MAX_ENTRY_CHARS: usize = 600;
 
 /// The authorizations to which one reading of an entry leads.
 #[derive(Clone)]
-struct Hit {
+pub(crate) struct Hit {
     matched: Match,
     part: Part,
     subjects: Vec<(Hash, Option<(Scheme, String)>)>,
@@ -38,7 +38,7 @@ struct Hit {
 }
 
 impl Hit {
-    fn operators(&self) -> BTreeSet<Hash> {
+    pub(crate) fn operators(&self) -> BTreeSet<Hash> {
         self.authorizations.iter().map(|it| it.authorization.operator).collect()
     }
 
@@ -300,7 +300,7 @@ impl Checker<'_> {
     }
 
     /// Looks up the identifiers and the number on the ledger, or else the identifiers in the private records.
-    fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
+    pub(crate) fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = Vec::new();
         for group in &readings.identifiers {
             let own = self.of_identifiers(Part::Identifier, group.iter().cloned(), inquiry);

@@ -3,7 +3,8 @@
 //! # Mental model
 //! ```text
 //! ledger --> Register (histories, aliases, arrangements) --+--> Checker: an Entry --> Checked
-//! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes
+//! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes, View
+//! vault ---> Findings (partners' irregular results) -------+--> FindingLinks: findings by firm and container
 //! ```
 //! [`Readings`] are the identifiers and the authorization number that a typed text may be. A [`Checker`] looks them up,
 //! and then the text as a name.
@@ -19,16 +20,27 @@
 mod changes;
 mod check;
 mod checked;
+mod eligibility;
 mod entry;
+mod findings;
+mod firm;
+mod journal;
+mod links;
 mod listing;
 mod names;
 mod readings;
 mod register;
 
-pub use changes::Change;
+pub use changes::{Cause, Change};
 pub use check::Checker;
 pub use checked::{Checked, Match, Part};
+pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
+pub use findings::{
+    Finding, FindingKey, FindingLinks, Findings, Linked, Matching, Named, Shipment,
+};
+pub use journal::{Fingerprint, Journal, fingerprint};
+pub use links::Links;
 pub use listing::{Filter, Order, Page, SortKey};
 pub use names::{Grade, Mention, NameIndex, NameQuery, OperatorDetails};
 pub use readings::{Flaw, Readings};

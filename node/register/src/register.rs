@@ -4,6 +4,7 @@ use std::{
     borrow::Cow,
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::Range,
+    sync::{Arc, Mutex},
 };
 
 use precinto_protocol::{
@@ -19,7 +20,7 @@ use crate::{NameIndex, names::authorization_key};
 
 /// An authorization with its history.
 pub(crate) struct Entry {
-    moments: Vec<Moment>,
+    pub(crate) moments: Vec<Moment>,
     /// The authorization as each transition recorded it.
     versions: Box<[Authorization]>,
     /// The status at the register's time.
@@ -36,6 +37,21 @@ impl Entry {
     /// Returns the issuer and the number.
     pub(crate) fn key(&self) -> (&str, &str) {
         (&self.present.authorization.member, &self.present.authorization.number)
+    }
+
+    /// Returns the length of the history.
+    pub(crate) fn transitions(&self) -> usize {
+        self.moments.len()
+    }
+
+    /// Returns the ledger time of the grant.
+    pub(crate) fn first_recorded_ms(&self) -> u64 {
+        self.moments[0].recorded_ms
+    }
+
+    /// Returns a value that changes whenever `present` may: the key's digest, the length of the history and the last turn.
+    pub(crate) fn stamp(&self) -> (u64, usize, u64) {
+        (self.name_key, self.moments.len(), self.stable_ms.start)
     }
 
     /// Returns the status at two times; `None` if the authorization was recorded later.
@@ -87,7 +103,11 @@ pub struct Register {
     by_operator: HashMap<Hash, Vec<usize>>,
     by_number: HashMap<String, Vec<usize>>,
     /// The declarations of each alias, by member and operator.
-    aliases: HashMap<Hash, BTreeMap<(MemberId, Hash), Alias>>,
+    pub(crate) aliases: HashMap<Hash, BTreeMap<(MemberId, Hash), Alias>>,
+    /// Number of calls of [`Register::set_alias`].
+    aliases_set: u64,
+    /// See [`Register::links`].
+    pub(crate) links: Mutex<Option<Arc<crate::Links>>>,
     /// Sorted by id.
     mras: Vec<Mra>,
     height: u64,
@@ -119,10 +139,13 @@ impl Register {
             None => self.entries.push(entry),
         }
         self.next_turn_ms = 0;
+        self.links = Mutex::default();
     }
 
     /// Adds or replaces a declaration.
     pub fn set_alias(&mut self, alias: Alias) {
+        self.links = Mutex::default();
+        self.aliases_set += 1;
         self.aliases
             .entry(alias.alias)
             .or_default()
@@ -199,6 +222,20 @@ impl Register {
         self.by_operator.contains_key(operator)
     }
 
+    /// Returns a number that changes whenever an identifier may lead to other authorizations.
+    pub(crate) fn identities(&self) -> u64 {
+        self.entries.len() as u64 + self.aliases_set
+    }
+
+    /// Returns the authorizations of an operator.
+    pub(crate) fn held_by(
+        &self,
+        operator: &Hash,
+    ) -> impl Iterator<Item = &Authorization> + use<'_> {
+        let all = self.by_operator.get(operator).into_iter().flatten();
+        all.map(|at| &self.entries[*at].present.authorization)
+    }
+
     /// Returns the operators that any member ever declared an identifier to mean.
     pub fn meanings(&self, tag: &Hash) -> impl Iterator<Item = Hash> {
         self.declarations(tag).map(|it| it.operator)
@@ -225,7 +262,7 @@ impl Register {
     }
 
     /// Returns an authorization, if it was recorded by then.
-    pub(crate) fn authorization(
+    pub fn authorization(
         &self,
         member: &str,
         number: &str,
@@ -234,7 +271,7 @@ impl Register {
         self.standing(self.position(member, number)?, as_of)
     }
 
-    fn declarations(&self, tag: &Hash) -> impl Iterator<Item = &Alias> + use<'_> {
+    pub(crate) fn declarations(&self, tag: &Hash) -> impl Iterator<Item = &Alias> + use<'_> {
         self.aliases.get(tag).into_iter().flat_map(BTreeMap::values)
     }
 

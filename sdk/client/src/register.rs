@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use reqwest::{Method, RequestBuilder, Response};
 use serde::{Serialize, de::DeserializeOwned};
-use serde_json::{json, value::RawValue};
+use serde_json::{Value, json, value::RawValue};
 use tokio::time::{Instant, sleep};
 
 use crate::{
@@ -21,6 +21,15 @@ const INDEXED_WITHIN: Duration = Duration::from_secs(300);
 
 const PAUSE: Duration = Duration::from_secs(1);
 
+fn dismissed(it: &StatusChange) -> Value {
+    let (member, number) = (&it.authorization.member, &it.authorization.number);
+    let mut change = json!({ "member": member, "number": number, "changed_ms": it.changed_ms });
+    if let Some(cause) = &it.cause {
+        change["cause"] = cause.as_str().into();
+    }
+    change
+}
+
 /// These methods repeat a request for up to five minutes while the node responds with `index-incomplete`. A read of a
 /// name is reported to the owner of its record.
 impl Client {
@@ -29,7 +38,8 @@ impl Client {
     /// # Errors
     /// `too-many-items`. An unknown or invalid entry is no error: it has a row.
     pub async fn aeo_check(&self, list: &ListCheck) -> Result<CheckedList, ClientError> {
-        indexed(self.aeo_request(Method::POST, "check").json(list)).await
+        let findings = [("findings", list.findings.then_some(true))];
+        indexed(self.aeo_request(Method::POST, "check").query(&findings).json(list)).await
     }
 
     /// Returns the file that proves a list, which [`ListProof`](precinto_protocol::proof::list::ListProof) reads and
@@ -68,11 +78,24 @@ impl Client {
         &self,
         declarations: &[Box<RawValue>],
     ) -> Result<CheckedDeclarations, ClientError> {
+        self.aeo_check_declarations_with(declarations, false).await
+    }
+
+    /// The same, with partners' recent serious `findings` on each declaration's firms and containers. They count as reads.
+    ///
+    /// # Errors
+    /// See [`Client::aeo_check_declarations`]. A node before release 0.4 returns no findings.
+    pub async fn aeo_check_declarations_with(
+        &self,
+        declarations: &[Box<RawValue>],
+        findings: bool,
+    ) -> Result<CheckedDeclarations, ClientError> {
         #[derive(Serialize)]
         struct Body<'a> {
             declarations: &'a [Box<RawValue>],
         }
-        indexed(self.aeo_request(Method::POST, "eligibility").json(&Body { declarations })).await
+        let request = self.aeo_request(Method::POST, "eligibility").json(&Body { declarations });
+        indexed(request.query(&[("findings", findings.then_some(true))])).await
     }
 
     /// Returns a sorted page of authorizations, with their eligibility and their total.
@@ -83,8 +106,8 @@ impl Client {
         indexed(self.aeo_request(Method::GET, "register").query(query)).await
     }
 
-    /// Returns up to `limit` (at most 1000) authorizations that lost or regained their validity, unless the account
-    /// dismissed the change.
+    /// Returns up to `limit` (at most 1000) changes of status or eligibility, and as many findings, that the account
+    /// has not dismissed.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -101,14 +124,36 @@ impl Client {
         changes: &[StatusChange],
         until_ms: Option<u64>,
     ) -> Result<(), ClientError> {
-        let change = |it: &StatusChange| {
-            let (member, number) = (&it.authorization.member, &it.authorization.number);
-            json!({ "member": member, "number": number, "changed_ms": it.changed_ms })
-        };
-        let form = json!({ "changes": changes.iter().map(change).collect::<Vec<_>>(), "until_ms": until_ms });
-        when_indexed(self.request(Method::POST, &["v1", "aeo", "changes", "dismiss"]).json(&form))
-            .await
-            .map(drop)
+        let changes = Vec::from_iter(changes.iter().map(dismissed));
+        self.dismiss(json!({ "changes": changes, "until_ms": until_ms })).await
+    }
+
+    /// Dismisses everything that a response lists, and nothing that came later.
+    ///
+    /// # Errors
+    /// `too-many-items` if the account has dismissed too many single changes.
+    pub async fn aeo_dismiss_listed(&self, listed: &StatusChanges) -> Result<(), ClientError> {
+        let findings = listed.findings.iter().map(|it| &it.result);
+        let findings = findings
+            .map(|it| json!({ "member": it.member, "id": it.id, "recorded_ms": it.recorded_ms }));
+        let arrangements = listed.arrangements.iter();
+        let arrangements = arrangements
+            .map(|it| json!({ "mra": it.mra, "partner": it.partner, "changed_ms": it.changed_ms }));
+        let is_whole = listed.changes.len() == listed.total;
+        let mut form = json!({
+            "changes": Vec::from_iter(listed.changes.iter().map(dismissed)),
+            "until_ms": is_whole.then_some(listed.as_of.time_ms),
+        });
+        // A node before release 0.4 lists neither, and refuses these fields.
+        if listed.total_findings.is_some() || !listed.arrangements.is_empty() {
+            (form["findings"], form["arrangements"]) = (findings.collect(), arrangements.collect());
+        }
+        self.dismiss(form).await
+    }
+
+    async fn dismiss(&self, form: Value) -> Result<(), ClientError> {
+        let request = self.request(Method::POST, &["v1", "aeo", "changes", "dismiss"]);
+        when_indexed(request.json(&form)).await.map(drop)
     }
 
     /// Returns the account's watch list.

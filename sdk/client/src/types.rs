@@ -13,6 +13,7 @@ mod governance;
 mod library;
 mod losses;
 mod mentions;
+mod notices;
 mod plans;
 mod records;
 mod register;
@@ -66,6 +67,10 @@ pub use library::{
 };
 pub use losses::{CoverageReport, ExchangeReport, LostRecord, LostRecords, RecordRecovery};
 pub use mentions::{Mention, Mentions};
+pub use notices::{
+    ArrangementNotice, FindingNotice, MatchedFinding, NamedOperator, PartnerFinding,
+    ScheduledStatus, StatusChange, StatusChanges, TypeAndRole,
+};
 pub use plans::{
     ImportOptions, ListedNumbers, MissingAuthorization, MissingAuthorizations, PlannedChange,
     PlannedError, PlannedRefusal, PlannedRemedy, PlannedRow, PlannedStatus,
@@ -80,7 +85,7 @@ pub use records::{
 pub use register::{
     AuthorizationRow, CheckedDeclaration, CheckedDeclarations, CheckedEntry, CheckedList,
     CheckedRow, DeclaredOperator, DetailedSearch, Flaw, ListCheck, MraDecision, RegisterPage,
-    RegisterQuery, RegisterRow, StatusChange, StatusChanges, WatchList,
+    RegisterQuery, RegisterRow, WatchList,
 };
 pub use scores::{
     AtStake, DetailedReason, DetailedScore, DetailedScores, ModelHealth, ModelWarning, ThreatScore,

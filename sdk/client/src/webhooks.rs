@@ -33,6 +33,21 @@ impl Client {
         self.post(&["v1", "webhooks"], &Form { url, filter, from }).await
     }
 
+    /// Lets the node post the pages of its feed of current state to `url`. Empty `types` stand for all.
+    ///
+    /// # Errors
+    /// See [`ClientError`].
+    pub async fn add_feed_webhook(
+        &self,
+        url: &str,
+        types: &[String],
+        purpose: Option<&str>,
+    ) -> Result<NewWebhook, ClientError> {
+        let form =
+            serde_json::json!({ "url": url, "feed": true, "topics": types, "purpose": purpose });
+        self.post(&["v1", "webhooks"], &form).await
+    }
+
     /// All webhooks of the node, and how their deliveries fare.
     ///
     /// # Errors

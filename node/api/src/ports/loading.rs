@@ -8,7 +8,7 @@ use crate::state::AppState;
 /// The progress of an index that the node is loading: after a start, after a change of an agreement, or at midnight UTC.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 pub struct LoadProgress {
-    /// The index: `control-results` (counts, and rates for scoring), `deliveries` (exchange status), `names`, `register` or
+    /// The index: `control-results` (counts, and rates for scoring), `deliveries` (exchange status), `feed`, `findings`, `names`, `register` or
     /// `scans`. Later releases may add indexes.
     pub index: String,
     /// Number of records that the node has examined.

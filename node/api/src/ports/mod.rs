@@ -2,6 +2,7 @@
 
 pub(crate) mod analytics;
 pub(crate) mod exchange;
+pub(crate) mod feed;
 pub(crate) mod governance;
 pub(crate) mod library;
 pub(crate) mod loading;

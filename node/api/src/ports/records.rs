@@ -24,6 +24,7 @@ use crate::{
     Reader, Upload,
     ports::{
         exchange::{ExchangeStatus, Holder, Told},
+        feed::{ChangesQuestion, RecordChanges},
         port::{BoxFuture, Cursor, EventView, NodeError, OfficerCall, PortFuture},
         submission::{Comparison, Submission},
     },
@@ -134,6 +135,12 @@ pub trait RecordsPort: Send + Sync + 'static {
 
     /// A version of a record, the newest if absent; `None` if there is none.
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>>;
+
+    /// Returns the newest version with the fields that are shared for a purpose; `None` if it may not be used for that.
+    fn show_for(&self, record: RecordRef, purpose: Purpose) -> PortFuture<'_, Option<KeptRecord>>;
+
+    /// Returns the records whose visible state changed, for any cause, in the order of their last changes.
+    fn changes(&self, question: ChangesQuestion) -> PortFuture<'_, RecordChanges>;
 
     /// What is here of the file with this SHA-256.
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>>;

@@ -10,7 +10,7 @@ use precinto_protocol::{
     outcome::{Event, Outcome},
     transaction::TransactionId,
 };
-use precinto_register::{NameIndex, OperatorDetails, Register};
+use precinto_register::{Findings, NameIndex, OperatorDetails, Register};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -36,6 +36,9 @@ pub trait SearchPort: Send + Sync + 'static {
 
     /// Returns the names that the member may use now; `index-incomplete` if that takes longer than `within`.
     fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>>;
+
+    /// Returns the partners' findings that the member may use now; `index-incomplete` if that takes longer than `within`.
+    fn findings(&self, within: Duration) -> PortFuture<'_, Held<Findings>>;
 
     /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is similar.
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches>;

@@ -16,6 +16,7 @@ mod downloads;
 mod events;
 mod evidence;
 mod exchange;
+pub(crate) mod feed;
 mod files;
 mod filters;
 mod governance;
@@ -136,9 +137,11 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .merge(with_proof(routes!(aeo::benefit::benefit)))
         .routes(routes!(aeo::eligibility::eligibility))
         .merge(with_proof(routes!(register::check::check)))
+        .routes(routes!(register::firms::link))
         .routes(routes!(register::declarations::check))
         .routes(routes!(register::list::list))
         .routes(routes!(register::changes::list))
+        .routes(routes!(feed::page))
         .routes(routes!(search::search))
         .routes(routes!(documents::list::list))
         .merge(with_proof(routes!(documents::queries::show)))
@@ -209,7 +212,7 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::mras::leave))
         .routes(routes!(aeo::tags::tags))
         .routes(routes!(register::watch::show, register::watch::change))
-        .routes(routes!(register::changes::dismiss))
+        .routes(routes!(register::dismissing::dismiss))
         .routes(routes!(documents::commands::revoke))
         .routes(routes!(documents::commands::cancel_movement))
         .routes(routes!(agreements::propose, agreements::list))

@@ -1,11 +1,11 @@
 //! Webhooks of this node: whom it tells by itself what happens.
 
 use axum::{Json, extract::State, http::StatusCode};
-use precinto_protocol::identity::Role;
+use precinto_protocol::{agreements::Purpose, identity::Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::topics::Topics;
+use super::{feed::Selection, topics::Topics};
 use crate::{
     access::auth::Caller,
     clock::now_ms,
@@ -14,7 +14,7 @@ use crate::{
     http::extract::{ApiJson, ApiPath},
     ports::port::Cursor,
     state::AppState,
-    webhooks::{Webhook, WebhookView},
+    webhooks::{FeedOptions, Webhook, WebhookView},
 };
 
 /// An address, in bytes.
@@ -47,6 +47,12 @@ pub(crate) struct WebhookForm {
     /// `control-results.received`.
     #[serde(default)]
     received: bool,
+    /// Whether to deliver, instead of events, the pages of `/v1/feed`: first everything, then each change, and an empty
+    /// page after 30 seconds without one. `topics` are then the `types` of that route.
+    #[serde(default)]
+    feed: bool,
+    /// With `feed`: the `purpose` of that route.
+    purpose: Option<String>,
     /// First event to deliver: a block height or an event id, `<height>-<index>`. Default: the next
     /// block.
     from: Option<String>,
@@ -82,9 +88,13 @@ pub(crate) struct WebhookAnswer {
     topics: Vec<String>,
     /// Whether the webhook gets events for received records instead of ledger events.
     received: bool,
+    /// Present and true if the webhook gets the pages of `/v1/feed`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    feed: bool,
     /// Creation time, Unix time in milliseconds.
     created_ms: u64,
-    /// Delivery position: every earlier event was delivered or filtered out.
+    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook of the feed.
     cursor: String,
     /// Time of the last successful delivery since the node started, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -113,15 +123,22 @@ pub(crate) async fn add(
     caller.require(Role::Admin)?;
     let url = read_url(&form.url)?;
     check_topics(&form.topics)?;
-    let topics = Topics::of(&*state.node, form.received, None).await?;
-    for topic in &form.topics {
-        topics.check(topic).map_err(|cause| ApiError::field("topics", cause))?;
+    if form.feed {
+        check_feed(&form)?;
+    } else if form.purpose.is_some() {
+        return Err(ApiError::field("purpose", "requires `feed`"));
+    } else {
+        let topics = Topics::of(&*state.node, form.received, None).await?;
+        for topic in &form.topics {
+            topics.check(topic).map_err(|cause| ApiError::field("topics", cause))?;
+        }
     }
+    let feed = form.feed.then_some(FeedOptions { purpose: form.purpose });
     let from = form.from.as_deref().map(str::parse::<Cursor>).transpose();
     let from = from.map_err(|error| ApiError::field("from", error))?;
-    let Webhook { id, secret, cursor, .. } =
-        blocking(move || state.webhooks.add(url, (form.topics, form.received), from)).await?;
-    let answer = NewWebhookAnswer { id, secret, cursor: cursor.to_string() };
+    let added =
+        blocking(move || state.webhooks.add(url, (form.topics, form.received, feed), from)).await?;
+    let answer = NewWebhookAnswer { cursor: position(&added), id: added.id, secret: added.secret };
     Ok((StatusCode::CREATED, Json(answer)))
 }
 
@@ -215,6 +232,20 @@ async fn blocking<T: Send + 'static>(
         .map_err(|error| ApiError::new(codes::INTERNAL, error.to_string()))?
 }
 
+fn check_feed(form: &WebhookForm) -> Result<(), ApiError> {
+    if form.received || form.from.is_some() {
+        return Err(ApiError::field("feed", "cannot be combined with `received` or `from`"));
+    }
+    let purpose = form.purpose.as_deref().map(str::parse::<Purpose>).transpose();
+    let purpose = purpose.map_err(|error| ApiError::field("purpose", error))?;
+    let wanted = Selection::new(&form.topics, purpose, Vec::new());
+    wanted.map(drop).map_err(|rule| ApiError::field("topics", rule))
+}
+
+fn position(webhook: &Webhook) -> String {
+    if webhook.feed.is_some() { "feed".into() } else { webhook.cursor.to_string() }
+}
+
 fn read_url(text: &str) -> Result<reqwest::Url, ApiError> {
     let bad = |rule: &str| ApiError::field("url", rule);
     if text.len() > MAX_URL_BYTES {
@@ -251,12 +282,13 @@ fn check_topics(topics: &[String]) -> Result<(), ApiError> {
 impl From<WebhookView> for WebhookAnswer {
     fn from(WebhookView { webhook, state }: WebhookView) -> WebhookAnswer {
         WebhookAnswer {
+            cursor: position(&webhook),
+            feed: webhook.feed.is_some(),
             id: webhook.id,
             url: webhook.url,
             topics: webhook.topics,
             received: webhook.received,
             created_ms: webhook.created_ms,
-            cursor: webhook.cursor.to_string(),
             delivered_ms: state.delivered_ms,
             failures: state.failures,
             problem: state.problem,

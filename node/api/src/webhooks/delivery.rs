@@ -15,12 +15,13 @@ use super::{
     store::{Store, Webhook},
 };
 use crate::{
+    access::audit::Trail,
     clock::now_ms,
     codes,
     feed::{Feed, is_of_topic},
     http::{limits::EVENT_PAGE, outbound::Outbound},
     ports::port::{Cursor, EventView, NodeError},
-    routes::EventData,
+    routes::{EventData, feed::StateFeed},
 };
 
 /// Events of one delivery: a list that is being imported does not become thousands of requests, and
@@ -40,7 +41,7 @@ const LONGEST_REQUESTED_PAUSE: Duration = Duration::from_secs(60 * 60);
 const HISTORY_WITHIN: Duration = Duration::from_secs(5 * 60);
 
 /// The receiver answered 410 Gone: it wants no more deliveries.
-struct Gone;
+pub(super) struct Gone;
 
 /// How deliveries fare.
 #[derive(Clone, Default)]
@@ -66,7 +67,7 @@ impl Progress {
         *self.lock() = DeliveryState { delivered_ms: Some(now_ms()), ..DeliveryState::default() };
     }
 
-    fn failed(&self, problem: String) {
+    pub(super) fn failed(&self, problem: String) {
         let mut state = self.lock();
         state.failures = state.failures.saturating_add(1);
         state.problem = Some(problem);
@@ -107,12 +108,12 @@ struct BodyEvent {
 }
 
 pub(super) struct Delivery {
-    webhook: Webhook,
+    pub(super) webhook: Webhook,
     channel: Hash,
     feed: Feed,
     client: Outbound,
     store: Arc<Store>,
-    progress: Arc<Progress>,
+    pub(super) progress: Arc<Progress>,
 }
 
 impl Delivery {
@@ -126,9 +127,13 @@ impl Delivery {
         Delivery { webhook: webhook.clone(), channel, feed, client, store, progress }
     }
 
-    /// Delivers until the node stops or the receiver is gone.
-    pub(super) async fn run(mut self) {
-        if let Err(Gone) = self.follow().await {
+    /// Delivers events, or the pages of a feed, until the node stops or the receiver is gone.
+    pub(super) async fn run(mut self, state: Option<(Arc<StateFeed>, Trail)>) {
+        let ended = match state {
+            Some((feed, trail)) => self.post_pages(&feed, &trail, self.feed.heights()).await,
+            None => self.follow().await,
+        };
+        if let Err(Gone) = ended {
             tracing::warn!(
                 webhook = self.webhook.id,
                 "disabled a webhook: the receiver returned 410 Gone"
@@ -238,7 +243,6 @@ impl Delivery {
         topics.is_empty() || topics.iter().any(|topic| is_of_topic(view, topic))
     }
 
-    /// Repeats a delivery until the receiver accepts it or is gone.
     async fn deliver(
         &self,
         id: &str,
@@ -246,7 +250,11 @@ impl Delivery {
         missed: Option<Missed>,
     ) -> Result<(), Gone> {
         let body = Body { channel: self.channel.to_hex(), events, missed };
-        let body = serde_json::to_vec(&body).expect("plain fields have JSON");
+        self.send(id, serde_json::to_vec(&body).expect("plain fields have JSON")).await
+    }
+
+    /// Repeats a delivery until the receiver accepts it or is gone.
+    pub(super) async fn send(&self, id: &str, body: Vec<u8>) -> Result<(), Gone> {
         let mut pause = FIRST_PAUSE;
         loop {
             let (problem, requested) = match self.post(id, body.clone()).await {

@@ -6,22 +6,25 @@
 //! and it is on disk before the next delivery. So each event arrives at least once, in order: after
 //! a crash in between, the delivery is repeated with the same id and the same events.
 //! Instead of the ledger's events it may be told of private records that have come to the node ([`Feed::Received`]).
+//! A third kind posts the pages of the feed of current state ([`pages`]).
 //! Nothing is queued beyond one delivery: what a receiver misses while it is down stays on the
 //! ledger, and is sent when it answers again. What a snapshot has left out here is told as missed.
 
 mod delivery;
+mod pages;
 mod signature;
 mod store;
 
 use std::{
     collections::BTreeMap,
     path::Path,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
 use tokio::task::AbortHandle;
 
 use crate::{
+    access::audit::Trail,
     clock::now_ms,
     codes,
     error::ApiError,
@@ -31,10 +34,11 @@ use crate::{
         port::{Cursor, NodePort},
         records::RecordsPort,
     },
+    routes::feed::StateFeed,
 };
 pub(crate) use delivery::DeliveryState;
 use delivery::{Delivery, Progress};
-pub(crate) use store::Webhook;
+pub(crate) use store::{FeedOptions, Webhook};
 use store::{Store, StoreError};
 
 /// Problem of a webhook whose receiver has asked for no more deliveries.
@@ -59,6 +63,8 @@ pub struct Webhooks {
     client: Outbound,
     store: Arc<Store>,
     running: Mutex<BTreeMap<String, Running>>,
+    /// See [`Webhooks::follow`].
+    state: OnceLock<(Arc<StateFeed>, Trail)>,
 }
 
 struct Running {
@@ -102,8 +108,8 @@ impl Webhooks {
         client: Outbound,
     ) -> Result<Webhooks, WebhooksError> {
         let (store, running) = (Arc::new(Store::open(file)?), Mutex::default());
-        let webhooks = Webhooks { node, records, client, store, running };
-        for mut webhook in webhooks.store.all() {
+        let webhooks = Webhooks { node, records, client, store, running, state: OnceLock::new() };
+        for mut webhook in webhooks.store.all().into_iter().filter(|it| it.feed.is_none()) {
             // A delivery whose end is not stored had a single event.
             webhook.sending_until.get_or_insert(webhook.cursor);
             webhooks.start(&webhook);
@@ -111,11 +117,17 @@ impl Webhooks {
         Ok(webhooks)
     }
 
+    /// Starts the webhooks of the feed, once the API has one.
+    pub(crate) fn follow(&self, feed: Arc<StateFeed>, trail: Trail) {
+        self.state.get_or_init(|| (feed, trail));
+        self.store.all().iter().filter(|it| it.feed.is_some()).for_each(|it| self.start(it));
+    }
+
     /// Adds a webhook; events from `from` on are delivered, from the next block if absent.
     pub(crate) fn add(
         &self,
         url: reqwest::Url,
-        (topics, received): (Vec<String>, bool),
+        (topics, received, feed): (Vec<String>, bool, Option<FeedOptions>),
         from: Option<Cursor>,
     ) -> Result<Webhook, ApiError> {
         let webhook = Webhook {
@@ -123,6 +135,7 @@ impl Webhooks {
             url: url.into(),
             topics,
             received,
+            feed,
             secret: signature::new_secret(),
             previous: None,
             created_ms: now_ms(),
@@ -181,7 +194,10 @@ impl Webhooks {
             self.store.clone(),
             progress.clone(),
         );
-        let task = tokio::spawn(delivery.run()).abort_handle();
+        let task = tokio::spawn(
+            delivery.run(self.state.get().filter(|_| webhook.feed.is_some()).cloned()),
+        )
+        .abort_handle();
         self.running().insert(webhook.id.clone(), Running { progress, task });
     }
 

@@ -27,6 +27,9 @@ pub(crate) struct Webhook {
     /// Whether it is told of records that have come, instead of the ledger's events.
     #[serde(default)]
     pub(crate) received: bool,
+    /// Present if it gets the feed of current state, whose types are the `topics`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) feed: Option<FeedOptions>,
     /// What deliveries are signed with; never shown again after it was made.
     pub(crate) secret: String,
     /// The secret before the last rotation, which also signs until the overlap ends.
@@ -43,6 +46,14 @@ pub(crate) struct Webhook {
     /// When the receiver answered 410 Gone, which disables the webhook; Unix time in milliseconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) gone_ms: Option<u64>,
+}
+
+/// The parameters of the feed for a webhook.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct FeedOptions {
+    /// Name of the purpose for which records get `use`.
+    pub(crate) purpose: Option<String>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

@@ -5,11 +5,12 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use precinto_api::{
-    AnalyticsPort, BoxFuture, Checked, Comparison, ControlSummary, Coverage, Cursor, EventView,
-    ExchangeStatus, FileState, Filed, Held, Holder, KeptRecord, LabelTable, LibraryPort,
-    NameMatches, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed, RecordQuestion,
-    RecordsFound, RecordsPort, ResultsPage, ResultsQuery, ScoreRequest, Scores, SearchPort,
-    Submission, Told, TransactionFilter, TransactionPage, Unfiled,
+    AnalyticsPort, BoxFuture, ChangesQuestion, Checked, Comparison, ControlSummary, Coverage,
+    Cursor, EventView, ExchangeStatus, FileState, Filed, Held, Holder, KeptRecord, LabelTable,
+    LibraryPort, NameMatches, NodeError, Partner, Pending, PendingPage, PortFuture, Proposed,
+    RecordChanges, RecordQuestion, RecordsFound, RecordsPort, ResultsPage, ResultsQuery,
+    ScoreRequest, Scores, SearchPort, Submission, Told, TransactionFilter, TransactionPage,
+    Unfiled,
 };
 use precinto_import::tables::{Contents, Correlation};
 use precinto_library::{LibraryReport, PreviewSize, ScanFilter, ScanKey, ScanPage};
@@ -288,6 +289,14 @@ impl RecordsPort for FakeKeeper {
         Box::pin(async { Ok(found) })
     }
 
+    fn show_for(&self, record: RecordRef, _: Purpose) -> PortFuture<'_, Option<KeptRecord>> {
+        self.show(record, None)
+    }
+
+    fn changes(&self, _: ChangesQuestion) -> PortFuture<'_, RecordChanges> {
+        Box::pin(async { Ok(RecordChanges { is_current: true, ..RecordChanges::default() }) })
+    }
+
     fn file_state(&self, _: Hash) -> PortFuture<'_, Option<FileState>> {
         Box::pin(async { Ok(None) })
     }
@@ -460,6 +469,10 @@ impl SearchPort for FakeKeeper {
 
     fn names(&self, _: Duration) -> PortFuture<'_, Held<NameIndex>> {
         Box::pin(async { Ok(Box::new(Box::<NameIndex>::default()) as Held<NameIndex>) })
+    }
+
+    fn findings(&self, _: Duration) -> PortFuture<'_, Held<precinto_register::Findings>> {
+        Box::pin(async { Ok(Box::new(Box::<precinto_register::Findings>::default()) as Held<_>) })
     }
 
     fn find_names(&self, _: String, _: usize) -> PortFuture<'_, NameMatches> {

@@ -22,6 +22,13 @@ pub enum WebhookCommand {
         /// Instead of ledger events, report other members' private records as the node receives them
         #[arg(long)]
         received: bool,
+        /// Instead of events, post the current state of authorizations, records and findings; --topic then names a type,
+        /// such as authorization or control-result
+        #[arg(long, conflicts_with_all = ["received", "from"])]
+        feed: bool,
+        /// With --feed, mark the records that may be used for this purpose, such as risk-model-training
+        #[arg(long, requires = "feed")]
+        purpose: Option<String>,
         /// First event to deliver: a height or HEIGHT-INDEX; default: start at the next block
         #[arg(long)]
         from: Option<String>,
@@ -47,17 +54,22 @@ pub enum WebhookCommand {
 pub async fn run(command: WebhookCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
     match command {
-        WebhookCommand::Add { address, topics, received, from } => {
-            let filter = WebhookFilter { topics, received };
-            let added = client.add_webhook(&address, &filter, from.as_deref()).received().await?;
+        WebhookCommand::Add { address, topics, received, feed, purpose, from } => {
+            let added = if feed {
+                client.add_feed_webhook(&address, &topics, purpose.as_deref()).received().await?
+            } else {
+                let filter = WebhookFilter { topics, received };
+                client.add_webhook(&address, &filter, from.as_deref()).received().await?
+            };
             if json {
                 output::json(&added);
                 return Ok(());
             }
-            output::line(format_args!(
-                "added webhook {}, starting at event {}",
-                added.id, added.cursor
-            ));
+            let start = match feed {
+                true => "with the whole current state".into(),
+                false => format!("at event {}", added.cursor),
+            };
+            output::line(format_args!("added webhook {}, starting {start}", added.id));
             output::line(format_args!("secret: {}", added.secret));
             output::notice(format_args!(
                 "The secret is shown only once. Configure it in the receiving application."

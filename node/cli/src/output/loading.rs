@@ -26,8 +26,11 @@ pub(crate) struct Index(&'static [(&'static str, &'static str)]);
 
 pub(crate) const CONTROL_RESULTS: Index = Index(&[("control-results", "Loading control results")]);
 pub(crate) const DELIVERIES: Index = Index(&[("deliveries", "Loading deliveries")]);
-pub(crate) const OPERATORS: Index =
-    Index(&[("register", "Loading operators"), ("names", "Loading names")]);
+pub(crate) const OPERATORS: Index = Index(&[
+    ("register", "Loading operators"),
+    ("names", "Loading names"),
+    ("findings", "Loading findings"),
+]);
 pub(crate) const SCANS: Index = Index(&[("scans", "Loading scans")]);
 
 impl Index {

@@ -134,9 +134,15 @@ pub struct NameIndex {
     words: BTreeSet<(u64, u32)>,
     /// See [`Name::keys`].
     keys: HashMap<u64, Vec<u32>>,
+    revision: u64,
 }
 
 impl NameIndex {
+    /// Returns a number that changes with the index.
+    pub(crate) fn revision(&self) -> u64 {
+        self.revision
+    }
+
     /// Adds an `aeo` document, and returns what [`NameIndex::remove`] needs.
     pub fn insert(
         &mut self,
@@ -148,6 +154,7 @@ impl NameIndex {
         let Some(record) = OperatorDetails::read(member, number, id, document) else {
             return Vec::new();
         };
+        self.revision += 1;
         let (record, mut slots) = (Arc::new(record), Vec::new());
         for (name, is_legal) in current_names(document) {
             let (spelling, record) = (Spelling::of(name), record.clone());
@@ -175,6 +182,7 @@ impl NameIndex {
 
     /// Takes a document out.
     pub fn remove(&mut self, slots: &[u32]) {
+        self.revision += 1;
         for &slot in slots {
             let Some(name) = self.names[slot as usize].take() else { continue };
             for head in name.heads() {

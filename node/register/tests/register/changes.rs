@@ -1,11 +1,14 @@
-//! Losses and returns of validity.
+//! Losses and returns of validity and of eligibility.
+
+use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{AeoStatus::*, Scheme::Duns},
+    aeo::{AeoStatus::*, AeoType, Scheme::Duns, Standing, SupplyChainRole::*, mra::Departure},
     governance::FormerMember,
     proof::Removals,
     registry::Member,
 };
+use precinto_register::{Cause, Rows, View};
 
 use crate::world::*;
 
@@ -53,4 +56,92 @@ fn the_removal_of_the_issuer_ends_what_was_valid() {
         Member { id: UY.into(), name: String::new(), country: "UY".into(), root_key: [0; 32] };
     world.removals = Removals::new(vec![FormerMember { member, removed_ms: day(110) }]);
     assert_eq!(changes(&world, 0), [("1", true, day(110)), ("2", true, day(100) + 1)]);
+}
+
+fn view(world: &World) -> View<'_> {
+    View { register: &world.register, removals: &world.removals, party: BR, now: world.now() }
+}
+
+/// Four exporters of Uruguay, under an arrangement that also recognizes importers, and ends on day 120.
+fn exporters() -> World {
+    let mut world = World::new();
+    for number in ["1", "2", "3", "4"] {
+        world.grant(UY, number, (Duns, &format!("15000001{number}")), "");
+    }
+    let mut mra = world.register.mras()[0].clone();
+    mra.terms.roles = vec![Importer, Exporter];
+    mra.departures.push(Departure {
+        member: UY.into(),
+        effective_ms: day(120),
+        recorded_ms: day(99),
+    });
+    world.register.set_mra(mra);
+    world
+}
+
+#[test]
+fn a_valid_authorization_loses_benefits_by_consent_role_or_arrangement() {
+    let (mut world, watched) = (exporters(), BTreeSet::from([tag(Duns, "150000013")]));
+    let changes = |world: &World, after_ms| {
+        let all = view(world).eligibility_changes(after_ms, &watched).into_iter();
+        Vec::from_iter(
+            all.map(|it| (it.authorization.authorization.number.clone(), it.lost, it.cause)),
+        )
+    };
+    let of = |number: &str, lost, role| {
+        (number.into(), lost, Cause::Eligibility([(AeoType::S, role)].into()))
+    };
+    world.amend(UY, "1", |it| it.consent = false);
+    world.amend(UY, "2", |it| it.roles = vec![Importer]);
+    world.set(UY, "4", Suspended, None);
+    assert_eq!(
+        changes(&world, 0),
+        [of("1", true, Exporter), of("2", true, Exporter), of("2", false, Importer)]
+    );
+    let seen_ms = world.now_ms;
+    world.amend(UY, "1", |it| it.consent = true);
+    assert_eq!(changes(&world, 0)[0], of("1", false, Exporter));
+    assert_eq!(view(&world).arrangement_changes(0), []);
+
+    world.pass_to(day(121));
+    assert_eq!(changes(&world, seen_ms), [of("3", true, Exporter)]);
+    let [ended] = &view(&world).arrangement_changes(seen_ms)[..] else { panic!("not one notice") };
+    assert_eq!(
+        (&*ended.partner, ended.lost, ended.changed_ms, ended.authorizations),
+        (UY, true, day(120), 3)
+    );
+}
+
+#[test]
+fn a_scheduled_suspension_is_announced_until_it_begins_or_is_cancelled() {
+    let mut world = exporters();
+    let coming = |world: &World| {
+        Vec::from_iter(world.register.scheduled(0, world.now(), &world.removals).map(|it| it.cause))
+    };
+    for number in ["1", "2"] {
+        world.set(UY, number, Suspended, Some(day(110)));
+    }
+    world.set(UY, "2", Valid, Some(day(110)));
+    assert_eq!(coming(&world), [Cause::Scheduled(Standing::Suspended, day(110))]);
+    world.pass_to(day(110));
+    assert_eq!(coming(&world), []);
+}
+
+#[test]
+fn a_row_of_the_feed_is_sent_again_when_time_alone_changes_it() {
+    let (mut world, mut rows, mut after) = (exporters(), Rows::default(), 0);
+    let mut next = |world: &World| {
+        let view = view(world);
+        let found = Vec::from_iter(rows.after(&view, after));
+        after = found.last().map_or(after, |it| it.0);
+        Vec::from_iter(found.iter().map(|it| it.1.reason()))
+    };
+    assert_eq!(next(&world), ["due"; 4]);
+    world.set(UY, "1", Suspended, Some(day(110)));
+    assert_eq!(next(&world), ["due"]);
+    for (today, expected) in [(109, vec![]), (110, vec!["suspended"]), (120, vec!["mra-ended"; 4])]
+    {
+        world.pass_to(day(today));
+        assert_eq!(next(&world), expected);
+    }
 }

@@ -127,6 +127,17 @@ impl World {
         self.record(Action::Suspend, Authorization { status, effective_ms, recorded_ms, ..last });
     }
 
+    /// Records other terms one millisecond later.
+    pub(crate) fn amend(&mut self, member: &str, number: &str, change: impl FnOnce(&mut Terms)) {
+        self.now_ms += 1;
+        let history = &self.histories[&(member.into(), number.into())];
+        let mut next = history.last().unwrap().transition.authorization.clone();
+        change(&mut next.terms);
+        (next.effective_ms, next.recorded_ms, next.terms_ms) =
+            (self.now_ms, self.now_ms, self.now_ms);
+        self.record(Action::Amend, next);
+    }
+
     fn record(&mut self, action: Action, authorization: Authorization) {
         let key = (authorization.member.clone(), authorization.number.clone());
         let transition = Transition {

@@ -30,6 +30,9 @@ pub struct ListCheck {
     /// Recorded time; all recorded data if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known: Option<String>,
+    /// Whether [`Client::aeo_check`](crate::Client::aeo_check) counts partners' recent serious findings on each firm.
+    #[serde(skip)]
+    pub findings: bool,
 }
 
 impl ListCheck {
@@ -75,6 +78,9 @@ pub struct CheckedRow {
     /// The result.
     #[serde(flatten)]
     pub result: CheckedEntry,
+    /// If requested, and the entry has one identifier or number: the number of partners' recent serious findings on the firm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub findings: Option<usize>,
 }
 
 /// The result for an identifier, an authorization number or a name.
@@ -201,6 +207,12 @@ pub struct CheckedDeclaration {
     pub effective_ms: Option<u64>,
     /// One result for each operator of the declaration, in its order.
     pub operators: Vec<DeclaredOperator>,
+    /// If requested: up to five recent serious findings of partners on the declaration's firms or containers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub findings: Option<Vec<super::MatchedFinding>>,
+    /// If requested: the number of such findings, including those beyond five.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub total_findings: Option<usize>,
     /// Validation errors of a refused declaration.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<Fault>,
@@ -286,43 +298,6 @@ pub struct RegisterRow {
     pub decision: MraDecision,
     /// Whether the operator is on the account's watch list.
     pub watched: bool,
-}
-
-/// The changes that an account has not dismissed.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct StatusChanges {
-    /// The changes: those of watched operators first, then the newest.
-    pub changes: Vec<StatusChange>,
-    /// Number of changes, including those beyond the limit.
-    pub total: usize,
-    /// Number of these changes that concern watched operators.
-    pub watched: usize,
-    /// Whether names are missing because the node is still indexing them.
-    pub indexing: bool,
-    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub changes_ms: Option<u64>,
-    /// The state of the response.
-    #[serde(flatten)]
-    pub as_of: AsOf,
-}
-
-/// The last time that an authorization lost or regained its validity.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct StatusChange {
-    /// The authorization with its present status.
-    pub authorization: AuthorizationRow,
-    /// Whether the authorization lost its validity.
-    pub lost: bool,
-    /// Time of the change, Unix time in milliseconds.
-    pub changed_ms: u64,
-    /// Whether the operator is on the account's watch list.
-    pub watched: bool,
-    /// After a loss: another authorization of the operator that is valid now, such as a renewal.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub valid_instead: Option<AuthorizationRow>,
 }
 
 /// An account's watch list.

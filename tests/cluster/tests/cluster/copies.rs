@@ -22,7 +22,7 @@ const STATES: [&str; 6] = ["current", "uncovered", "withdrawn", "replaced", "exp
 /// version 1 of a result and of a scan; a route that is probed by an id or a file sees the correction of a replaced version.
 /// A response that shows another state than `current` must name the state, unless the cell is `f`, for a file.
 #[rustfmt::skip]
-const ROUTES: [(&str, &str, &str, &str); 16] = [
+const ROUTES: [(&str, &str, &str, &str); 17] = [
     ("find_records", "records/control-result?text={word}", "{word}", "yyy---"),
     ("find_records", "records/control-result?text={word}&outline=true", "{result}", "yyy---"),
     ("find_records", "records/control-result?category=narcotics", "{word}", "yy----"),
@@ -39,6 +39,7 @@ const ROUTES: [(&str, &str, &str, &str); 16] = [
     ("list_training_scans", "library/training", "{word}", "y-----"),
     ("download_file", "records/reference-data/{scan}/files/{file}?member=uy-dna", "{word}", "ff-f--"),
     ("read_chunk", "records/reference-data/{scan}/files/{file}/0?member=uy-dna", "{word}", "ff-f--"),
+    ("read_feed", "feed?types=control-result&wait_ms=5000", "{reference}", "yyyf--"),
 ];
 
 /// Operation, request and JSON pointer of a count, which includes only current copies.
@@ -56,7 +57,7 @@ const WITHOUT_ROW: [(&str, &str); 4] = [
       agree_with_annotations annotate_scan adjudicate_scan activate_model retire_model add_chunk remove_upload \
       rotate_vault_key start_training cancel_training"),
     ("returns only own documents", "list_pending_records record_opening show_model_health"),
-    ("returns no document", "prove_records list_holders show_exchange show_reading show_file list_uploads show_training \
+    ("returns no document", "prove_records show_record_proof list_holders show_exchange show_reading show_file list_uploads show_training \
       show_analytics_tables list_label_tables preview_import list_reads"),
     ("reads a projection, as the counts do", "score_declarations"),
 ];
@@ -179,7 +180,7 @@ async fn get(network: &Network, path: &str) -> String {
         let response = response.await.ok().filter(|it| it.status() != 503)?;
         let (status, text) = (response.status().as_u16(), response.text().await.ok()?);
         assert!([200, 404].contains(&status), "{path}: {text}");
-        (!text.contains("\"indexing\":true"))
+        (!text.contains("\"indexing\":true") && !text.contains("\"more\":true,\"channel"))
             .then(|| if status == 200 { text } else { String::new() })
     };
     eventually(path, PATIENCE, request).await
@@ -297,7 +298,8 @@ async fn every_route_follows_the_state_of_a_copy() {
 }
 
 async fn a_search_for_a_word_is_a_read(network: &Network, case: &Case) {
-    get(network, "records/control-result?outline=true&total=true").await;
+    let unread = get(network, "records/control-result?outline=true&total=true").await;
+    assert!(unread.contains(&case.result) && !unread.contains("subject"), "{unread}");
     get(network, &case.fill("records/control-result?outline=true&total=true&text={word}")).await;
     // Peru files what lets ledger time pass, and shares it with nobody.
     let reported = async || {

@@ -20,7 +20,7 @@ use crate::{
 };
 
 pub(crate) const TYPE: &str = "control-result";
-const COCAINE: &str =
+pub(crate) const COCAINE: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
 
 const IMAGES: &str =

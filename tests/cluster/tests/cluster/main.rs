@@ -24,6 +24,7 @@ mod endorsement;
 mod events;
 mod exchange;
 mod exporting;
+mod feed;
 mod founding;
 mod fsck;
 mod governance;

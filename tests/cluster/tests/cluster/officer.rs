@@ -268,7 +268,8 @@ async fn suspend(network: &Network) {
     printed(network, &["--at", "cl-sna", "record", "file", "control-result", &results], 0);
     network.reached(BRAZIL, network.status(4).await.as_of.height).await;
     let text = printed(network, &at_brazil("aeo changes", &[]), 0);
-    assert!(text.contains("Consignor 7 S.A.") && text.contains("2 changes, 1 of them"), "{text}");
+    assert!(text.contains("Consignor 7 S.A.") && text.contains("3 changes, 1 of them"), "{text}");
+    assert!(text.contains("The arrangement br-uy with uy-dna began"), "{text}");
 }
 
 fn check_declarations(network: &Network) {

@@ -24,13 +24,13 @@ const RECEIVER: &str =
     concat!(env!("CARGO_MANIFEST_DIR"), "/../../examples/webhook-receiver/receiver.py");
 
 /// The example receiver; ends with the test.
-struct Receiver {
+pub(crate) struct Receiver {
     process: Child,
     output: PathBuf,
 }
 
 impl Receiver {
-    fn start(port: u16, secret: &str, output: &Path) -> Receiver {
+    pub(crate) fn start(port: u16, secret: &str, output: &Path) -> Receiver {
         let file = std::fs::File::options().create(true).append(true).open(output).unwrap();
         let process = Command::new("python3")
             .args([RECEIVER, &port.to_string(), secret])

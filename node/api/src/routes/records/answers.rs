@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
+use super::subject::ControlSubject;
 use crate::{
     error::ApiError,
     ports::{
@@ -66,6 +67,9 @@ pub(crate) struct RecordAnswer {
     /// In an outline: the time of the control or image, as the document at this node has it.
     #[serde(skip_serializing_if = "Option::is_none")]
     happened: Option<String>,
+    /// In the outline of a control result: its operators and goods. See the parameter `subjects`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subject: Option<ControlSubject>,
     /// State of this member's copy. `current`; `uncovered`: no agreement in force covers it; `withdrawn`; `replaced`: a
     /// correction follows. Without a document also `expired`, after the retention period, and `erased`. Only a `current`
     /// copy enters counts and training.
@@ -188,8 +192,15 @@ impl From<Facts> for FactsAnswer {
 }
 
 impl RecordAnswer {
+    /// Returns the outline of a control result with its operators and goods. For a partner's result, that is a read.
+    pub(super) fn with_subject(kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
+        let document = kept.document.as_ref().and_then(|it| serde_json::from_str(it).ok());
+        let subject = document.as_ref().map(ControlSubject::of);
+        Ok(RecordAnswer { subject, ..RecordAnswer::outline(kept)? })
+    }
+
     /// Returns a record without its document, but with the two fields by which a person picks it from a list.
-    pub(super) fn outline(mut kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
+    pub(in crate::routes) fn outline(mut kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
         #[derive(Default, Deserialize)]
         struct Outline {
             reference: Option<String>,
@@ -235,6 +246,7 @@ impl TryFrom<KeptRecord> for RecordAnswer {
             record,
             reference: None,
             happened: None,
+            subject: None,
             partial: kept.partial,
             lost: kept.lost,
             sharing: kept.sharing,

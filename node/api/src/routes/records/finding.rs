@@ -36,7 +36,9 @@ use crate::{
         common::fields::{Wrong, read_limit},
         filters::{check_known, check_member, check_range, check_words},
         read_time,
+        register::firms,
     },
+    state::AppState,
 };
 
 /// Which records, and which page of them. All that is given must fit.
@@ -52,7 +54,8 @@ pub(crate) struct FindParams {
     /// A scheme followed by an identifier. The identifier belongs to a consignment
     /// (`container CSQU3054383`, `mrn ...`, `ucr ...`, `parcel ...`) or, in control results and operator
     /// details, to an operator (`uy-rut ...`). Several operators, separated by commas, match the records
-    /// that name any of them.
+    /// that name any of them. An operator matches with its equivalent TIN or tax number, its head office and its
+    /// branches; in control results also with the aliases and other identifiers that the node knows.
     identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
     hs: Option<String>,
@@ -81,9 +84,13 @@ pub(crate) struct FindParams {
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
     /// `true`: omit the documents except for `reference` and `happened`, for example to show a list. No
-    /// read is reported to the owners, unless the search is for an operator or for words.
+    /// read is reported to the owners, unless the search is for an operator or for words. The outline of a
+    /// control result has `subject` if the result is an own one, or if the read is reported.
     #[serde(default)]
     outline: bool,
+    /// With `outline`: `true` adds `subject` to partners' control results too, and reports the reads.
+    #[serde(default)]
+    subjects: bool,
     /// Whether to list withdrawn records, which have the field `withdrawn`. Default: `false` with `finding`,
     /// `irregularity`, `category` or `purpose`, and otherwise `true`. `changed_since` always lists withdrawals.
     withdrawn: Option<bool>,
@@ -159,13 +166,13 @@ async fn count<F: Future<Output = Result<(usize, Option<String>), NodeError>>>(
     responses((status = 200, description = "One page of results", body = FoundAnswer)),
 )]
 pub(crate) async fn find(
-    State(node): State<Arc<dyn NodePort>>,
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
     ApiPath(record_type): ApiPath<String>,
     ApiQuery(mut params): ApiQuery<FindParams>,
 ) -> Result<Json<FoundAnswer>, ApiError> {
+    let (node, keeper) = (state.node.clone(), &state.records);
     let record_type = read_type(&record_type)?;
     check_reader(&caller, record_type)?;
     if record_type == RecordType::Aeo {
@@ -193,6 +200,10 @@ pub(crate) async fn find(
     if params.withdrawn == Some(false) && params.changed_since.is_some() {
         return Err(ApiError::parameter("withdrawn", "`changed_since` always lists withdrawals"));
     }
+    let operators = match record_type {
+        RecordType::ControlResult => firms::searched(&state, &caller, &operators).await?,
+        _ => operators,
+    };
     for (scheme, identifier) in operators {
         terms.operator(scheme, &identifier);
     }
@@ -242,10 +253,19 @@ pub(crate) async fn find(
         asked["records"] = found.records.iter().map(|it| it.version.id.to_string()).collect();
     }
     reading.record(asked, None, found.records.len())?;
-    note(if discloses || !params.outline { &found.records } else { &[] });
+    let is_read = discloses || params.subjects || !params.outline;
+    note(if is_read { &found.records } else { &[] });
     let read = read.into_inner().unwrap_or_else(PoisonError::into_inner);
     keeper.note_reads(reader, Content::Document, read.into_iter().collect()).await?;
-    let answer = if params.outline { RecordAnswer::outline } else { RecordAnswer::try_from };
+    let member = node.member();
+    let has_subject = |it: &KeptRecord| {
+        record_type == RecordType::ControlResult && (is_read || it.version.member == member)
+    };
+    let answer = |kept| match params.outline {
+        true if has_subject(&kept) => RecordAnswer::with_subject(kept),
+        true => RecordAnswer::outline(kept),
+        false => RecordAnswer::try_from(kept),
+    };
     let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
     let excluded = params.purpose.map(|_| found.excluded);
     let resume = found.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
@@ -409,6 +429,9 @@ pub(crate) struct ShowParams {
     /// Version number, starting at 1. Default: the newest version. For another member's record, only
     /// the versions that this node received are available.
     version: Option<u32>,
+    /// Return the newest version only if it may be used for this purpose, such as `risk-model-training`, and without
+    /// the fields that the agreement for that purpose withholds.
+    purpose: Option<String>,
     /// `bundle`: return a proof file that anyone can verify offline. The file proves all versions of
     /// the record.
     /// `short`: the same without the seals, for verifiers that have a current trust file.
@@ -443,7 +466,11 @@ pub(crate) async fn show(
 ) -> Result<Response, ApiError> {
     let (record_type, id) = (read_type(&record_type)?, read_id(&id)?);
     check_reader(&caller, record_type)?;
-    let ShowParams { member, version, proof, fields } = params;
+    let ShowParams { member, version, purpose, proof, fields } = params;
+    let purpose = purpose.as_deref().map(|text| read("purpose", text)).transpose()?;
+    if purpose.is_some() && (version.is_some() || proof.is_some()) {
+        return Err(ApiError::parameter("purpose", "cannot be combined with `version` or `proof`"));
+    }
     let owner = member.unwrap_or_else(|| node.member());
     if fields.is_some() && owner != node.member() {
         return Err(ApiError::parameter(
@@ -451,14 +478,25 @@ pub(crate) async fn show(
             "is allowed only for records that this node's member owns",
         ));
     }
-    let found = keeper.show(RecordRef { owner, record_type, id }, version).await?;
+    let record = RecordRef { owner, record_type, id };
+    let found = match purpose {
+        Some(purpose) => keeper.show_for(record, purpose).await?,
+        None => keeper.show(record, version).await?,
+    };
     let asked = json!({
         "type": record_type.name(), "id": id.to_string(), "version": version,
         "fields": fields.as_ref().filter(|it| it.starts_with('/')),
     });
     reading.record(asked, None, usize::from(found.is_some()))?;
-    let found = found.ok_or_else(|| unknown_record(id))?;
-    note_reads(&*keeper, Reader::of(&caller), record_type, std::slice::from_ref(&found)).await?;
+    let found = found.ok_or_else(|| match purpose {
+        Some(purpose) => ApiError::new(
+            crate::codes::UNKNOWN_RECORD,
+            format!("this node holds no record {id} that may be used for {purpose}"),
+        ),
+        None => unknown_record(id),
+    })?;
+    let reader = Reader { purpose, ..Reader::of(&caller) };
+    note_reads(&*keeper, reader, record_type, std::slice::from_ref(&found)).await?;
     let Some(format) = proof else {
         if fields.is_some() {
             return Err(ApiError::parameter("fields", "requires proof=bundle"));

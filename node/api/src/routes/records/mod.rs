@@ -12,6 +12,7 @@ pub(crate) mod history;
 pub(crate) mod mentions;
 pub(crate) mod opening;
 pub(crate) mod proving;
+mod subject;
 pub(crate) mod summary;
 
 use precinto_protocol::{

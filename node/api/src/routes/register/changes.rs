@@ -1,32 +1,29 @@
-//! Announcements of authorizations that lost or regained their validity, until the caller dismisses them.
+//! Announcements of what authorizations lost or gained, and of findings on their holders, until the caller dismisses them.
 
-use std::cmp::Reverse;
-
-use axum::{Json, extract::State, http::StatusCode};
-use precinto_protocol::aeo::{DAY_MS, Standing, StandingAuthorization};
-use precinto_register::Change;
+use axum::{Json, extract::State};
+use precinto_protocol::aeo::{DAY_MS, Standing, StandingAuthorization, verdict::Inquiry};
+use precinto_register::{ArrangementChange, Cause, Change, Named, View};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
-    rows::{AuthorizationRow, Rows},
+    findings::FindingAnswer,
+    notices::{open_arrangements, open_changes, open_findings},
+    rows::{AuthorizationRow, DecisionAnswer, Rows},
     watch,
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
-    codes,
     error::ApiError,
     http::{
-        extract::{ApiJson, ApiQuery},
-        limits::{DEFAULT_PAGE, MAX_BATCH, MAX_WATCHED},
+        extract::ApiQuery,
+        limits::{DEFAULT_PAGE, MAX_BATCH},
     },
     model::AsOf,
     ports::loading::{LoadProgress, progress},
-    routes::common::fields,
     state::AppState,
-    watching::Watch,
 };
 
 /// How far back an account's first look goes.
@@ -37,20 +34,29 @@ const FIRST_LOOK_MS: u64 = 30 * DAY_MS;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ChangesParams {
-    /// Maximum number of changes: up to 1000, default 50. With 0, the response has only the counts, and reads no name.
+    /// Maximum number of changes, and of findings: up to 1000, default 50. With 0, the response has only the counts, and reads no name.
     limit: Option<u32>,
 }
 
 /// The changes that the caller has not dismissed.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ChangesAnswer {
-    /// The changes: those of watched operators first, then the newest.
+    /// The changes: losses first, then those of watched operators, then the newest.
     changes: Vec<StatusChange>,
     /// Number of changes, including those beyond `limit`.
     total: usize,
     /// Number of these changes that concern watched operators.
     watched: usize,
-    /// Whether names are missing because the node is still indexing them.
+    /// The arrangements that began or ended with a partner: ends first.
+    #[schema(required = false)]
+    arrangements: Vec<ArrangementNotice>,
+    /// Partners' findings of the last 90 days on own AEOs and watched operators: serious ones first, then the newest.
+    #[schema(required = false)]
+    findings: Vec<FindingNotice>,
+    /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    total_findings: Option<usize>,
+    /// Whether names or findings are missing because the node is still indexing them.
     indexing: bool,
     /// The progress of the indexes that the node is loading, while `indexing` is true.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -63,13 +69,27 @@ pub(crate) struct ChangesAnswer {
     as_of: AsOf,
 }
 
-/// The last time that an authorization lost or regained its validity.
+/// A loss or a gain of an authorization.
 #[derive(Serialize, ToSchema)]
 struct StatusChange {
     /// The authorization with its present status.
     authorization: AuthorizationRow,
-    /// `true` if the authorization lost its validity, `false` if it regained it.
+    /// `true` for a loss, `false` for a gain.
     lost: bool,
+    /// `status`: the validity was lost or regained. `eligibility`: `benefits` were lost or gained, while the authorization
+    /// stayed valid. `scheduled`: the validity will be lost, as `scheduled` says.
+    #[schema(example = "status", required = false)]
+    cause: &'static str,
+    /// The benefits that were lost or gained.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    benefits: Vec<TypeAndRole>,
+    /// The status to come.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scheduled: Option<ScheduledStatus>,
+    /// The present eligibility at this node's member, with its reason.
+    #[schema(required = false)]
+    decision: DecisionAnswer,
     /// Time of the change, Unix time in milliseconds. A backdated change counts from its recording.
     changed_ms: u64,
     /// Whether the operator is on the caller's watch list.
@@ -79,34 +99,66 @@ struct StatusChange {
     valid_instead: Option<AuthorizationRow>,
 }
 
-/// The changes that the caller has seen. A later change of the same authorization is announced again.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct DismissForm {
-    /// Single changes.
-    #[serde(default)]
-    changes: Vec<DismissedChange>,
-    /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has seen.
-    until_ms: Option<u64>,
+/// A type and a role for which benefits can be due.
+#[derive(Serialize, ToSchema)]
+struct TypeAndRole {
+    /// AEO type.
+    #[serde(rename = "type")]
+    aeo_type: &'static str,
+    /// Supply chain role.
+    role: &'static str,
 }
 
-/// A change, as `/v1/aeo/changes` returned it.
-#[derive(Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-struct DismissedChange {
-    /// Id of the member that granted the authorization.
-    member: String,
-    /// Authorization number.
-    number: String,
+/// A status that is recorded and not yet in effect.
+#[derive(Serialize, ToSchema)]
+struct ScheduledStatus {
+    /// The status, such as `suspended`.
+    standing: &'static str,
+    /// Time at which it takes effect, Unix time in milliseconds.
+    effective_ms: u64,
+}
+
+/// The start or the end of an arrangement with one partner.
+#[derive(Serialize, ToSchema)]
+struct ArrangementNotice {
+    /// Id of the arrangement.
+    mra: String,
+    /// Id of the partner.
+    partner: String,
+    /// `true` if the arrangement ended.
+    lost: bool,
     /// Time of the change, Unix time in milliseconds.
     changed_ms: u64,
+    /// Number of the partner's valid authorizations that the arrangement covers or covered.
+    authorizations: usize,
 }
 
-/// Lists the authorizations that lost or regained their validity, and that the caller has not dismissed.
+/// A partner's result with an irregularity that names an own AEO or a watched operator.
+#[derive(Serialize, ToSchema)]
+struct FindingNotice {
+    #[serde(flatten)]
+    result: FindingAnswer,
+    /// The authorizations whose holders the result names.
+    operators: Vec<NamedHolder>,
+}
+
+/// An authorization whose holder a finding names.
+#[derive(Serialize, ToSchema)]
+struct NamedHolder {
+    /// The holder's role in the consignment.
+    role: String,
+    /// The authorization with its present status.
+    authorization: AuthorizationRow,
+    /// Whether the operator is on the caller's watch list.
+    watched: bool,
+}
+
+/// Lists the changes of status and eligibility, and the findings, that the caller has not dismissed.
 ///
-/// The list has the authorizations of all partners, and the member's own ones that the caller watches. Suspensions,
-/// endings, expiries and the removal of an issuer count, each from the time at which it takes effect. An account's first
-/// request goes back 30 days. The names in the response are reported to their owners as reads.
+/// The list has the authorizations of all partners, and the member's own ones that the caller watches. Each change counts
+/// from the time at which it takes effect, and a scheduled loss also from its recording. The start or the end of an
+/// arrangement is one notice, and its end also a change of each watched operator. An account's first request goes back 30 days. The
+/// names and the findings in the response are reported to their owners as reads.
 #[utoipa::path(
     get, path = "/v1/aeo/changes", operation_id = "list_status_changes", tag = "aeo", params(ChangesParams),
     responses((status = 200, description = "The changes", body = ChangesAnswer)),
@@ -121,9 +173,10 @@ pub(crate) async fn list(
     if limit > MAX_BATCH {
         return Err(ApiError::parameter("limit", format!("must be between 0 and {MAX_BATCH}")));
     }
-    let reader =
-        Reader::new(&state, &caller, if limit == 0 { Unnamed::Always } else { Unnamed::Continue })
-            .await?;
+    let findings = open_findings(&state, &caller, &state.watching.read(caller.name())?).await;
+    let total_findings = findings.as_ref().map(Vec::len);
+    let unnamed = if limit == 0 { Unnamed::Always } else { Unnamed::Continue };
+    let reader = Reader::new(&state, &caller, unnamed).await?;
     let ((height, time_ms), own) = (reader.register.state(), state.node.member());
     let watch = state.watching.change(caller.name(), |watch| {
         watch.seen_ms.get_or_insert(time_ms.saturating_sub(FIRST_LOOK_MS));
@@ -131,48 +184,76 @@ pub(crate) async fn list(
     })?;
     let operators = watch::operators(&watch);
     let is_watched = |it: &StandingAuthorization| operators.contains(&it.authorization.operator);
-    let all = reader.register.changes(watch.seen_ms.unwrap_or_default(), &reader.removals);
-    let mut open: Vec<_> = all
-        .filter(|it| it.authorization.authorization.member != own || is_watched(it.authorization))
-        .filter(|it| {
-            let of = &it.authorization.authorization;
-            watch
-                .dismissed
-                .get(&key(&of.member, &of.number))
-                .is_none_or(|seen_ms| *seen_ms < it.changed_ms)
-        })
-        .collect();
+    let (register, now) = (&**reader.register, reader.as_of(None).times());
+    let view = View { register, removals: &reader.removals, party: &own, now };
+    let (open, changes_ms) = (open_changes(&view, &watch), register.next_turn_ms());
+    let arrangements = open_arrangements(&view, &watch).into_iter().map(Into::into).collect();
     let (total, watched) =
         (open.len(), open.iter().filter(|it| is_watched(it.authorization)).count());
-    open.sort_by_cached_key(|it| Reverse((is_watched(it.authorization), it.changed_ms)));
-    let (as_of, changes_ms) = (reader.as_of(None).times(), reader.register.next_turn_ms());
-    let valid_instead = |change: &Change<'_>| {
-        let all = reader.register.reach(change.authorization.authorization.operator, &own, as_of);
-        all.into_iter().find(|it| {
-            change.lost && reader.removals.authorization(it, as_of).0 == Standing::Valid.name()
-        })
+    let decide = |Change { authorization, lost, changed_ms, cause }| {
+        let all = register.reach(authorization.authorization.operator, &own, now);
+        let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
+        let instead = all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
+        let (inquiry, of) = (Inquiry::new(own.clone(), now), std::slice::from_ref(authorization));
+        Some((
+            inquiry.verdict(of, register.mras(), view.removals)?,
+            instead,
+            lost,
+            changed_ms,
+            cause,
+        ))
     };
-    let open: Vec<_> = open
-        .into_iter()
-        .take(limit)
-        .map(|it| (it.authorization.clone(), it.lost, it.changed_ms, valid_instead(&it)))
-        .collect();
-    let indexing = limit > 0 && reader.names.is_none() && super::reads_names(&caller);
-    let (names, removals) = reader.finish(open.iter().flat_map(|it| it.3.iter().chain([&it.0])));
-    reading.record(names.audited(json!({})), height, open.len())?;
-    let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of };
-    let change = |(standing, lost, changed_ms, valid): (_, _, _, Option<_>)| StatusChange {
-        valid_instead: valid.map(|it| rows.authorization(it)),
+    let open: Vec<_> = open.into_iter().take(limit).filter_map(decide).collect();
+    let standing =
+        |it: Named| Some((register.authorization(&it.member, &it.number, now)?, it.role));
+    let findings = findings.into_iter().flatten().take(limit);
+    let findings: Vec<(_, Vec<_>)> =
+        findings.map(|it| (it.0, it.1.into_iter().filter_map(standing).collect())).collect();
+
+    let lacks_names = reader.names.is_none() && super::reads_names(&caller);
+    let indexing = limit > 0 && (lacks_names || total_findings.is_none());
+    let shown = open.iter().flat_map(|it| it.1.iter().chain([&it.0.authorization]));
+    let (names, removals) =
+        reader.finish(shown.chain(findings.iter().flat_map(|it| &it.1).map(|it| &it.0)));
+    let asked =
+        json!({ "findings": Vec::from_iter(findings.iter().map(|it| it.0.key.1.to_string())) });
+    reading.record(names.audited(asked), height, open.len() + findings.len())?;
+    let read = findings.iter().map(|it| it.0.clone()).collect();
+    state.feed.findings.report(crate::Reader::of(&caller), read).await?;
+    let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
+    let changes = open.into_iter().map(|(verdict, instead, lost, changed_ms, cause)| {
+        let (watched, (authorization, decision)) =
+            (is_watched(&verdict.authorization), rows.verdict(verdict));
+        let (cause, benefits, scheduled) = describe(cause);
+        let valid_instead = instead.map(|it| rows.authorization(it));
+        StatusChange {
+            authorization,
+            lost,
+            cause,
+            benefits,
+            scheduled,
+            decision,
+            changed_ms,
+            watched,
+            valid_instead,
+        }
+    });
+    let operator = |(standing, role)| NamedHolder {
+        role,
         watched: is_watched(&standing),
         authorization: rows.authorization(standing),
-        lost,
-        changed_ms,
     };
-    let changes = open.into_iter().map(change).collect();
+    let findings = findings.into_iter().map(|(finding, named)| FindingNotice {
+        result: (&*finding).into(),
+        operators: named.into_iter().map(operator).collect(),
+    });
     Ok(Json(ChangesAnswer {
-        changes,
+        changes: changes.collect(),
         total,
         watched,
+        arrangements,
+        findings: findings.collect(),
+        total_findings,
         indexing,
         loading: progress(&state, indexing),
         changes_ms,
@@ -180,42 +261,24 @@ pub(crate) async fn list(
     }))
 }
 
-/// Dismisses changes for the caller's account.
-#[utoipa::path(
-    post, path = "/v1/aeo/changes/dismiss", operation_id = "dismiss_status_changes", tag = "aeo", request_body = DismissForm,
-    responses((status = 204, description = "The changes are dismissed")),
-)]
-pub(crate) async fn dismiss(
-    State(state): State<AppState>,
-    caller: Caller,
-    ApiJson(form): ApiJson<DismissForm>,
-) -> Result<StatusCode, ApiError> {
-    let newest = AsOf::newest(&*state.node).await?;
-    // A later time would hide changes that nobody has seen.
-    let past = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
-        true => Ok(time_ms),
-        false => Err(ApiError::field(name, format!("is after the ledger's time, {now_ms}"))),
-    };
-    let until_ms = form.until_ms.map(|it| past("until_ms", it, newest.time_ms)).transpose()?;
-    state.watching.change(caller.name(), |watch: &mut Watch| {
-        for DismissedChange { member, number, changed_ms } in &form.changes {
-            let key = key(fields::bounded("member", member)?, fields::bounded("number", number)?);
-            let seen_ms = watch.dismissed.entry(key).or_default();
-            *seen_ms = past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
+fn describe(cause: Cause) -> (&'static str, Vec<TypeAndRole>, Option<ScheduledStatus>) {
+    let name = cause.name();
+    match cause {
+        Cause::Status => (name, Vec::new(), None),
+        Cause::Eligibility(benefits) => {
+            let pairs =
+                benefits.iter().map(|it| TypeAndRole { aeo_type: it.0.name(), role: it.1.name() });
+            (name, pairs.collect(), None)
         }
-        watch.seen_ms = watch.seen_ms.max(until_ms);
-        let seen_ms = watch.seen_ms;
-        watch.dismissed.retain(|_, it| Some(*it) > seen_ms);
-        if watch.dismissed.len() > MAX_WATCHED {
-            let detail = format!("an account can dismiss up to {MAX_WATCHED} single changes");
-            return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
-                .with_hint("Dismiss all changes at once."));
+        Cause::Scheduled(standing, effective_ms) => {
+            (name, Vec::new(), Some(ScheduledStatus { standing: standing.name(), effective_ms }))
         }
-        Ok(())
-    })?;
-    Ok(StatusCode::NO_CONTENT)
+    }
 }
 
-fn key(member: &str, number: &str) -> String {
-    format!("{member}/{number}")
+impl From<ArrangementChange> for ArrangementNotice {
+    fn from(change: ArrangementChange) -> ArrangementNotice {
+        let ArrangementChange { mra, partner, lost, changed_ms, authorizations } = change;
+        ArrangementNotice { mra, partner, lost, changed_ms, authorizations }
+    }
 }

@@ -93,6 +93,9 @@ pub(crate) struct CheckParams {
     /// holder, and the identifier that the entry spells. Verifiers before release 0.4 refuse such a file.
     #[serde(default)]
     names: bool,
+    /// `true`: add `findings` to the rows. A proof has none.
+    #[serde(default)]
+    findings: bool,
 }
 
 /// The results of a list.
@@ -117,6 +120,10 @@ struct CheckRow {
     entry: String,
     #[serde(flatten)]
     result: CheckedAnswer,
+    /// With `findings=true`: the number of partners' serious findings of the last 90 days that name the firm as exporter or
+    /// importer. Absent unless the entry has one identifier or authorization number. Each is reported to its owner as a read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    findings: Option<usize>,
 }
 
 /// Checks the status and the eligibility of up to 10,000 operators.
@@ -196,11 +203,16 @@ pub(crate) async fn check(
         (reader.names.is_some(), reader.register.unnamed(reader.name_index()));
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
     reading.record(names.audited(asked), height, results.len())?;
+    let counts = match params.findings {
+        true => state.feed.findings.count(&caller, &results).await?,
+        false => vec![None; results.len()],
+    };
     let rows = Rows { names: names.report(&state, &caller).await?, removals, as_of: as_of.times() };
     let eligible =
         results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
-    let row = |(entry, checked)| CheckRow { entry, result: rows.checked(checked) };
-    let rows = texts.into_iter().zip(results).map(row).collect();
+    let row =
+        |((entry, checked), findings)| CheckRow { entry, result: rows.checked(checked), findings };
+    let rows = texts.into_iter().zip(results).zip(counts).map(row).collect();
     Ok(Json(CheckAnswer { rows, eligible, names: has_names, unnamed, as_of }).into_response())
 }
 

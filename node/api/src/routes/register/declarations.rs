@@ -2,29 +2,56 @@
 
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
-use precinto_records::{Problem as Fault, parse_time, read_declaration};
-use precinto_register::{Checked, Checker};
-use serde::Serialize;
+use precinto_records::{Problem as Fault, RecordType, parse_time, read_declaration};
+use precinto_register::{Checked, Checker, Matching, Shipment};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
+    findings::FindingAnswer,
     rows::{CheckedAnswer, Rows, audited, shown},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    http::extract::ApiJson,
+    http::{
+        extract::{ApiJson, ApiQuery},
+        limits::INDEX_WAIT,
+    },
     model::AsOf,
     routes::{
         analytics::scoring::{ScoreForm, read_list},
-        records::answers::FaultAnswer,
+        records::{answers::FaultAnswer, check_reader},
         transactions::check_count,
     },
     state::AppState,
 };
+
+/// Findings that one declaration gets.
+const MAX_FINDINGS: usize = 5;
+
+/// What the response adds.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct DeclarationsParams {
+    /// `true`: add partners' recent serious findings to each declaration. They never change a status or an eligibility,
+    /// and are reported to their owners as reads.
+    #[serde(default)]
+    findings: bool,
+}
+
+/// A partner's serious finding that has a firm or a container in common with a declaration.
+#[derive(Serialize, ToSchema)]
+struct MatchedFinding {
+    #[serde(flatten)]
+    result: FindingAnswer,
+    /// The parts of the declaration that the result has too: `exporter`, `importer`, `container` and `subheading`.
+    matched: Vec<&'static str>,
+}
 
 /// The eligibility of the operators in declarations.
 #[derive(Serialize, ToSchema)]
@@ -48,6 +75,13 @@ struct DeclarationEligibility {
     effective_ms: Option<u64>,
     /// One result for each operator of the declaration, in its order.
     operators: Vec<OperatorEligibility>,
+    /// With `findings=true`: up to five serious findings, of the last 90 days on its exporter or importer, or of the last
+    /// 30 days in its container. Those with the same HS subheading come first, then the newest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    findings: Option<Vec<MatchedFinding>>,
+    /// With `findings=true`: the number of such findings, including those beyond five.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    total_findings: Option<usize>,
     /// The validation errors of a refused declaration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
@@ -76,13 +110,14 @@ struct Declared(String, u64, Vec<(String, Option<(SupplyChainRole, Checked)>)>);
 /// courier as a parcel operator. An invalid declaration in a list gets `faults`; an invalid single declaration is
 /// refused with `invalid-field`. The node stores no declaration.
 #[utoipa::path(
-    post, path = "/v1/aeo/eligibility", operation_id = "check_declarations", tag = "aeo", request_body = ScoreForm,
+    post, path = "/v1/aeo/eligibility", operation_id = "check_declarations", tag = "aeo", params(DeclarationsParams), request_body = ScoreForm,
     responses((status = 200, description = "The results", body = DeclarationsEligibility)),
 )]
 pub(crate) async fn check(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
+    ApiQuery(params): ApiQuery<DeclarationsParams>,
     ApiJson(body): ApiJson<Box<RawValue>>,
 ) -> Result<Json<DeclarationsEligibility>, ApiError> {
     let list = read_list(body.get())?;
@@ -95,6 +130,10 @@ pub(crate) async fn check(
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
     }
     let _slot = state.checks.acquire().await;
+    let matches = match params.findings {
+        true => Some(matches(&state, &caller, &read).await?),
+        false => None,
+    };
     let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
     let ((height, time_ms), party) = (reader.register.state(), state.node.member());
     let check = |checker: &Checker<'_>, it: Result<Value, Vec<Fault>>| {
@@ -107,7 +146,15 @@ pub(crate) async fn check(
     };
     let (names, removals) = reader.finish(all_shown());
     let refused = declared.iter().filter(|it| it.is_err()).count();
-    reading.record(names.audited(audited(all_shown())), height, declared.len() - refused)?;
+    let matched = matches.iter().flatten().flat_map(|it| &it.1).map(|it| it.finding.clone());
+    let (matched, mut asked) = (Vec::from_iter(matched), names.audited(audited(all_shown())));
+    if params.findings {
+        asked["findings"] = matched.len().into();
+    }
+    reading.record(asked, height, declared.len() - refused)?;
+    if !matched.is_empty() {
+        state.feed.findings.report(crate::Reader::of(&caller), matched).await?;
+    }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };
     let answer = |declared: Result<Declared, Vec<Fault>>| match declared {
@@ -127,16 +174,43 @@ pub(crate) async fn check(
                 reference: Some(reference),
                 effective_ms: Some(effective_ms),
                 operators,
-                faults: Vec::new(),
+                ..Default::default()
             }
         }
     };
-    let declarations = declared.into_iter().map(answer).collect();
+    let mut declarations: Vec<_> = declared.into_iter().map(answer).collect();
+    let pairs = declarations.iter_mut().zip(matches.into_iter().flatten());
+    for (declaration, (total, found)) in pairs.filter(|it| it.0.faults.is_empty()) {
+        let answer = |Matching { finding, matched }| MatchedFinding {
+            result: (&*finding).into(),
+            matched: matched.into_iter().collect(),
+        };
+        declaration.findings = Some(found.into_iter().map(answer).collect());
+        declaration.total_findings = Some(total);
+    }
     Ok(Json(DeclarationsEligibility {
         declarations,
         refused,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
+}
+
+/// Returns the number of each declaration's findings, and the first of them.
+async fn matches(
+    state: &AppState,
+    caller: &Caller,
+    declarations: &[Result<Value, Vec<Fault>>],
+) -> Result<Vec<(usize, Vec<Matching>)>, ApiError> {
+    check_reader(caller, RecordType::ControlResult)?;
+    let read = state.feed.findings.read(INDEX_WAIT, |it| {
+        let of_one = |declaration: &Result<Value, _>| {
+            let shipment = declaration.as_ref().map(Shipment::read).unwrap_or_default();
+            let found = it.links.matching(&shipment, it.checker, it.party, it.now);
+            (found.len(), found.into_iter().take(MAX_FINDINGS).collect())
+        };
+        declarations.iter().map(of_one).collect()
+    });
+    read.await
 }
 
 /// Checks the operators of a valid declaration for a party, with everything that was recorded by `recorded_ms`.

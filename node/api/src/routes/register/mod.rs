@@ -3,8 +3,12 @@
 pub(super) mod changes;
 pub(super) mod check;
 pub(super) mod declarations;
+pub(super) mod dismissing;
+pub(super) mod findings;
+pub(super) mod firms;
 pub(super) mod list;
 pub(super) mod missing;
+pub(super) mod notices;
 pub(super) mod rows;
 pub(super) mod watch;
 

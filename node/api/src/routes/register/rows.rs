@@ -108,10 +108,10 @@ pub(crate) struct CheckedAnswer {
 }
 
 /// What the rows of one response share.
-pub(super) struct Rows {
-    pub(super) names: Names,
-    pub(super) removals: Removals,
-    pub(super) as_of: AsOf,
+pub(in crate::routes) struct Rows {
+    pub(in crate::routes) names: Names,
+    pub(in crate::routes) removals: Removals,
+    pub(in crate::routes) as_of: AsOf,
 }
 
 impl Rows {
@@ -141,7 +141,10 @@ impl Rows {
     }
 
     /// Returns the authorization of a verdict, and its decision.
-    pub(super) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
+    pub(in crate::routes) fn verdict(
+        &self,
+        verdict: Verdict,
+    ) -> (AuthorizationRow, DecisionAnswer) {
         let (eligible, reason) = (verdict.is_due(), verdict.reason());
         let arrangements = verdict.arrangements.into_iter().map(Into::into).collect();
         (

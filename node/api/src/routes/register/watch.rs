@@ -91,7 +91,7 @@ pub(crate) async fn change(
 }
 
 /// Returns the lookup tags on a watch list.
-pub(super) fn operators(watch: &Watch) -> BTreeSet<Hash> {
+pub(in crate::routes) fn operators(watch: &Watch) -> BTreeSet<Hash> {
     watch.operators.iter().filter_map(|it| it.parse().ok()).collect()
 }
 

@@ -9,7 +9,7 @@ use precinto_client::{
 use precinto_records::{Problem, read_declaration};
 use serde_json::{json, value::RawValue};
 
-use super::check::cells;
+use super::{changes::finding_cells, check::cells};
 use crate::{
     commands::record::{
         batches,
@@ -25,7 +25,12 @@ use crate::{
 };
 
 /// Checks the declarations of a file. Invalid ones are reported, and make the command end with status 1.
-pub(super) async fn run(file: &Path, client: &Client, json: bool) -> anyhow::Result<()> {
+pub(super) async fn run(
+    file: &Path,
+    findings: bool,
+    client: &Client,
+    json: bool,
+) -> anyhow::Result<()> {
     let documents = documents::read(file)?;
     let mut checked = Received::list();
     for batch in batches(&documents) {
@@ -34,8 +39,9 @@ pub(super) async fn run(file: &Path, client: &Client, json: bool) -> anyhow::Res
             RawValue::from_string(if is_fit(&it.text) { it.text.clone() } else { "null".into() })
         };
         let texts = batch.iter().map(text).collect::<Result<Vec<_>, _>>()?;
-        let answer =
-            OPERATORS.shown(client, client.aeo_check_declarations(&texts).received()).await?;
+        let answer = OPERATORS
+            .shown(client, client.aeo_check_declarations_with(&texts, findings).received())
+            .await?;
         checked.gather(answer, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in
@@ -57,11 +63,19 @@ pub(super) async fn run(file: &Path, client: &Client, json: bool) -> anyhow::Res
             ));
         }
     }
+    let is_unanswered = |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();
+    anyhow::ensure!(
+        !(findings && checked.iter().any(is_unanswered)),
+        "the node does not support --findings: upgrade it"
+    );
     let refused = checked.iter().filter(|it| !it.faults.is_empty()).count();
     if json {
         output::json(&json!({ "declarations": checked, "refused": refused }));
     } else {
         print(&checked);
+        if findings {
+            print_findings(&checked);
+        }
     }
     if refused > 0 {
         output::notice(format_args!("Invalid declarations that were not checked: {refused}"));
@@ -104,4 +118,27 @@ fn print(checked: &[CheckedDeclaration]) {
     }
     output::table(&table);
     crate::cut_off::print();
+}
+
+fn print_findings(checked: &[CheckedDeclaration]) {
+    let mut table =
+        Table::new(["DECLARATION", "SAME", "CONTROLLED", "FINDING", "FOUND BY", "RESULT"]);
+    for declaration in checked {
+        let reference = output::plain(declaration.reference.as_deref().unwrap_or_default());
+        for it in declaration.findings.iter().flatten() {
+            table.row(
+                [reference.clone(), it.matched.join("+")]
+                    .into_iter()
+                    .chain(finding_cells(&it.result)),
+            );
+        }
+    }
+    if !table.is_empty() {
+        output::table(&table);
+    }
+    let totals = checked.iter().filter_map(|it| it.total_findings.filter(|it| *it > 0));
+    output::line(format_args!(
+        "Declarations with partners' recent serious findings, of which up to five are shown: {}",
+        totals.count()
+    ));
 }

@@ -3,6 +3,7 @@
 pub mod alias;
 pub mod args;
 pub mod change;
+mod changes;
 pub mod check;
 mod declared;
 pub mod export;
@@ -32,8 +33,8 @@ pub enum AeoCommand {
     Eligibility(find::Eligibility),
     /// Check the status and the eligibility of a list of operators, or of the operators in declarations
     Check(check::Check),
-    /// List the authorizations that lost or regained their validity, until you dismiss the changes
-    Changes(watch::Changes),
+    /// List the losses and gains of status and eligibility, and partners' findings on your AEOs, until you dismiss them
+    Changes(changes::Changes),
     /// Manage your watch list: the operators whose changes come first
     #[command(subcommand)]
     Watch(watch::WatchCommand),

@@ -95,7 +95,15 @@ impl<T: Tracker> Live<T> {
 
     /// Returns the value after a short wait at most, and whether it is current.
     pub(in crate::node) async fn latest(&self) -> Result<(Snapshot<T>, bool), NodeError> {
-        match timeout(PATIENCE, self.current()).await {
+        self.within(PATIENCE).await
+    }
+
+    /// The same with another wait.
+    pub(in crate::node) async fn within(
+        &self,
+        wait: Duration,
+    ) -> Result<(Snapshot<T>, bool), NodeError> {
+        match timeout(wait, self.current()).await {
             Ok(current) => Ok((current?, true)),
             Err(_) => Ok((Follower::snapshot(self.follower.clone().read_owned().await), false)),
         }

@@ -127,6 +127,9 @@ pub struct Check {
     /// Write the proof without the operators' names, for verifiers before release 0.4
     #[arg(long, requires = "proof")]
     bare: bool,
+    /// Also show partners' serious findings of the last 90 days on each firm; their owners are told of these reads
+    #[arg(long)]
+    findings: bool,
     /// Add every identified operator to your watch list
     #[arg(long)]
     watch: bool,
@@ -147,7 +150,7 @@ impl Check {
     /// Checks the list, and prints or writes its results.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         if let Some(file) = &self.declarations {
-            return declared::run(file, client, json).await;
+            return declared::run(file, self.findings, client, json).await;
         }
         let manifest = self.read()?;
         let mut list = manifest.request();
@@ -155,6 +158,7 @@ impl Check {
             (self.scheme.map(|it| it.to_string()), self.role.map(|it| it.to_string()));
         (list.aeo_type, list.date, list.known) =
             (self.aeo_type.map(|it| it.to_string()), self.date, self.known);
+        list.findings = self.findings;
         let checked = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
         if let Some(file) = &self.output {
             write_table(file, &manifest, &checked, &list)?;
@@ -182,7 +186,7 @@ impl Check {
             output::json(&document);
         } else {
             if self.output.is_none() {
-                print_rows(&manifest, &checked.rows);
+                print_rows(&manifest, &checked.rows, list.findings);
             }
             print_summary(&checked);
         }

@@ -68,7 +68,7 @@ pub(in crate::commands::aeo) fn note(result: &CheckedEntry) -> String {
     }
 }
 
-pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow]) {
+pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow], findings: bool) {
     let is_read = |at: &usize| manifest.columns.iter().any(|it| it.1 == *at);
     let (mut shown, others): (Vec<usize>, Vec<usize>) =
         (0..manifest.headings.len()).partition(is_read);
@@ -78,8 +78,8 @@ pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow]) {
     let own = own.chain(shown.is_empty().then(|| "ENTRY".into()));
     let results =
         ["MATCH", "ELIGIBLE", "REASON", "ISSUED BY", "AUTHORIZATION NO.", "STATUS", "NAME"];
-    let mut table =
-        Table::new(["LINE".into()].into_iter().chain(own).chain(results.map(String::from)));
+    let results = results.into_iter().chain(findings.then_some("FINDINGS")).map(String::from);
+    let mut table = Table::new(["LINE".into()].into_iter().chain(own).chain(results));
     for (entry, row) in manifest.entries.iter().zip(rows) {
         let own = shown.iter().map(|at| entry.cells.get(*at).map_or("", String::as_str));
         let own = own.chain(shown.is_empty().then_some(&*row.entry)).map(clipped);
@@ -87,7 +87,8 @@ pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow]) {
         if row.result.evidence == ["name"] {
             results[0] = "name only".into();
         }
-        table.row([entry.line.to_string()].into_iter().chain(own).chain(results));
+        let count = findings.then(|| row.findings.map_or("-".into(), |it| it.to_string()));
+        table.row([entry.line.to_string()].into_iter().chain(own).chain(results).chain(count));
     }
     output::table(&table);
     for (entry, note) in manifest
@@ -189,6 +190,7 @@ pub(super) fn write_table(
 
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let mut headings: Vec<String> = HEADINGS.split(' ').map(Into::into).collect();
+    headings.extend(list.findings.then(|| "findings".into()));
     for mut own in manifest.headings.iter().cloned() {
         while headings.iter().any(|it| it.eq_ignore_ascii_case(&own)) {
             own.insert_str(0, "input_");
@@ -222,11 +224,13 @@ pub(super) fn write_table(
             identifier.map(|it| it.value.clone()),
             Some(row_note(own, result)).filter(|it| !it.is_empty()).or(unnamed),
         ];
+        let count =
+            list.findings.then(|| row.findings.map(|it| it.to_string()).unwrap_or_default());
         let row = [own.line.to_string(), entry.clone()].into_iter().chain(cells(result));
         let row = row.chain(details.map(Option::unwrap_or_default)).chain(question.clone());
         let kept =
             (0..manifest.headings.len()).map(|at| own.cells.get(at).cloned().unwrap_or_default());
-        table.row(row.chain([result.evidence.join("+"), read.clone()]).chain(kept))?;
+        table.row(row.chain([result.evidence.join("+"), read.clone()]).chain(count).chain(kept))?;
     }
     table.finish()?;
     destination.publish()

@@ -4,6 +4,7 @@
 //! record is what its newest version there is the commitment of.
 
 mod approval;
+mod changes;
 mod comparing;
 mod erasing;
 mod filing;
@@ -21,10 +22,10 @@ use std::{
 
 use futures::{StreamExt, stream};
 use precinto_api::{
-    BoxFuture, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState, Filed, Holder,
-    KeptRecord, LabelTable, Mentions, NodeError, NodePort, OfficerCall, Opened, PendingPage,
-    PortFuture, Proposed, Reader, RecordQuestion, RecordsFound, RecordsPort, Submission,
-    TableReceivers, Told, Unfiled, Upload, codes,
+    BoxFuture, ChangesQuestion, Checked, Coverage, Cursor, EventView, ExchangeStatus, FileState,
+    Filed, Holder, KeptRecord, LabelTable, Mentions, NodeError, NodePort, OfficerCall, Opened,
+    PendingPage, PortFuture, Proposed, Reader, RecordChanges, RecordQuestion, RecordsFound,
+    RecordsPort, Submission, TableReceivers, Told, Unfiled, Upload, codes,
 };
 use precinto_exchange::{Entry, MAX_FOUND, Opening, VaultError};
 use precinto_import::tables::{Contents, Correlation};
@@ -48,6 +49,7 @@ use self::{
 };
 use super::{
     exchange::{Access, Agreed, Exchange, Subject},
+    follower::Live,
     ledger_state::{Notarized, Standing, contract_of},
 };
 use crate::{
@@ -74,6 +76,7 @@ struct Parts {
     exchange: Arc<Exchange>,
     /// The delivery counters.
     status: Arc<super::exchange::Status>,
+    changes: Live<changes::Changes>,
     /// Number of the newest record of others that has come.
     received: watch::Receiver<u64>,
     /// What the vault is sealed under.
@@ -102,6 +105,7 @@ impl Keeper {
         Ok(Keeper(Arc::new(Parts {
             node,
             status: super::exchange::Status::start(exchange.clone()),
+            changes: Live::new(exchange.clone()),
             exchange,
             received,
             vault_key: config.vault_key.clone(),
@@ -254,6 +258,14 @@ impl RecordsPort for Keeper {
             };
             parts.kept(&agreed, (record.record_type, &newest), standing, access).map(Some)
         }))
+    }
+
+    fn show_for(&self, record: RecordRef, purpose: Purpose) -> PortFuture<'_, Option<KeptRecord>> {
+        Box::pin(self.read(move |parts| parts.show_for(&record, purpose)))
+    }
+
+    fn changes(&self, question: ChangesQuestion) -> PortFuture<'_, RecordChanges> {
+        Box::pin(self.changed(question))
     }
 
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions> {

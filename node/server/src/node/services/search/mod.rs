@@ -1,6 +1,7 @@
 //! Lookups across records, from in-memory indexes and the vault's own index.
 
 mod disclosing;
+mod findings;
 mod names;
 mod register;
 mod summary;
@@ -15,7 +16,7 @@ use precinto_api::{
 use precinto_exchange::Search;
 use precinto_protocol::{commitment::Disclosure, identity::MemberId, records::RecordId};
 use precinto_records::{Facts, RecordType, Terms};
-use precinto_register::{Grade, NameIndex, NameQuery, OperatorDetails, Register};
+use precinto_register::{Findings, Grade, NameIndex, NameQuery, OperatorDetails, Register};
 use serde_json::Value;
 use tokio::{
     sync::OwnedRwLockReadGuard,
@@ -48,6 +49,8 @@ pub(in crate::node) struct Indexes {
     names: Live<NameIndex>,
     /// Built at the first request for the counters or the rates.
     controls: Arc<follower::Live<Controls>>,
+    /// Built at the first request too.
+    findings: Live<Findings>,
     register: LiveRegister,
 }
 
@@ -57,9 +60,14 @@ impl Indexes {
         exchange: Arc<Exchange>,
         controls: Arc<follower::Live<Controls>>,
     ) -> Arc<Indexes> {
-        let names = Live::new(exchange.clone());
-        let indexes =
-            Arc::new(Indexes { exchange, names, controls, register: LiveRegister::default() });
+        let (names, findings) = (Live::new(exchange.clone()), Live::new(exchange.clone()));
+        let indexes = Arc::new(Indexes {
+            exchange,
+            names,
+            controls,
+            findings,
+            register: LiveRegister::default(),
+        });
         owner::spawn_task("indexes", indexes.clone().follow());
         owner::spawn_task("counters", indexes.clone().follow_controls());
         indexes
@@ -69,6 +77,12 @@ impl Indexes {
     async fn follow_controls(self: Arc<Self>) {
         loop {
             sleep(FOLLOW_EVERY).await;
+            if self.findings.is_in_use().await
+                && let Err(error) = self.findings.current().await
+            {
+                tracing::error!(%error, "failed to update the index of partners' findings");
+                sleep(RETRY_AFTER).await;
+            }
             if self.controls.is_in_use().await
                 && let Err(error) = self.controls.current().await
             {
@@ -94,6 +108,16 @@ impl Indexes {
                 sleep(RETRY_AFTER).await;
             }
         }
+    }
+
+    /// Returns the aliases that are in force for the node's member, however long the register takes to load.
+    pub(in crate::node) async fn links(
+        &self,
+        lookup_key: &[u8; 32],
+    ) -> Result<Arc<precinto_register::Links>, NodeError> {
+        let register = self.register.current(&self.exchange).await?;
+        let tag = |scheme, it: &str| precinto_protocol::aeo::lookup_tag(lookup_key, scheme, it);
+        Ok(register.links(&self.exchange.member, &tag))
     }
 
     fn incomplete(&self, index: &str, content: &str) -> NodeError {
@@ -140,6 +164,16 @@ impl SearchPort for Indexes {
             let names =
                 names.map_err(|_| self.incomplete(NameIndex::NAME, "the names of operators"))??;
             Ok(Box::new(OwnedRwLockReadGuard::map(names, |it| &**it)) as Held<NameIndex>)
+        })
+    }
+
+    fn findings(&self, within: Duration) -> PortFuture<'_, Held<Findings>> {
+        Box::pin(async move {
+            self.exchange.check_caught_up().await?;
+            let found = timeout(within, self.findings.current()).await;
+            let found =
+                found.map_err(|_| self.incomplete(Findings::NAME, "partners' findings"))??;
+            Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &**it)) as Held<Findings>)
         })
     }
 

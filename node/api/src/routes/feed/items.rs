@@ -1,0 +1,166 @@
+//! The pages and items of the feed.
+
+use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef};
+use precinto_register::{Finding, FindingKey, Named};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::{AUTHORIZATION, FINDING};
+use crate::{
+    error::ApiError,
+    model::AsOf,
+    ports::feed::ShownRecord,
+    routes::{
+        records::answers::RecordAnswer,
+        register::{
+            findings::FindingAnswer,
+            rows::{AuthorizationRow, DecisionAnswer, Rows},
+        },
+    },
+};
+
+/// A page of the feed.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct FeedPage {
+    /// The items. Apply them in this order.
+    pub(crate) items: Vec<FeedItem>,
+    /// Value of `after` for the next page. Store it together with the items.
+    pub(crate) next: String,
+    /// `false` if a copy with these items equals the node's state.
+    pub(super) more: bool,
+    /// Genesis hash of the channel.
+    pub(super) channel: String,
+    #[serde(flatten)]
+    pub(crate) as_of: AsOf,
+}
+
+/// The present state of one key, or a mark. Ignore an item of an unknown kind.
+#[derive(Default, Serialize, ToSchema)]
+pub(crate) struct FeedItem {
+    /// `authorization`, `record` or `finding`: store the item. `gone`: delete the key, which you may never have had.
+    /// `reset`: a list of everything follows. `synced`: that list is complete, so delete the keys that it did not have.
+    #[schema(example = "authorization")]
+    kind: &'static str,
+    /// `<type>/<member>/<number or id>`; absent for `reset` and `synced`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "authorization/uy-dna/UY-85")]
+    key: Option<String>,
+    /// `authorization`, `finding`, or the type of a record.
+    #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
+    item_type: Option<&'static str>,
+    /// The authorization with its status and eligibility.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    authorization: Option<FeedAuthorization>,
+    /// The outline of a record's newest version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    record: Option<RecordAnswer>,
+    /// A digest that changes whenever the visible fields of the record do. Fetch the document only then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    digest: Option<String>,
+    /// Present if the record may be used for the requested `purpose`.
+    #[serde(rename = "use", skip_serializing_if = "Option::is_none")]
+    usable: Option<FeedUse>,
+    /// A partner's result with an irregularity that names an own AEO or a watched operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    finding: Option<FeedFinding>,
+    /// With `gone`: the owner of the record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    member: Option<String>,
+    /// With `gone`: the id of the record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    id: Option<String>,
+    /// With `gone`: `erased`; `expired`, after the retention period; `not-held`, if the node does not have the newest
+    /// version; `unrelated`, if a result no longer counts as a finding on these operators.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reason: Option<&'static str>,
+}
+
+/// A row of `/v1/aeo/register`, without what private records say.
+#[derive(Serialize, ToSchema)]
+struct FeedAuthorization {
+    #[serde(flatten)]
+    row: AuthorizationRow,
+    #[serde(flatten)]
+    decision: DecisionAnswer,
+    /// Whether the holder consents to the exchange of its data.
+    consent: bool,
+    /// Number of entries in the authorization's history.
+    transitions: usize,
+}
+
+/// The use of a record for one purpose.
+#[derive(Serialize, ToSchema)]
+struct FeedUse {
+    /// Digest of the fields for this purpose. If it differs from the item's digest, fetch the record with `purpose`.
+    digest: String,
+    /// End of the use, Unix time in milliseconds; absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    keep_until_ms: Option<u64>,
+}
+
+/// A finding with the operators that it concerns.
+#[derive(Serialize, ToSchema)]
+struct FeedFinding {
+    #[serde(flatten)]
+    result: FindingAnswer,
+    /// The own authorizations, and those of watched operators, whose holders the result names.
+    operators: Vec<FeedOperator>,
+}
+
+/// An authorization whose holder a finding names.
+#[derive(Serialize, ToSchema)]
+struct FeedOperator {
+    /// The holder's role in the consignment.
+    role: String,
+    /// Id of the member that granted the authorization.
+    member: String,
+    /// Authorization number.
+    number: String,
+}
+
+impl FeedItem {
+    pub(super) fn mark(kind: &'static str) -> FeedItem {
+        FeedItem { kind, ..FeedItem::default() }
+    }
+
+    fn keyed(kind: &'static str, of: &'static str, member: &str, name: &str) -> FeedItem {
+        let key = Some(format!("{of}/{member}/{name}"));
+        FeedItem { kind, key, item_type: Some(of), ..FeedItem::default() }
+    }
+
+    pub(super) fn authorization(rows: &Rows, verdict: Verdict, transitions: usize) -> FeedItem {
+        let of = &verdict.authorization.authorization;
+        let item = FeedItem::keyed(AUTHORIZATION, AUTHORIZATION, &of.member, &of.number);
+        let (consent, (row, decision)) = (of.terms.consent, rows.verdict(verdict));
+        let authorization = Some(FeedAuthorization { row, decision, consent, transitions });
+        FeedItem { authorization, ..item }
+    }
+
+    pub(super) fn record(of: &RecordRef, shown: ShownRecord) -> Result<FeedItem, ApiError> {
+        let ShownRecord { kept, digest, usable } = shown;
+        Ok(FeedItem {
+            record: Some(RecordAnswer::outline(kept)?),
+            digest: Some(digest.to_hex()),
+            usable: usable.map(|it| FeedUse { digest: it.0.to_hex(), keep_until_ms: it.1 }),
+            ..FeedItem::keyed("record", of.record_type.name(), &of.owner, &of.id.to_string())
+        })
+    }
+
+    pub(super) fn finding(finding: &Finding, named: Vec<Named>) -> FeedItem {
+        let operator = |Named { role, member, number, .. }| FeedOperator { role, member, number };
+        let operators = named.into_iter().map(operator).collect();
+        FeedItem {
+            finding: Some(FeedFinding { result: finding.into(), operators }),
+            ..FeedItem::keyed(FINDING, FINDING, &finding.key.0, &finding.key.1.to_string())
+        }
+    }
+
+    pub(super) fn gone(
+        of: &'static str,
+        (member, id): FindingKey,
+        reason: &'static str,
+    ) -> FeedItem {
+        let item = FeedItem::keyed("gone", of, &member, &id.to_string());
+        FeedItem { member: Some(member), id: Some(id.to_string()), reason: Some(reason), ..item }
+    }
+}

@@ -1,0 +1,134 @@
+//! The feed of current state: what a national system stores to keep a copy right, without the ledger's rules.
+//!
+//! Authorizations, records and findings each have a journal in memory that orders their last changes. A cursor is a
+//! position in each of them, and an item is the present state of a key. Nothing is stored, so a restart resets all cursors.
+
+mod items;
+mod reading;
+
+use std::{collections::BTreeSet, time::Duration};
+
+use axum::{Json, extract::State};
+use precinto_protocol::{agreements::Purpose, hash::Hash, identity::Role};
+use precinto_records::{NOTARIZED, RecordType};
+use serde::Deserialize;
+use serde_json::json;
+use utoipa::IntoParams;
+
+pub(crate) use self::{items::FeedPage, reading::StateFeed};
+use super::{
+    records::{check_reader, finding::read},
+    register::watch,
+};
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    error::ApiError,
+    http::{
+        extract::ApiQuery,
+        limits::{MAX_BATCH, MAX_WAIT},
+    },
+    state::AppState,
+};
+
+const AUTHORIZATION: &str = "authorization";
+const FINDING: &str = "finding";
+
+/// The items that a consumer wants.
+#[derive(Clone, Debug)]
+pub(crate) struct Selection {
+    authorizations: bool,
+    findings: bool,
+    records: Vec<RecordType>,
+    purpose: Option<Purpose>,
+    /// The operators whose findings are wanted besides those of own AEOs.
+    watched: BTreeSet<Hash>,
+    /// The roles under which findings are reported as reads.
+    roles: Vec<Role>,
+}
+
+impl Selection {
+    /// Reads the names of types; none stands for all.
+    ///
+    /// # Errors
+    /// The reason why a name is not a type.
+    pub(crate) fn new(
+        types: &[impl AsRef<str>],
+        purpose: Option<Purpose>,
+        roles: Vec<Role>,
+    ) -> Result<Selection, String> {
+        let known = [&[AUTHORIZATION, FINDING][..], &NOTARIZED.map(RecordType::name)].concat();
+        if let Some(name) = types.iter().map(AsRef::as_ref).find(|it| !known.contains(it)) {
+            return Err(format!("{name:?} is not one of {}", known.join(", ")));
+        }
+        let has = |name: &str| types.is_empty() || types.iter().any(|it| it.as_ref() == name);
+        Ok(Selection {
+            authorizations: has(AUTHORIZATION),
+            findings: has(FINDING),
+            records: NOTARIZED.into_iter().filter(|it| has(it.name())).collect(),
+            purpose,
+            watched: BTreeSet::new(),
+            roles,
+        })
+    }
+}
+
+/// The position and the items of a consumer.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct FeedParams {
+    /// `next` from the previous page. Omit it for the first page.
+    after: Option<String>,
+    /// The types of items, separated by commas: `authorization`, `finding`, and record types such as `control-result`.
+    /// Default: all that the account may read.
+    types: Option<String>,
+    /// Add `use` to each record that may be used for this purpose, such as `risk-model-training`.
+    purpose: Option<String>,
+    /// Maximum number of items with a key: up to 1000, which is the default.
+    limit: Option<u32>,
+    /// If there is no item, wait this long for one: up to 30000 milliseconds, default 0.
+    wait_ms: Option<u64>,
+}
+
+/// Returns the present state of everything that changed after a cursor.
+///
+/// Store each item by its `key`, or delete the key if the item's kind is `gone`. After `reset`, the feed lists everything,
+/// and at `synced` you delete the keys that it did not list. Changes count from the time at which they take effect. A
+/// finding is reported to its owner as a read, and a record's outline is not.
+#[utoipa::path(
+    get, path = "/v1/feed", operation_id = "read_feed", tag = "events", params(FeedParams),
+    responses((status = 200, description = "One page of items", body = FeedPage)),
+)]
+pub(crate) async fn page(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<FeedParams>,
+) -> Result<Json<FeedPage>, ApiError> {
+    let limit = params.limit.map_or(MAX_BATCH, |it| it as usize);
+    if !(1..=MAX_BATCH).contains(&limit) {
+        return Err(ApiError::parameter("limit", format!("must be between 1 and {MAX_BATCH}")));
+    }
+    let wait = Duration::from_millis(params.wait_ms.unwrap_or(0));
+    if wait > MAX_WAIT {
+        let rule = format!("must be at most {}", MAX_WAIT.as_millis());
+        return Err(ApiError::parameter("wait_ms", rule));
+    }
+    let types: Vec<_> = params.types.iter().flat_map(|it| it.split(',')).map(str::trim).collect();
+    let purpose = params.purpose.as_deref().map(|text| read("purpose", text)).transpose()?;
+    let wanted = Selection::new(&types, purpose, caller.roles().iter().copied().collect());
+    let mut wanted = wanted.map_err(|rule| ApiError::parameter("types", rule))?;
+    if types.is_empty() {
+        wanted.records.retain(|it| check_reader(&caller, *it).is_ok());
+        wanted.findings = wanted.records.contains(&RecordType::ControlResult);
+    }
+    let private = wanted.findings.then_some(&RecordType::ControlResult);
+    wanted.records.iter().chain(private).try_for_each(|it| check_reader(&caller, *it))?;
+    if wanted.findings {
+        wanted.watched = watch::operators(&state.watching.read(caller.name())?);
+    }
+    let page = state.feed.page(&wanted, params.after.as_deref(), limit, wait).await?;
+    let asked = json!({ "types": params.types, "purpose": params.purpose });
+    reading.record(asked, page.as_of.height, page.items.len())?;
+    Ok(Json(page))
+}

@@ -1,0 +1,218 @@
+//! Fills a page of the feed from the three journals.
+
+use std::{
+    hash::{BuildHasher, RandomState},
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use minicbor::{Decode, Encode};
+use precinto_protocol::cbor;
+use precinto_register::{View, fingerprint};
+use tokio::time::{Instant, sleep};
+
+use super::{FINDING, FeedPage, Selection, items::FeedItem};
+use crate::{
+    codes,
+    error::ApiError,
+    model::AsOf,
+    ports::{
+        feed::ChangesQuestion, port::NodePort, reader::Reader, records::RecordsPort,
+        search::SearchPort,
+    },
+    routes::{
+        aeo::names::Names,
+        filters::removals,
+        register::{findings::Linker, rows::Rows},
+    },
+};
+
+/// Pause between two looks of a waiting request, and its longest wait for an index: a change of status must not queue
+/// behind a pass over all records.
+const LOOK_EVERY: Duration = Duration::from_millis(200);
+
+/// The feed of one channel.
+pub(crate) struct StateFeed {
+    node: Arc<dyn NodePort>,
+    search: Arc<dyn SearchPort>,
+    records: Arc<dyn RecordsPort>,
+    pub(crate) findings: Linker,
+    authorizations: Mutex<precinto_register::Rows>,
+    /// Randomly keyed, so that a cursor is valid only for these journals.
+    run: RandomState,
+}
+
+/// A cursor: the last change of each journal that the consumer has.
+#[derive(Clone, Copy, Default, Encode, Decode)]
+struct Place {
+    /// Identifies the journals and the selection.
+    #[n(0)]
+    feed: u64,
+    #[n(1)]
+    is_synced: bool,
+    #[n(2)]
+    authorizations: u64,
+    #[n(3)]
+    records: u64,
+    #[n(4)]
+    findings: u64,
+    /// The last change of the findings before the consumer had any, and so could need to delete one.
+    #[n(5)]
+    first_findings: Option<u64>,
+}
+
+/// A page that is being filled.
+struct Filling<'a> {
+    wanted: &'a Selection,
+    place: Place,
+    items: Vec<FeedItem>,
+    /// Number of further items with a key that fit.
+    room: usize,
+    more: bool,
+}
+
+impl Filling<'_> {
+    /// Adds an item if it fits, and returns whether it did.
+    fn add(&mut self, item: impl FnOnce() -> FeedItem) -> bool {
+        let fits = self.room > 0;
+        self.items.extend(fits.then(item));
+        (self.room, self.more) = (self.room.saturating_sub(1), self.more || !fits);
+        fits
+    }
+}
+
+impl StateFeed {
+    pub(crate) fn new(
+        node: Arc<dyn NodePort>,
+        search: Arc<dyn SearchPort>,
+        records: Arc<dyn RecordsPort>,
+    ) -> StateFeed {
+        let findings = Linker::new(node.clone(), search.clone(), records.clone());
+        let (authorizations, run) = (Mutex::default(), RandomState::new());
+        StateFeed { node, search, records, findings, authorizations, run }
+    }
+
+    /// Returns up to `limit` items after a cursor, and waits up to `wait` for the first.
+    pub(crate) async fn page(
+        &self,
+        wanted: &Selection,
+        after: Option<&str>,
+        limit: usize,
+        wait: Duration,
+    ) -> Result<FeedPage, ApiError> {
+        let read = |text| cbor::decode::<Place>(&hex::decode(text).ok()?).ok();
+        let bad = || ApiError::parameter("after", "must be the `next` value of a page of the feed");
+        let place = after.map(|it| read(it).ok_or_else(bad)).transpose()?;
+        // A restored node would otherwise replace a consumer's state with an older one.
+        if !self.search.is_ready().await {
+            let detail = "the node has not caught up with the ledger since its start";
+            return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
+        }
+        let feed = self.run.hash_one(fingerprint(wanted));
+        let place = place.filter(|it| it.feed == feed);
+        let items = Vec::from_iter(place.is_none().then(|| FeedItem::mark("reset")));
+        let place = place.unwrap_or(Place { feed, ..Place::default() });
+        let mut page = Filling { wanted, place, items, room: limit, more: false };
+        let (until, heights) = (Instant::now() + wait, self.node.heights());
+        loop {
+            // Read first: the items are at least this new.
+            let as_of = AsOf::newest(&*self.node).await?;
+            page.more = false;
+            self.add_authorizations(&mut page).await?;
+            self.add_findings(&mut page).await?;
+            self.add_records(&mut page).await?;
+            if !page.more && !std::mem::replace(&mut page.place.is_synced, true) {
+                page.items.push(FeedItem::mark("synced"));
+            }
+            let left = until.saturating_duration_since(Instant::now());
+            if !page.items.is_empty() || left.is_zero() || heights.has_changed().is_err() {
+                let (next, channel) =
+                    (hex::encode(cbor::encode(&page.place)), self.node.channel().to_hex());
+                return Ok(FeedPage { items: page.items, next, more: page.more, channel, as_of });
+            }
+            sleep(left.min(LOOK_EVERY)).await;
+        }
+    }
+
+    async fn add_authorizations(&self, page: &mut Filling<'_>) -> Result<(), ApiError> {
+        if !page.wanted.authorizations {
+            return Ok(());
+        }
+        let (register, party) = (self.search.register().await?, self.node.member());
+        let removals = removals(&*self.node).await?;
+        let (height, time_ms) = register.state();
+        let now = AsOf::new(&*self.node, height, time_ms).present();
+        let rows = Rows { names: Names::default(), removals, as_of: now };
+        let view = View { register: &register, removals: &rows.removals, party: &party, now };
+        let mut journal = self.authorizations.lock().unwrap_or_else(PoisonError::into_inner);
+        for (number, verdict, transitions) in journal.after(&view, page.place.authorizations) {
+            if !page.add(|| FeedItem::authorization(&rows, verdict, transitions)) {
+                break;
+            }
+            page.place.authorizations = number;
+        }
+        Ok(())
+    }
+
+    async fn add_findings(&self, page: &mut Filling<'_>) -> Result<(), ApiError> {
+        if !page.wanted.findings || page.more {
+            return Ok(());
+        }
+        let read = self.findings.read(LOOK_EVERY, |it| {
+            let first = *page.place.first_findings.get_or_insert(it.links.newest());
+            let mut shown = Vec::new();
+            for (number, key, linked) in it.links.after(page.place.findings) {
+                let named = linked.map(|of| (&of.finding, it.concerned(of, &page.wanted.watched)));
+                let fits = match named.filter(|it| !it.1.is_empty()) {
+                    Some((finding, named)) => page.add(|| {
+                        shown.push(finding.clone());
+                        FeedItem::finding(finding, named)
+                    }),
+                    None if number <= first => true,
+                    None => page.add(|| FeedItem::gone(FINDING, key.clone(), "unrelated")),
+                };
+                if !fits {
+                    break;
+                }
+                page.place.findings = number;
+            }
+            shown
+        });
+        match read.await {
+            Ok(shown) if shown.is_empty() => Ok(()),
+            Ok(shown) => {
+                let roles = page.wanted.roles.clone();
+                self.findings.report(Reader { roles, purpose: None, trains: false }, shown).await
+            }
+            Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
+                page.more = true;
+                Ok(())
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn add_records(&self, page: &mut Filling<'_>) -> Result<(), ApiError> {
+        if page.wanted.records.is_empty() || (page.more && page.room == 0) {
+            return Ok(());
+        }
+        let question = ChangesQuestion {
+            after: page.place.records,
+            types: page.wanted.records.clone(),
+            purpose: page.wanted.purpose,
+            limit: page.room,
+            within: LOOK_EVERY,
+        };
+        let found = self.records.changes(question).await?;
+        (page.place.records, page.more) = (found.until, page.more || !found.is_current);
+        for (record, shown) in found.changes {
+            page.items.push(match shown {
+                Ok(shown) => FeedItem::record(&record, shown)?,
+                Err(reason) => {
+                    FeedItem::gone(record.record_type.name(), (record.owner, record.id), reason)
+                }
+            });
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,142 @@
+//! An account's dismissal of the changes and findings that it has seen.
+
+use axum::{extract::State, http::StatusCode};
+use precinto_register::Cause;
+use serde::Deserialize;
+use utoipa::ToSchema;
+
+use super::notices::{FINDINGS_MS, cause_key, finding_key, key, mra_key, open_findings};
+use crate::{
+    access::auth::Caller,
+    codes,
+    error::ApiError,
+    http::{extract::ApiJson, limits::MAX_WATCHED},
+    model::AsOf,
+    routes::common::fields,
+    state::AppState,
+    watching::Watch,
+};
+
+/// The changes that the caller has seen. A later change of the same authorization is announced again.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct DismissForm {
+    /// Single changes.
+    #[serde(default)]
+    changes: Vec<DismissedChange>,
+    /// Single changes of arrangements.
+    #[serde(default)]
+    arrangements: Vec<DismissedArrangement>,
+    /// Single findings.
+    findings: Option<Vec<DismissedFinding>>,
+    /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has seen. Without `findings`,
+    /// also every finding that was recorded by then.
+    until_ms: Option<u64>,
+}
+
+/// A change, as `/v1/aeo/changes` returned it.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DismissedChange {
+    /// Id of the member that granted the authorization.
+    member: String,
+    /// Authorization number.
+    number: String,
+    /// The cause of the change. Without it, the authorization's earlier changes of other causes are dismissed too.
+    cause: Option<String>,
+    /// Time of the change, Unix time in milliseconds.
+    changed_ms: u64,
+}
+
+/// A change of an arrangement, as `/v1/aeo/changes` returned it.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DismissedArrangement {
+    /// Id of the arrangement.
+    mra: String,
+    /// Id of the partner.
+    partner: String,
+    /// Time of the change, Unix time in milliseconds.
+    changed_ms: u64,
+}
+
+/// A finding, as `/v1/aeo/changes` returned it. A correction is announced again.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DismissedFinding {
+    /// Id of the member that owns the result.
+    member: String,
+    /// Id of the record.
+    id: String,
+    /// Time at which the ledger recorded the version, Unix time in milliseconds.
+    recorded_ms: u64,
+}
+
+/// Dismisses changes for the caller's account.
+#[utoipa::path(
+    post, path = "/v1/aeo/changes/dismiss", operation_id = "dismiss_status_changes", tag = "aeo", request_body = DismissForm,
+    responses((status = 204, description = "The changes are dismissed")),
+)]
+pub(crate) async fn dismiss(
+    State(state): State<AppState>,
+    caller: Caller,
+    ApiJson(form): ApiJson<DismissForm>,
+) -> Result<StatusCode, ApiError> {
+    let newest = AsOf::newest(&*state.node).await?;
+    // A later time would hide changes that nobody has seen.
+    let past = |name, time_ms, now_ms: u64| match time_ms <= now_ms {
+        true => Ok(time_ms),
+        false => Err(ApiError::field(name, format!("is after the ledger's time, {now_ms}"))),
+    };
+    let until_ms = form.until_ms.map(|it| past("until_ms", it, newest.time_ms)).transpose()?;
+    let mut seen = Vec::new();
+    for DismissedFinding { member, id, recorded_ms } in form.findings.iter().flatten() {
+        let key = key(fields::bounded("member", member)?, fields::bounded("id", id)?);
+        seen.push((key, past("recorded_ms", *recorded_ms, newest.time_ms)?));
+    }
+    if let Some(until_ms) = until_ms.filter(|_| form.findings.is_none()) {
+        // Findings that the node cannot list were not shown either.
+        let open = open_findings(&state, &caller, &state.watching.read(caller.name())?).await;
+        let shown = open.into_iter().flatten().filter(|it| it.0.recorded_ms <= until_ms);
+        seen.extend(shown.map(|it| (finding_key(&it.0), it.0.recorded_ms)));
+    }
+    state.watching.change(caller.name(), |watch: &mut Watch| {
+        for DismissedChange { member, number, cause, changed_ms } in &form.changes {
+            let key = key(fields::bounded("member", member)?, fields::bounded("number", number)?);
+            let key = match cause.as_deref() {
+                None => key,
+                Some(cause) if Cause::NAMES.contains(&cause) => cause_key(cause, &key),
+                Some(_) => {
+                    return Err(ApiError::field(
+                        "cause",
+                        format!("must be one of {}", Cause::NAMES.join(", ")),
+                    ));
+                }
+            };
+            let seen_ms = watch.dismissed.entry(key).or_default();
+            *seen_ms = past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
+        }
+        for DismissedArrangement { mra, partner, changed_ms } in &form.arrangements {
+            let key = mra_key(fields::bounded("mra", mra)?, fields::bounded("partner", partner)?);
+            let seen_ms = watch.dismissed.entry(key).or_default();
+            *seen_ms = past("changed_ms", *changed_ms, newest.now_ms())?.max(*seen_ms);
+        }
+        for (key, recorded_ms) in seen {
+            let seen_ms = watch.findings.entry(key).or_default();
+            *seen_ms = recorded_ms.max(*seen_ms);
+        }
+        watch.findings.retain(|_, it| *it + FINDINGS_MS >= newest.time_ms);
+        watch.seen_ms = watch.seen_ms.max(until_ms);
+        let seen_ms = watch.seen_ms;
+        watch.dismissed.retain(|_, it| Some(*it) > seen_ms);
+        let has_too_many =
+            form.findings.iter().any(|it| !it.is_empty()) && watch.findings.len() > MAX_WATCHED;
+        if watch.dismissed.len() > MAX_WATCHED || has_too_many {
+            let detail = format!("an account can dismiss up to {MAX_WATCHED} single changes");
+            return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
+                .with_hint("Dismiss all changes at once."));
+        }
+        Ok(())
+    })?;
+    Ok(StatusCode::NO_CONTENT)
+}

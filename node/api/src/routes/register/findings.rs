@@ -1,0 +1,164 @@
+//! Partners' findings, linked to the operators of the register: for Today, the feed and the checks.
+
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
+
+use precinto_protocol::{
+    aeo::{self, Scheme},
+    agreements::{RecordRef, reading::Content},
+    hash::Hash,
+};
+use precinto_records::RecordType;
+use precinto_register::{Checked, Checker, Finding, FindingLinks, Linked, Match, Named};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::{
+    access::auth::Caller,
+    error::ApiError,
+    http::limits::INDEX_WAIT,
+    model::AsOf,
+    ports::{port::NodePort, reader::Reader, records::RecordsPort, search::SearchPort},
+    routes::{filters::removals, records::check_reader},
+};
+
+/// A partner's control result with an irregularity.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct FindingAnswer {
+    /// Id of the member that owns the result.
+    member: String,
+    /// Id of the record of type `control-result`.
+    id: String,
+    /// Number of its newest version.
+    version: u32,
+    /// Time at which the ledger recorded that version, Unix time in milliseconds.
+    recorded_ms: u64,
+    /// Time of the control, Unix time in milliseconds; the start of its month if the time is withheld.
+    controlled_ms: u64,
+    /// Whether an irregularity has the severity `serious`.
+    serious: bool,
+    /// Categories of the irregularities, such as `narcotics`.
+    categories: Vec<&'static str>,
+}
+
+impl From<&Finding> for FindingAnswer {
+    fn from(it: &Finding) -> FindingAnswer {
+        FindingAnswer {
+            member: it.key.0.clone(),
+            id: it.key.1.to_string(),
+            version: it.version,
+            recorded_ms: it.recorded_ms,
+            controlled_ms: it.controlled_ms,
+            serious: it.is_serious,
+            categories: it.categories.iter().map(|it| it.name()).collect(),
+        }
+    }
+}
+
+/// The links of one channel, shared between requests.
+pub(crate) struct Linker {
+    node: Arc<dyn NodePort>,
+    search: Arc<dyn SearchPort>,
+    records: Arc<dyn RecordsPort>,
+    links: Mutex<FindingLinks>,
+}
+
+/// The links at one state of the ledger.
+pub(in crate::routes) struct Linking<'a> {
+    pub(in crate::routes) links: &'a FindingLinks,
+    pub(in crate::routes) checker: &'a Checker<'a>,
+    /// This node's member.
+    pub(in crate::routes) party: &'a str,
+    pub(in crate::routes) now: aeo::AsOf,
+}
+
+impl Linking<'_> {
+    /// Returns the own authorizations and those of watched operators that a finding names.
+    pub(in crate::routes) fn concerned(&self, it: &Linked, watched: &BTreeSet<Hash>) -> Vec<Named> {
+        let concerns = |it: &&Named| it.member == self.party || watched.contains(&it.operator);
+        it.named.iter().filter(concerns).cloned().collect()
+    }
+}
+
+impl Linker {
+    pub(crate) fn new(
+        node: Arc<dyn NodePort>,
+        search: Arc<dyn SearchPort>,
+        records: Arc<dyn RecordsPort>,
+    ) -> Linker {
+        Linker { node, search, records, links: Mutex::default() }
+    }
+
+    /// Reads the current links. The caller must hold neither the register nor the names.
+    ///
+    /// # Errors
+    /// `index-incomplete` if the findings or the names are not current `within` that time.
+    pub(in crate::routes) async fn read<T>(
+        &self,
+        within: Duration,
+        read: impl FnOnce(&Linking<'_>) -> T,
+    ) -> Result<T, ApiError> {
+        let (party, removals) = (self.node.member(), removals(&*self.node).await?);
+        let findings = self.search.findings(within).await?;
+        let names = self.search.names(within).await?;
+        let register = self.search.register().await?;
+        let (height, time_ms) = register.state();
+        let now = AsOf::new(&*self.node, height, time_ms).present();
+        let checker = Checker {
+            register: &register,
+            names: Some(&names),
+            removals: &removals,
+            members: &[],
+            countries: &[],
+            tag: &|scheme: Scheme, identifier: &str| self.node.lookup_tag(scheme, identifier),
+            country: precinto_import::country,
+        };
+        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        links.follow(&findings, &checker, &party, now);
+        Ok(read(&Linking { links: &links, checker: &checker, party: &party, now }))
+    }
+
+    /// Counts the recent serious findings on the firm of each entry, and reports them as reads. A name never matches.
+    pub(super) async fn count(
+        &self,
+        caller: &Caller,
+        entries: &[Checked],
+    ) -> Result<Vec<Option<usize>>, ApiError> {
+        check_reader(caller, RecordType::ControlResult)?;
+        let mut read = Vec::new();
+        let counts = self.read(INDEX_WAIT, |it| {
+            let count = |entry: &Checked| {
+                let mut tags = BTreeSet::new();
+                for (tag, identifier) in
+                    entry.subjects.iter().filter(|_| entry.matched != Match::Name)
+                {
+                    tags.insert(*tag);
+                    let firm = |of: &(_, String)| it.checker.firm(of.0, &of.1, it.party, it.now);
+                    tags.extend(identifier.iter().flat_map(firm));
+                }
+                let found = it.links.of_firm(&tags, it.now.effective_ms);
+                read.extend(found.iter().copied().cloned());
+                (!tags.is_empty()).then_some(found.len())
+            };
+            entries.iter().map(count).collect()
+        });
+        let counts = counts.await?;
+        self.report(Reader::of(caller), read).await?;
+        Ok(counts)
+    }
+
+    /// Counts one read of each finding for its owner's access report.
+    pub(in crate::routes) async fn report(
+        &self,
+        reader: Reader,
+        findings: Vec<Arc<Finding>>,
+    ) -> Result<(), ApiError> {
+        let keys: BTreeSet<_> = findings.iter().map(|it| it.key.clone()).collect();
+        let record = |(owner, id)| RecordRef { owner, record_type: RecordType::ControlResult, id };
+        let records = keys.into_iter().map(record).collect();
+        Ok(self.records.note_reads(reader, Content::Document, records).await?)
+    }
+}

@@ -1,0 +1,107 @@
+//! What is announced to an account until it is dismissed.
+
+use std::{cmp::Reverse, sync::Arc, time::Duration};
+
+use precinto_protocol::aeo::{DAY_MS, Standing};
+use precinto_records::RecordType;
+use precinto_register::{ArrangementChange, Change, Finding, Named, View};
+
+use super::watch;
+use crate::{
+    access::auth::Caller, routes::records::check_reader, state::AppState, watching::Watch,
+};
+
+/// How long after its recording a finding is announced.
+pub(super) const FINDINGS_MS: u64 = 90 * DAY_MS;
+
+/// Longest wait for the findings, before a response says that they are missing.
+const FINDINGS_WAIT: Duration = Duration::from_secs(1);
+
+pub(super) fn key(member: &str, name: &str) -> String {
+    format!("{member}/{name}")
+}
+
+/// Returns the key under which only the changes of one cause are dismissed.
+pub(super) fn cause_key(cause: &str, authorization: &str) -> String {
+    format!("{cause}:{authorization}")
+}
+
+pub(super) fn mra_key(mra: &str, partner: &str) -> String {
+    format!("mra:{mra}/{partner}")
+}
+
+pub(super) fn finding_key(finding: &Finding) -> String {
+    key(&finding.key.0, &finding.key.1.to_string())
+}
+
+/// Returns the changes of partners' authorizations and of watched ones: losses first, then those of watched operators,
+/// then the newest.
+pub(super) fn open_changes<'a>(view: &View<'a>, watch: &Watch) -> Vec<Change<'a>> {
+    let (watched, after_ms) = (watch::operators(watch), watch.seen_ms.unwrap_or_default());
+    let is_watched = |it: &Change<'_>| watched.contains(&it.authorization.authorization.operator);
+    let is_open = |it: &Change<'_>| {
+        let of = &it.authorization.authorization;
+        let all = key(&of.member, &of.number);
+        let seen_ms =
+            watch.dismissed.get(&all).max(watch.dismissed.get(&cause_key(it.cause.name(), &all)));
+        (of.member != view.party || is_watched(it)) && seen_ms.is_none_or(|ms| *ms < it.changed_ms)
+    };
+    let mut open: Vec<_> = (view.register.changes(after_ms, view.removals))
+        .chain(view.register.scheduled(after_ms, view.now, view.removals))
+        .chain(view.eligibility_changes(after_ms, &watched))
+        .filter(is_open)
+        .collect();
+    open.sort_by_cached_key(|it| Reverse((it.lost, is_watched(it), it.changed_ms)));
+    open
+}
+
+/// Returns the changes of arrangements: ends first, then the newest.
+pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<ArrangementChange> {
+    let mut open = view.arrangement_changes(watch.seen_ms.unwrap_or_default());
+    open.retain(|it| {
+        watch.dismissed.get(&mra_key(&it.mra, &it.partner)).is_none_or(|ms| *ms < it.changed_ms)
+    });
+    open.sort_by_key(|it| Reverse((it.lost, it.changed_ms)));
+    open
+}
+
+/// Returns the findings on own AEOs and watched operators: serious ones first, then the newest. Returns `None` while the
+/// node cannot list them.
+pub(super) async fn open_findings(
+    state: &AppState,
+    caller: &Caller,
+    watch: &Watch,
+) -> Option<Vec<(Arc<Finding>, Vec<Named>)>> {
+    if check_reader(caller, RecordType::ControlResult).is_err() {
+        return Some(Vec::new());
+    }
+    state.search.is_ready().await.then_some(())?;
+    let watched = watch::operators(watch);
+    let read = state.feed.findings.read(FINDINGS_WAIT, |it| {
+        let is_open = |finding: &Finding| {
+            finding.recorded_ms + FINDINGS_MS >= it.now.recorded_ms
+                && watch
+                    .findings
+                    .get(&finding_key(finding))
+                    .is_none_or(|ms| *ms < finding.recorded_ms)
+        };
+        // A former holder is no longer the issuer's to monitor.
+        let is_held = |named: &Named| {
+            let found = it.checker.register.authorization(&named.member, &named.number, it.now);
+            found.is_some_and(|it| {
+                matches!(it.standing, Standing::Valid | Standing::Suspended | Standing::NotYetValid)
+            })
+        };
+        let all = it.links.after(0).filter_map(|it| it.2).filter(|it| is_open(&it.finding));
+        let open = all.filter_map(|linked| {
+            let mut named = it.concerned(linked, &watched);
+            named.retain(|it| watched.contains(&it.operator) || is_held(it));
+            named.sort_by_key(|it| !is_held(it));
+            (!named.is_empty()).then(|| (linked.finding.clone(), named))
+        });
+        Vec::from_iter(open)
+    });
+    let mut open = read.await.ok()?;
+    open.sort_by_key(|it| Reverse((it.0.is_serious, it.0.recorded_ms)));
+    Some(open)
+}

@@ -1,0 +1,82 @@
+//! A webhook of the feed of current state. Its cursor is not stored, because no cursor outlasts the node's process.
+
+use std::time::Duration;
+
+use precinto_protocol::identity::Role;
+use serde_json::json;
+use tokio::{sync::watch, time::sleep};
+
+use super::{
+    delivery::{Delivery, Gone},
+    signature,
+};
+use crate::{
+    access::audit::{Act, Kind, Trail},
+    clock::now_ms,
+    error::ApiError,
+    http::limits::MAX_WAIT,
+    routes::feed::{FeedPage, Selection, StateFeed},
+};
+
+/// Items of one delivery, which then stays under a mebibyte.
+const DELIVERY_ITEMS: usize = 500;
+
+/// Pause after the node could not read a page.
+const RETRY_AFTER: Duration = Duration::from_secs(2);
+
+impl Delivery {
+    /// Posts each page, and an empty one after [`MAX_WAIT`] without a change. `heights` ends when the node stops.
+    pub(super) async fn post_pages(
+        &self,
+        feed: &StateFeed,
+        trail: &Trail,
+        heights: watch::Receiver<u64>,
+    ) -> Result<(), Gone> {
+        let mut after = None;
+        while heights.has_changed().is_ok() {
+            let id = format!("feed-{}", hex::encode(signature::random::<16>()));
+            match self.read(feed, trail, after.as_deref(), &id).await {
+                Ok(page) => {
+                    self.send(&id, serde_json::to_vec(&page).expect("a page has JSON")).await?;
+                    after = Some(page.next);
+                }
+                Err(error) => {
+                    self.progress.failed(error.problem().detail);
+                    sleep(RETRY_AFTER).await;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a page, and records the read under the role that added the webhook.
+    async fn read(
+        &self,
+        feed: &StateFeed,
+        trail: &Trail,
+        after: Option<&str>,
+        id: &str,
+    ) -> Result<FeedPage, ApiError> {
+        let (types, options) = (&self.webhook.topics, self.webhook.feed.as_ref());
+        let purpose = options.and_then(|it| it.purpose.as_deref());
+        let parsed = purpose.map(str::parse).transpose();
+        let parsed = parsed.map_err(|error| ApiError::field("purpose", error))?;
+        let wanted = Selection::new(types, parsed, vec![Role::Admin]);
+        let wanted = wanted.map_err(|rule| ApiError::field("topics", rule))?;
+        let page = feed.page(&wanted, after, DELIVERY_ITEMS, MAX_WAIT).await?;
+        if !page.items.is_empty() {
+            trail.record(Act {
+                time_ms: now_ms(),
+                request: id.into(),
+                kind: Kind::Read,
+                account: format!("webhook {}", self.webhook.id),
+                roles: [Role::Admin].into(),
+                route: "GET /v1/feed".into(),
+                asked: json!({ "types": types.join(","), "purpose": purpose }),
+                height: Some(page.as_of.height),
+                results: Some(page.items.len() as u64),
+            })?;
+        }
+        Ok(page)
+    }
+}

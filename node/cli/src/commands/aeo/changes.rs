@@ -1,0 +1,160 @@
+//! `aeo changes`: the changes and findings that an account has not dismissed.
+
+use clap::Args;
+use precinto_client::{
+    Client,
+    types::{FindingNotice, PartnerFinding, StatusChange, StatusChanges},
+};
+use precinto_protocol::aeo::Date;
+
+use super::check::yes_or_no;
+use crate::{
+    commands::network::print_as_of,
+    output::{self, Table, loading::OPERATORS, received::Receive},
+};
+
+/// `aeo changes`.
+#[derive(Debug, Args)]
+pub struct Changes {
+    /// Maximum number of changes, and of findings, to list; losses come first, then the changes of watched operators
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
+    limit: u32,
+    /// Dismiss what is listed, so that it is not listed for your account again
+    #[arg(long)]
+    dismiss: bool,
+}
+
+impl Changes {
+    /// Lists the changes, and dismisses them if requested.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let request = || client.aeo_changes(self.limit).received();
+        let open = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
+        if json {
+            output::json(&open)
+        } else {
+            print_changes(&open)
+        }
+        if open.total_findings.is_none() {
+            output::notice(format_args!("warning: the node did not list partners' findings"));
+        }
+        if self.dismiss {
+            client.aeo_dismiss_listed(&open).await?;
+            let changes = open.changes.len() + open.arrangements.len();
+            output::notice(format_args!(
+                "Dismissed {changes} changes{}",
+                and_findings(open.findings.len())
+            ));
+        }
+        Ok(())
+    }
+}
+
+fn and_findings(count: usize) -> String {
+    if count == 0 { String::new() } else { format!("; {count} findings") }
+}
+
+/// Says what an authorization lost or gained, and why.
+fn describe(change: &StatusChange) -> String {
+    let (word, decision) = (if change.lost { "lost" } else { "gained" }, change.decision.as_ref());
+    let refusal = decision.filter(|it| !it.eligible).map(|it| it.reason.as_str());
+    if let Some(it) = &change.scheduled {
+        return format!("{} from {}", it.standing, output::time(it.effective_ms));
+    }
+    if !change.benefits.is_empty() {
+        let pairs = change.benefits.iter().map(|it| format!("{} as {}", it.aeo_type, it.role));
+        return match refusal {
+            Some(reason) => format!("eligibility lost: {reason}"),
+            None => format!("eligibility {word}: {}", Vec::from_iter(pairs).join(", ")),
+        };
+    }
+    let refusal = refusal.filter(|it| !["own-authorization", "no-arrangement"].contains(it));
+    match (&change.valid_instead, refusal) {
+        (Some(other), _) => format!("lost; {} is valid", other.number),
+        _ if change.lost => word.into(),
+        (_, Some(reason)) => format!("regained; not eligible: {reason}"),
+        _ => "regained".into(),
+    }
+}
+
+/// Returns the day of a finding's control, its severity with its categories, its owner and its id.
+pub(super) fn finding_cells(it: &PartnerFinding) -> [String; 4] {
+    let found =
+        format!("{}{}", it.categories.join("+"), if it.serious { " (serious)" } else { "" });
+    [Date::of_ms(it.controlled_ms).to_string(), found, it.member.clone(), it.id.clone()]
+}
+
+fn print_findings(findings: &[FindingNotice]) {
+    let mut table = Table::new([
+        "CONTROLLED",
+        "FINDING",
+        "FOUND BY",
+        "RESULT",
+        "ROLE",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
+        "STATUS",
+        "NAME",
+    ]);
+    for (finding, named) in
+        findings.iter().flat_map(|it| it.operators.iter().map(move |of| (it, of)))
+    {
+        let it = named.authorization.clone();
+        let name = output::plain(it.name.as_deref().unwrap_or("-"));
+        let operator = [output::plain(&named.role), it.member, it.number, it.standing, name];
+        table.row(finding_cells(&finding.result).into_iter().chain(operator));
+    }
+    if !table.is_empty() {
+        output::table(&table);
+        output::line(format_args!(
+            "To read a result, run: precinto record show control-result RESULT --member FOUND_BY"
+        ));
+    }
+}
+
+fn print_changes(open: &StatusChanges) {
+    let mut table = Table::new([
+        "CHANGED (UTC)",
+        "CHANGE",
+        "STATUS",
+        "ISSUED BY",
+        "AUTHORIZATION NO.",
+        "NAME",
+        "WATCHED",
+    ]);
+    for change in &open.changes {
+        let it = change.authorization.clone();
+        let name = output::plain(it.name.as_deref().unwrap_or("-"));
+        let (time, watched) = (output::time(change.changed_ms), yes_or_no(change.watched));
+        table.row([time, describe(change), it.standing, it.member, it.number, name, watched]);
+    }
+    if !table.is_empty() {
+        output::table(&table);
+    }
+    for it in &open.arrangements {
+        output::line(format_args!(
+            "The arrangement {} with {} {} at {} UTC, for {} valid authorizations",
+            it.mra,
+            it.partner,
+            if it.lost { "ended" } else { "began" },
+            output::time(it.changed_ms),
+            it.authorizations
+        ));
+    }
+    print_findings(&open.findings);
+    let findings = open.total_findings.unwrap_or(0);
+    let rest = if open.changes.len() < open.total || open.findings.len() < findings {
+        "; more are available: use --limit or --dismiss"
+    } else {
+        ""
+    };
+    output::line(format_args!(
+        "{} changes, {} of them of watched operators{}{rest}",
+        open.total + open.arrangements.len(),
+        open.watched,
+        and_findings(findings)
+    ));
+    if open.indexing {
+        output::notice(format_args!("The node is still indexing names, so they are missing"));
+    }
+    print_as_of(&open.as_of);
+}

@@ -1,0 +1,202 @@
+//! The eligibility of every authorization at one member over time: the order of its changes for the feed, and the
+//! changes that officers are told of.
+
+use std::collections::BTreeSet;
+
+use precinto_protocol::{
+    aeo::{
+        AeoType, AsOf, BenefitReason, Date, Mra, Standing, SupplyChainRole,
+        eligibility::Question,
+        verdict::{Inquiry, Verdict},
+    },
+    hash::Hash,
+    proof::Removals,
+};
+
+use crate::{Cause, Change, Fingerprint, Journal, Register, fingerprint, register::Entry};
+
+/// Pairs of a type and a role for which benefits are due.
+pub type Benefits = BTreeSet<(AeoType, SupplyChainRole)>;
+
+/// The register as one member sees it at one time.
+pub struct View<'a> {
+    /// The authorizations and arrangements.
+    pub register: &'a Register,
+    /// The former members.
+    pub removals: &'a Removals,
+    /// The member that grants the benefits.
+    pub party: &'a str,
+    /// The present.
+    pub now: AsOf,
+}
+
+/// The last time that an arrangement began or ended between the member and a partner.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ArrangementChange {
+    /// Id of the arrangement.
+    pub mra: String,
+    /// The partner.
+    pub partner: String,
+    /// Whether the arrangement ended.
+    pub lost: bool,
+    /// Time of the change.
+    pub changed_ms: u64,
+    /// Number of the partner's valid authorizations that the arrangement covers, among those recorded by then.
+    pub authorizations: usize,
+}
+
+/// The order in which the authorizations' rows last changed.
+#[derive(Default)]
+pub struct Rows {
+    journal: Journal<usize>,
+    /// What each entry's row was last computed from.
+    stamps: Vec<(u64, usize, u64)>,
+    /// What all rows were last computed from.
+    context: Option<Fingerprint>,
+}
+
+impl Rows {
+    /// Follows the register, and returns the rows that changed after a number: each with the number of its change and
+    /// the length of its history.
+    pub fn after<'a>(
+        &'a mut self,
+        view: &'a View<'_>,
+        number: u64,
+    ) -> impl Iterator<Item = (u64, Verdict, usize)> + 'a {
+        let passed = view.shared_points().range(..=view.now.effective_ms).count();
+        let context = Some(fingerprint(&(view.register.mras(), view.removals, passed)));
+        if std::mem::replace(&mut self.context, context) != context {
+            self.stamps.clear();
+        }
+        let entries = &view.register.entries;
+        self.stamps.resize(entries.len(), (0, 0, 0));
+        for (at, (entry, stamp)) in entries.iter().zip(&mut self.stamps).enumerate() {
+            if std::mem::replace(stamp, entry.stamp()) != entry.stamp() {
+                let row = view.verdict(entry, view.now).map(|it| view.content(&it, entry));
+                self.journal.set(at, row);
+            }
+        }
+        self.journal.after(number).filter_map(move |(number, at)| {
+            let entry = entries.get(*at)?;
+            Some((number, view.verdict(entry, view.now)?, entry.transitions()))
+        })
+    }
+}
+
+/// Returns the times at which an arrangement can begin or end for some party.
+fn turning_points(mra: &Mra) -> impl Iterator<Item = u64> {
+    let starts = mra.terms.activations.iter().map(|it| it.from).chain([mra.terms.valid_from]);
+    (starts.map(Date::start_ms))
+        .chain(mra.terms.valid_until.map(Date::end_ms))
+        .chain(mra.acceptances.iter().map(|it| it.accepted_ms))
+        .chain(mra.departures.iter().flat_map(|it| [it.effective_ms, it.recorded_ms]))
+}
+
+/// The times of a query for the present, made at a time.
+fn then(time_ms: u64) -> AsOf {
+    AsOf { effective_ms: time_ms, recorded_ms: time_ms }
+}
+
+impl<'a> View<'a> {
+    fn verdict(&self, entry: &Entry, as_of: AsOf) -> Option<Verdict> {
+        let standing = entry.at(as_of)?;
+        let inquiry = Inquiry::new(self.party.into(), as_of);
+        inquiry.verdict(std::slice::from_ref(&standing), self.register.mras(), self.removals)
+    }
+
+    fn content(&self, verdict: &Verdict, entry: &Entry) -> Fingerprint {
+        let results = verdict.arrangements.iter();
+        let results = results
+            .map(|it| (&it.query.mra, it.answer.reason, it.answer.since_ms, &it.types, &it.roles));
+        let status = self.removals.authorization(&verdict.authorization, self.now);
+        fingerprint(&(entry.key(), entry.stamp(), status, Vec::from_iter(results)))
+    }
+
+    /// Returns the times at which many authorizations can change together.
+    fn shared_points(&self) -> BTreeSet<u64> {
+        let removed = self.removals.former().iter().map(|it| it.removed_ms);
+        self.register.mras().iter().flat_map(turning_points).chain(removed).collect()
+    }
+
+    /// Returns the benefits of an authorization; `None` unless it is valid.
+    fn benefits(&self, entry: &Entry, as_of: AsOf) -> Option<Benefits> {
+        let verdict = self.verdict(entry, as_of)?;
+        let status = self.removals.authorization(&verdict.authorization, as_of).0;
+        let pairs = verdict.arrangements.iter().flat_map(|it| {
+            it.types.iter().flat_map(|kind| it.roles.iter().map(move |role| (*kind, *role)))
+        });
+        (status == Standing::Valid.name()).then(|| pairs.collect())
+    }
+
+    /// Returns the losses and gains of benefits after `after_ms` that still hold, of authorizations that stayed valid.
+    /// What an arrangement causes is listed only if it is the loss of a watched operator.
+    pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
+        let (shared, mut changes) = (self.shared_points(), Vec::new());
+        for entry in &self.register.entries {
+            let is_watched = watched.contains(&entry.present.authorization.operator);
+            if !is_watched && (entry.transitions() == 1 || entry.stamp().2 <= after_ms) {
+                continue;
+            }
+            let Some(present) = self.benefits(entry, self.now) else { continue };
+            let own = entry.turning_points();
+            let mut points = BTreeSet::from_iter(own.iter().copied());
+            points.extend(shared.iter().filter(|_| is_watched));
+            points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
+            let mut found = [(true, Benefits::new(), 0), (false, Benefits::new(), 0)];
+            for time_ms in points {
+                let around = [time_ms - 1, time_ms].map(|it| self.benefits(entry, then(it)));
+                let [Some(before), Some(after)] = around else { continue };
+                let holding = [&(&before - &after) - &present, &(&after - &before) & &present];
+                for ((lost, all, changed_ms), benefits) in found.iter_mut().zip(holding) {
+                    if !benefits.is_empty() && (*lost || own.contains(&time_ms)) {
+                        all.extend(benefits);
+                        *changed_ms = time_ms;
+                    }
+                }
+            }
+            changes.extend(found.into_iter().filter(|it| !it.1.is_empty()).map(
+                |(lost, benefits, changed_ms)| Change {
+                    authorization: &entry.present,
+                    lost,
+                    changed_ms,
+                    cause: Cause::Eligibility(benefits),
+                },
+            ));
+        }
+        changes
+    }
+
+    /// Returns the arrangements that began or ended after `after_ms`, for each partner whose authorizations they cover.
+    pub fn arrangement_changes(&self, after_ms: u64) -> Vec<ArrangementChange> {
+        let mut points = self.shared_points();
+        points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
+        let change = |mra: &Mra, partner: &String| {
+            let applies = |time_ms| {
+                let (question, former) =
+                    (Question::new(Hash::ZERO, then(time_ms)), self.removals.former());
+                let result = question.evaluate(mra, (self.party, partner), None, former);
+                result.is_some_and(|it| it.answer.reason == BenefitReason::UnknownOperator)
+            };
+            let changed_ms = *points.iter().rfind(|it| applies(**it - 1) != applies(**it))?;
+            let is_covered = |it: &&Entry| {
+                it.key().0 == partner
+                    && it.present.standing == Standing::Valid
+                    && it.first_recorded_ms() <= changed_ms
+                    && mra.terms.covers(&it.present.authorization)
+            };
+            let authorizations = self.register.entries.iter().filter(is_covered).count();
+            let (mra, partner, lost) = (mra.id.clone(), partner.clone(), !applies(changed_ms));
+            (authorizations > 0).then_some(ArrangementChange {
+                mra,
+                partner,
+                lost,
+                changed_ms,
+                authorizations,
+            })
+        };
+        let pairs = self.register.mras().iter().flat_map(|mra| {
+            mra.terms.parties.iter().filter(|it| *it != self.party).map(move |it| (mra, it))
+        });
+        pairs.filter_map(|(mra, partner)| change(mra, partner)).collect()
+    }
+}

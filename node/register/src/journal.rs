@@ -1,0 +1,67 @@
+//! The order in which the items of a set last changed, so that a consumer can ask for all that it lacks.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::hash::sha256;
+
+/// A digest of an item's content.
+pub type Fingerprint = [u8; 16];
+
+/// Returns the fingerprint of a value whose debug text has all of its content.
+pub fn fingerprint(content: &impl std::fmt::Debug) -> Fingerprint {
+    let digest = sha256(&[format!("{content:?}").as_bytes()]);
+    std::array::from_fn(|at| digest.0[at])
+}
+
+/// Gives each change a rising number, and retains only the last change of each key. A removal is a change.
+pub struct Journal<K> {
+    by_key: BTreeMap<K, (u64, Option<Fingerprint>)>,
+    by_number: BTreeMap<u64, K>,
+}
+
+impl<K> Default for Journal<K> {
+    fn default() -> Self {
+        Journal { by_key: BTreeMap::new(), by_number: BTreeMap::new() }
+    }
+}
+
+impl<K: Ord + Clone> Journal<K> {
+    /// Notes the content that a key has now; `None` if the set lacks the key.
+    pub fn set(&mut self, key: K, content: Option<Fingerprint>) {
+        let (before, number) = (self.by_key.get(&key).copied(), self.newest() + 1);
+        if before.and_then(|it| it.1) == content {
+            return;
+        }
+        if let Some((number, _)) = before {
+            self.by_number.remove(&number);
+        }
+        self.by_key.insert(key.clone(), (number, content));
+        self.by_number.insert(number, key);
+    }
+
+    /// Returns the number of the last change; 0 before the first.
+    pub fn newest(&self) -> u64 {
+        self.by_number.last_key_value().map_or(0, |it| *it.0)
+    }
+
+    /// Returns the keys that changed after a number, in order, each with the number of its last change.
+    pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &K)> {
+        self.by_number.range(number.saturating_add(1)..).map(|(number, key)| (*number, key))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_last_real_change_of_a_key_is_listed() {
+        let mut journal = Journal::default();
+        let changes = [('a', Some(1)), ('b', Some(1)), ('b', Some(1)), ('c', None), ('a', Some(2))];
+        for (key, content) in changes.into_iter().chain([('a', None), ('a', None)]) {
+            journal.set(key, content.map(|it| fingerprint(&it)));
+        }
+        assert_eq!(Vec::from_iter(journal.after(0)), [(2, &'b'), (4, &'a')]);
+        assert_eq!(journal.after(journal.newest()).count(), 0);
+    }
+}

@@ -1,0 +1,191 @@
+//! The order in which the records' visible state last changed, for the feed.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use precinto_api::{ChangesQuestion, KeptRecord, NodeError, RecordChanges, ShownRecord};
+use precinto_protocol::{
+    agreements::{CopyState, Purpose, RecordRef},
+    hash::{Hash, sha256},
+    records::Version,
+};
+use precinto_records::{Facts, NOTARIZED, RecordType};
+use precinto_register::{Fingerprint, Journal, fingerprint};
+
+use super::{Keeper, Parts};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{
+        cursor::RecordKey,
+        exchange::{Access, Agreed, Exchange},
+        follower::{Again, Schedule, Tracker},
+        ledger_state::Standing,
+    },
+};
+
+/// The changes of all records of which the node shows or showed a document.
+#[derive(Default)]
+pub(super) struct Changes(Mutex<Journal<RecordRef>>);
+
+/// What the node shows of a record's newest version.
+struct Visible {
+    access: Access,
+    /// Changes whenever the item of the feed does, for any purpose.
+    content: Fingerprint,
+    /// The next end of a retention period that applies.
+    ends_ms: Option<u64>,
+}
+
+/// Returns a digest of the fields that a reader gets.
+fn digest(version: &Version<Facts>, access: &Access) -> Hash {
+    let mut withheld = Vec::from_iter(&access.entry.withheld);
+    withheld.sort_unstable();
+    sha256(&[version.commitment.as_bytes(), format!("{withheld:?}").as_bytes()])
+}
+
+impl Exchange {
+    /// Returns what may be read of a record's newest version.
+    fn read_newest(
+        &self,
+        agreed: &Agreed,
+        newest: (RecordType, &Version<Facts>),
+        purpose: Option<Purpose>,
+    ) -> Result<Option<Access>, NodeError> {
+        let Some(entry) = self.copy_of(newest.1)? else { return Ok(None) };
+        self.access(agreed, newest.into(), entry, purpose)
+    }
+
+    fn visible(
+        &self,
+        agreed: &Agreed,
+        newest @ (record_type, version): (RecordType, &Version<Facts>),
+    ) -> Result<Option<Visible>, NodeError> {
+        let Some(access) = self.read_newest(agreed, newest, None)? else { return Ok(None) };
+        let held = agreed.held(&self.member, newest.into(), Some(&access.entry))?;
+        let agreements = Vec::from_iter(held.grants.iter().map(|it| &it.agreement.id));
+        let mut ends = Vec::from_iter(held.ends_ms);
+        for kept_ms in held.grants.iter().filter_map(|it| it.agreement.terms.kept_ms()) {
+            let filed_ms = agreed.ledger.filing_of(record_type, version)?.recorded_ms;
+            ends.extend([filed_ms + kept_ms, version.recorded_ms + kept_ms]);
+        }
+        let fields = digest(version, &access).0;
+        let content =
+            fingerprint(&(version.number, fields, access.state, &access.sharing, agreements));
+        let now_ms = wall_clock_ms();
+        let ends_ms = ends.into_iter().filter(|it| *it > now_ms).min();
+        Ok(Some(Visible { access, content, ends_ms }))
+    }
+}
+
+impl Changes {
+    fn journal(&self) -> MutexGuard<'_, Journal<RecordRef>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Tracker for Changes {
+    const NAME: &str = "feed";
+    const TYPES: &[RecordType] = &NOTARIZED;
+    const FOLLOWS_DELIVERIES: bool = false;
+
+    fn reconsider(
+        &mut self,
+        exchange: &Exchange,
+        agreed: &Agreed,
+        (record_type, versions): (RecordType, &[Version<Facts>]),
+    ) -> Result<Schedule, NodeError> {
+        let mut schedule = Schedule::new();
+        for (at, version) in versions.iter().enumerate() {
+            let visible = exchange.visible(agreed, (record_type, version))?;
+            let again = match &visible {
+                Some(visible) => visible.ends_ms.map(Again::At),
+                None => (version.member == exchange.member && version.withdrawn.is_none())
+                    .then_some(Again::OnDelivery),
+            };
+            schedule.extend(again.map(|it| (at, it)));
+            let record = RecordKey::of(version).with(record_type);
+            self.journal().set(record, visible.map(|it| it.content));
+        }
+        Ok(schedule)
+    }
+}
+
+impl Keeper {
+    pub(super) async fn changed(&self, asked: ChangesQuestion) -> Result<RecordChanges, NodeError> {
+        self.0.exchange.check_caught_up().await?;
+        let (changes, is_current) = self.0.changes.within(asked.within).await?;
+        self.blocking(move |parts| parts.changed(&changes, &asked, is_current)).await
+    }
+}
+
+impl Parts {
+    fn changed(
+        &self,
+        changes: &Changes,
+        asked: &ChangesQuestion,
+        is_current: bool,
+    ) -> Result<RecordChanges, NodeError> {
+        let (mut page, mut records) =
+            (RecordChanges { until: asked.after, is_current, changes: Vec::new() }, Vec::new());
+        for (number, record) in changes.journal().after(asked.after) {
+            if asked.types.contains(&record.record_type) {
+                if records.len() == asked.limit {
+                    page.is_current = false;
+                    break;
+                }
+                records.push(record.clone());
+            }
+            page.until = number;
+        }
+        let (exchange, agreed) =
+            (&self.exchange, Agreed::newest(&self.exchange.ledger, &self.exchange.member)?);
+        for record in records {
+            let Some(standing) = agreed.ledger.record(&record)? else { continue };
+            let visible = exchange.visible(&agreed, (record.record_type, &standing.0))?;
+            // The consumer gets a state that the tracker may not have seen. A return to the earlier one must be a change.
+            changes.journal().set(record.clone(), visible.as_ref().map(|it| it.content));
+            let shown = match visible {
+                Some(it) => {
+                    Ok(self.shown(&agreed, (record.record_type, standing), it, asked.purpose)?)
+                }
+                None => {
+                    let newest = (record.record_type, &standing.0).into();
+                    Err(match agreed.held(&exchange.member, newest, None)?.state {
+                        state @ (CopyState::Erased | CopyState::Expired) => state.name(),
+                        _ => "not-held",
+                    })
+                }
+            };
+            page.changes.push((record, shown));
+        }
+        Ok(page)
+    }
+
+    fn shown(
+        &self,
+        agreed: &Agreed,
+        (record_type, standing): (RecordType, Standing),
+        Visible { access, .. }: Visible,
+        purpose: Option<Purpose>,
+    ) -> Result<ShownRecord, NodeError> {
+        let newest = (record_type, &standing.0.clone());
+        let used = purpose.map(|_| self.exchange.read_newest(agreed, newest, purpose));
+        let usable = used.transpose()?.flatten();
+        let usable =
+            usable.map(|it| (digest(newest.1, &it), it.sharing.and_then(|it| it.keep_until_ms)));
+        let digest = digest(newest.1, &access);
+        Ok(ShownRecord { kept: self.kept(agreed, newest, standing, Some(access))?, digest, usable })
+    }
+
+    /// Returns a record's newest version, if it may be used for a purpose.
+    pub(super) fn show_for(
+        &self,
+        record: &RecordRef,
+        purpose: Purpose,
+    ) -> Result<Option<KeptRecord>, NodeError> {
+        let agreed = Agreed::newest(&self.exchange.ledger, &self.exchange.member)?;
+        let Some(standing) = agreed.ledger.record(record)? else { return Ok(None) };
+        let newest = (record.record_type, &standing.0.clone());
+        let access = self.exchange.read_newest(&agreed, newest, Some(purpose))?;
+        access.map(|it| self.kept(&agreed, newest, standing, Some(it))).transpose()
+    }
+}

@@ -1,0 +1,154 @@
+//! What a node announces to an account, and partners' findings.
+
+use serde::{Deserialize, Serialize};
+
+use super::{AsOf, AuthorizationRow, MraDecision};
+
+/// The changes that an account has not dismissed.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StatusChanges {
+    /// The changes: losses first, then those of watched operators, then the newest.
+    pub changes: Vec<StatusChange>,
+    /// Number of changes, including those beyond the limit.
+    pub total: usize,
+    /// Number of these changes that concern watched operators.
+    pub watched: usize,
+    /// The arrangements that began or ended with a partner.
+    #[serde(default)]
+    pub arrangements: Vec<ArrangementNotice>,
+    /// Partners' recent findings on own AEOs and watched operators.
+    #[serde(default)]
+    pub findings: Vec<FindingNotice>,
+    /// Number of findings, including those beyond the limit; absent while the node cannot list them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub total_findings: Option<usize>,
+    /// Whether names are missing because the node is still indexing them.
+    pub indexing: bool,
+    /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub changes_ms: Option<u64>,
+    /// The state of the response.
+    #[serde(flatten)]
+    pub as_of: AsOf,
+}
+
+/// A loss or a gain of an authorization.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct StatusChange {
+    /// The authorization with its present status.
+    pub authorization: AuthorizationRow,
+    /// Whether the change is a loss.
+    pub lost: bool,
+    /// `status`, `eligibility` or `scheduled`. A node before release 0.4 names none, and lists only changes of status.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause: Option<String>,
+    /// With the cause `eligibility`: the benefits that were lost or gained.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub benefits: Vec<TypeAndRole>,
+    /// With the cause `scheduled`: the status to come.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scheduled: Option<ScheduledStatus>,
+    /// The present eligibility.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub decision: Option<MraDecision>,
+    /// Time of the change, Unix time in milliseconds.
+    pub changed_ms: u64,
+    /// Whether the operator is on the account's watch list.
+    pub watched: bool,
+    /// After a loss: another authorization of the operator that is valid now, such as a renewal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub valid_instead: Option<AuthorizationRow>,
+}
+
+/// A type and a role for which benefits can be due.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TypeAndRole {
+    /// AEO type.
+    #[serde(rename = "type")]
+    pub aeo_type: String,
+    /// Supply chain role.
+    pub role: String,
+}
+
+/// A status that is recorded and not yet in effect.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ScheduledStatus {
+    /// The status.
+    pub standing: String,
+    /// Time at which it takes effect, Unix time in milliseconds.
+    pub effective_ms: u64,
+}
+
+/// The start or the end of an arrangement with one partner.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ArrangementNotice {
+    /// Id of the arrangement.
+    pub mra: String,
+    /// Id of the partner.
+    pub partner: String,
+    /// Whether the arrangement ended.
+    pub lost: bool,
+    /// Time of the change, Unix time in milliseconds.
+    pub changed_ms: u64,
+    /// Number of the partner's valid authorizations that the arrangement covers or covered.
+    pub authorizations: usize,
+}
+
+/// A partner's control result with an irregularity.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PartnerFinding {
+    /// The owner of the result.
+    pub member: String,
+    /// Id of the record.
+    pub id: String,
+    /// Number of its newest version.
+    pub version: u32,
+    /// Ledger time of that version, Unix time in milliseconds.
+    pub recorded_ms: u64,
+    /// Time of the control; the start of its month if the time is withheld.
+    pub controlled_ms: u64,
+    /// Whether an irregularity is serious.
+    pub serious: bool,
+    /// Categories of the irregularities.
+    pub categories: Vec<String>,
+}
+
+/// A finding that names an own AEO or a watched operator.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct FindingNotice {
+    /// The finding.
+    #[serde(flatten)]
+    pub result: PartnerFinding,
+    /// The authorizations whose holders it names.
+    pub operators: Vec<NamedOperator>,
+}
+
+/// An authorization whose holder a finding names.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct NamedOperator {
+    /// The holder's role in the consignment.
+    pub role: String,
+    /// The authorization with its present status.
+    pub authorization: AuthorizationRow,
+    /// Whether the operator is on the account's watch list.
+    pub watched: bool,
+}
+
+/// A finding that has a firm or a container in common with a declaration.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct MatchedFinding {
+    /// The finding.
+    #[serde(flatten)]
+    pub result: PartnerFinding,
+    /// What they have in common: `exporter`, `importer`, `container` and `subheading`.
+    pub matched: Vec<String>,
+}
