@@ -81,11 +81,11 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
           title: t("actions"),
           numeric: true,
           cell(change) {
-            const [{ member, number, name }, { changed_ms }] = [change.authorization, change];
+            const [{ member, number, name }, { cause, changed_ms }] = [change.authorization, change];
             return (
               <Button
                 aria-label={`${t("dismiss")}: ${name ?? number}, ${wording(change)[0]}`}
-                {...dismiss({ changes: [{ member, number, changed_ms }] })}
+                {...dismiss({ changes: [{ member, number, cause, changed_ms }] })}
               >
                 {t("dismiss")}
               </Button>

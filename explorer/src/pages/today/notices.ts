@@ -43,10 +43,15 @@ export function useDismiss(onDone: () => void): [dismiss: Dismiss, error: Error 
 }
 
 /** Names the changes that took effect after the newest block too, as they do at a node that is cut off. */
-export function everything({ changes, arrangements = [], time_ms }: Notices): Dismissal {
+export function everything(notices: Notices): Dismissal {
+  const { changes, arrangements = [], findings = [], total_findings = 0, time_ms } = notices;
   const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
   return {
     until_ms: time_ms,
+    // A time would also cover a finding that arrived after the page's last read.
+    ...(findings.length === total_findings && {
+      findings: findings.map(({ member, id, recorded_ms }) => ({ member, id, recorded_ms })),
+    }),
     changes: changes
       .filter(isLater)
       .map(({ authorization: { member, number }, changed_ms }) => ({ member, number, changed_ms })),

@@ -122,7 +122,7 @@ fn indexing_resumes_after_a_restart_and_erasure_wipes_the_added_tokens() {
     let vault = Vault::open(directory.path(), &KEY).unwrap();
     assert_eq!(vault.indexed_format().unwrap(), 1);
     // The mark of a release of format 2 does not end the indexing.
-    vault.db.put_opt(b"reindexed", [], crate::vault::Synced).unwrap();
+    vault.db.put_opt(b"reindexed", [], Synced).unwrap();
     assert_eq!(vault.indexed_format().unwrap(), 2);
     assert!(vault.reindex(terms).unwrap() && vault.reindex(terms).unwrap());
     assert_eq!((visits.get(), vault.indexed_format().unwrap()), (100, 3));
