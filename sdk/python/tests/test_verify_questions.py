@@ -91,7 +91,7 @@ def test_an_option_replaces_only_its_own_part(run):
         run(BEFORE, "--role", "exporter")
 
 
-def test_the_time_of_the_file_alone_does_not_pass_the_verifiers_own_question(run):
+def test_the_time_of_the_file_alone_does_not_pass_the_verifiers_own_question():
     proof = verify(FILES["a benefit of a suspended operator"], TRUST)
     before = verify(BEFORE, TRUST).question
     dated = replace(proof.question, effective=before.effective, known=before.known)

@@ -51,6 +51,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/session",
     "/v1/sso",
     "/v1/status",
+    "/v1/tables/{owner}/olga/proof",
     "/v1/trust",
     "/v1/uploads",
     "/v1/users",
