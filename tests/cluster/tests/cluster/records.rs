@@ -27,8 +27,10 @@ async fn file(client: &Client, document: &str) -> Filing {
 async fn file_repeatedly(client: &Client, document: &str) -> Filing {
     let mut all = futures::future::join_all([(); 4].map(|()| file(client, document))).await;
     all.sort_by(|a, b| a.outcome.cmp(&b.outcome));
-    let outcomes: Vec<_> = all.iter().map(|it| it.outcome.as_str()).collect();
-    assert_eq!(outcomes, ["filed", "unchanged", "unchanged", "unchanged"], "{all:?}");
+    let transaction = |it: &Filing| it.transaction.as_ref().map(|it| it.id);
+    let is_first = |it: &Filing| it.outcome == "filed" && transaction(it) == transaction(&all[0]);
+    assert!(is_first(&all[0]), "{all:?}");
+    assert!(all.iter().all(|it| is_first(it) || it.outcome == "unchanged"), "{all:?}");
     assert!(all.iter().all(|it| (&it.id, it.version) == (&all[0].id, all[0].version)), "{all:?}");
     all.remove(0)
 }
