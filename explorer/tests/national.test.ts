@@ -101,6 +101,7 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(page, "1 revocation awaits a second person.");
     await inspect(page, "import-statuses-result");
     assert.equal(requests, 3);
+    await page.unrouteAll();
     const standings = await Promise.all([0, 1, 2, 3, 4].map(standing));
     assert.deepEqual(standings, ["suspended", "valid", "suspended", "suspended", undefined]);
     // Other stories expect no pending proposal.

@@ -114,8 +114,8 @@ def test_a_node_without_previews_publishes_unchecked(tmp_path: Path) -> None:
     transport = Mock()
     transport.get.return_value = {"complete": True}
     transport.post_long.side_effect = PrecintoError("unknown-path", "", "")
-    transport.post.side_effect = PrecintoError("overloaded", "", "")
+    transport.write.side_effect = PrecintoError("overloaded", "", "")
     with pytest.raises(PrecintoError, match="overloaded"):
         Tables(transport).publish(file, name="offices", kind="codes", label="1", effective=date(2026, 1, 1))
-    request = transport.post.call_args
+    request = transport.write.call_args
     assert (request.args, request.kwargs["form"]["rows"]) == (("v1", "tables"), 1)
