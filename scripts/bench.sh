@@ -51,6 +51,7 @@ load import --rows "$((pooled * 10))" --out "$results/import.json"
 load exchange --records "$given" --out "$results/exchange.json"
 load analytics --results "$pooled" --out "$results/analytics.json"
 load explorer --records "$pooled" --out "$results/explorer.json"
+load feed --authorizations "$pooled" --results "$pooled" --out "$results/feed.json"
 PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=sdk/python/src "$(scripts/python.sh --venv | tail -n 1)/bin/python" \
   sdk/python/tests/measure_library.py --images "$((pooled / 10))" \
   --program "$CARGO_TARGET_DIR/release/precinto" --out "$results/training-set.json"

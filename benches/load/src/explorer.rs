@@ -91,7 +91,7 @@ pub(crate) async fn measure(records: usize) -> anyhow::Result<Explorer> {
     exchange::file(&network.client(NODE), &results.lines().collect::<Vec<_>>()).await?;
     exchange::verified(network, &VOTERS[1..2], 2 * records).await;
 
-    let api = Api::new(network)?;
+    let api = Api::new(network, NODE)?;
     for path in ["search?q=frigorifico", "records/control-result/summary"] {
         let is_complete = async || api.get(path).await.ok().filter(|it| it["indexing"] == false);
         eventually("the indexes are complete", INDEXED_WITHIN, is_complete).await;
@@ -168,21 +168,21 @@ fn details(n: usize) -> Value {
 }
 
 /// An officer's HTTP client.
-struct Api {
+pub(crate) struct Api {
     http: reqwest::Client,
     url: String,
     token: String,
 }
 
 impl Api {
-    fn new(network: &Network) -> anyhow::Result<Api> {
-        let node = network.node(NODE);
+    pub(crate) fn new(network: &Network, node: u64) -> anyhow::Result<Api> {
+        let node = network.node(node);
         let token = fs::read_to_string(node.directory().join("tokens/officer"))?;
         let (url, token) = (node.url().trim_end_matches('/').into(), token.trim().into());
         Ok(Api { http: reqwest::Client::builder().no_proxy().build()?, url, token })
     }
 
-    async fn get(&self, path: &str) -> anyhow::Result<Value> {
+    pub(crate) async fn get(&self, path: &str) -> anyhow::Result<Value> {
         let request = self.http.get(format!("{}/v1/{path}", self.url)).bearer_auth(&self.token);
         let response = request.send().await?.error_for_status().context(path.to_owned())?;
         Ok(response.json().await?)

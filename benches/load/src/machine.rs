@@ -32,7 +32,6 @@ pub(crate) fn describe(directory: &Path) -> anyhow::Result<Machine> {
     let features = FEATURES.iter().filter(|feature| flags.contains(feature));
     let memory = fs::read_to_string("/proc/meminfo")?;
     let memory_kib = memory.split_whitespace().nth(1).context("no MemTotal")?;
-    let load = fs::read_to_string("/proc/loadavg")?;
     Ok(Machine {
         cpu: field("model name").to_owned(),
         cores: available_parallelism()?.get(),
@@ -42,9 +41,15 @@ pub(crate) fn describe(directory: &Path) -> anyhow::Result<Machine> {
         disk: disk_of(directory),
         profile: if cfg!(debug_assertions) { "development" } else { "release" }.into(),
         commit: commit(),
-        load_average: load.split(' ').next().context("no load average")?.parse()?,
+        load_average: load_average()?,
         sync: sync_time(directory)?,
     })
+}
+
+/// Returns the load average of the last minute.
+pub(crate) fn load_average() -> anyhow::Result<f64> {
+    let load = fs::read_to_string("/proc/loadavg")?;
+    Ok(load.split(' ').next().context("no load average")?.parse()?)
 }
 
 /// Device and file system of a directory.

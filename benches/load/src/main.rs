@@ -23,6 +23,7 @@ mod etcd;
 mod exchange;
 mod explorer;
 mod failover;
+mod feed;
 mod growth;
 mod import;
 mod keys;
@@ -149,6 +150,15 @@ enum Command {
         #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1_000..))]
         records: u32,
     },
+    /// Measure the feed of current state: a first copy, the delay of a suspension, and the node's memory
+    Feed {
+        /// Number of authorizations
+        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(i64::from(feed::SUSPENSIONS)..))]
+        authorizations: u32,
+        /// Number of control results
+        #[arg(long, default_value_t = 100_000, value_parser = clap::value_parser!(u32).range(1..))]
+        results: u32,
+    },
     /// Measure commit latency, throughput and elections over slow links between network namespaces
     Links(links::LinkArgs),
     /// Kill the leader under load; `network` includes this measurement
@@ -269,6 +279,9 @@ async fn main() -> anyhow::Result<()> {
         }
         Command::Explorer { records } => {
             serde_json::to_value(explorer::measure(*records as usize).await?)?
+        }
+        Command::Feed { authorizations, results } => {
+            serde_json::to_value(feed::measure(*authorizations as usize, *results as usize).await?)?
         }
         Command::Links(args) => {
             serde_json::to_value(links::measure(args, cli.build.binary.is_some()).await?)?

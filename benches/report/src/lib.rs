@@ -17,6 +17,7 @@ pub mod document;
 pub mod endorsement;
 pub mod etcd;
 pub mod explorer;
+pub mod feed;
 mod growth;
 pub mod import;
 pub mod lag;

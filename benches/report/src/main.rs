@@ -65,6 +65,7 @@ fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
             "exchange.json" => results.exchange = Some(parse(&path)?),
             "analytics.json" => results.analytics = Some(parse(&path)?),
             "explorer.json" => results.explorer = Some(parse(&path)?),
+            "feed.json" => results.feed = Some(parse(&path)?),
             "training-set.json" => results.training_sets = Some(parse(&path)?),
             name if name.starts_with("growth-") => results.growth.push(parse(&path)?),
             _ => {}

@@ -7,6 +7,7 @@ use crate::{
     endorsement::Endorsement,
     etcd::Etcd,
     explorer::Explorer,
+    feed::Feed,
     growth,
     import::Imports,
     lag::Lag,
@@ -45,6 +46,8 @@ pub struct Results {
     pub analytics: Option<Analytics>,
     /// Searches and lists of the explorer.
     pub explorer: Option<Explorer>,
+    /// The feed of current state.
+    pub feed: Option<Feed>,
     /// Builds of X-ray training sets.
     pub training_sets: Option<TrainingSets>,
     /// Growing networks, by their records.
@@ -90,6 +93,7 @@ impl Results {
             "exchange" => or_missing(self.exchange.as_ref(), exchange),
             "analytics" => or_missing(self.analytics.as_ref(), Analytics::table),
             "explorer" => or_missing(self.explorer.as_ref(), Explorer::table),
+            "feed" => or_missing(self.feed.as_ref(), Feed::table),
             "training-set" => or_missing(self.training_sets.as_ref(), TrainingSets::table),
             "endorsement" => or_missing(self.endorsement.as_ref(), Endorsement::table),
             "lag" => or_missing(self.lag.as_ref(), Lag::table),
