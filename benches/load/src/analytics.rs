@@ -1,4 +1,4 @@
-//! Risk models: what pooling gains, how long training takes, and how fast a node scores.
+//! Risk models: what pooling gains, how long training and evaluation take, and how fast a node scores.
 
 use std::{
     fs,
@@ -74,6 +74,8 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
         single: singles(&client, &declarations[..SINGLES]).await?,
         batch_per_s: batches(&client, &declarations, 0).await?,
         explained_per_s: batches(&client, &declarations[..DECLARATIONS / 5], 3).await?,
+        // After the scoring, for which the node has loaded its rates.
+        evaluation_s: evaluate(&network).await?,
         commit: [idle, busy],
     })
 }
@@ -129,11 +131,16 @@ async fn train_all(network: &Network, samples: &[PathBuf]) -> anyhow::Result<Vec
     for (node, sample) in NODES.into_iter().zip(samples) {
         let mut train = train_command(network, node);
         train.arg("--truth").arg(sample);
-        let output = spawn_blocking(move || train.output()).await??;
-        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-        cards.push(serde_json::from_slice::<Value>(&output.stdout)?["card"].take());
+        cards.push(printed(train).await?["card"].take());
     }
     Ok(cards)
+}
+
+/// Runs a command, which must succeed, and returns the JSON that it prints.
+async fn printed(mut command: Command) -> anyhow::Result<Value> {
+    let output = spawn_blocking(move || command.output()).await??;
+    ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    Ok(serde_json::from_slice(&output.stdout)?)
 }
 
 fn mean(cards: &[Value], figure: impl Fn(&Value) -> Option<f64>) -> anyhow::Result<f64> {
@@ -207,6 +214,22 @@ async fn train(network: &Network, results: usize) -> anyhow::Result<Training> {
     let training = Training { results, seconds, peak_bytes };
     say(format_args!("{training:?}"))?;
     Ok(training)
+}
+
+/// Trains a model on the first half of the year, and returns the seconds of its evaluation on the second half.
+async fn evaluate(network: &Network) -> anyhow::Result<f64> {
+    let mut train = train_command(network, NODES[0]);
+    train.args(["--name", "half", "--until", "2025-06-30"]);
+    printed(train).await?;
+    let mut evaluate = command(network, NODES[0], "analyst");
+    // With a period of its own, the request cannot get the stored result of the node's own test.
+    evaluate.args(["model", "evaluate", "half/1", "--from", "2025-07-01"]);
+    let began = Instant::now();
+    let review = printed(evaluate).await?;
+    let seconds = began.elapsed().as_secs_f64();
+    ensure!(review["models"][0]["evaluation"].is_object(), "the evaluation has no figures");
+    say(format_args!("evaluated on {} cases in {seconds:.1} s", review["cases"]))?;
+    Ok(seconds)
 }
 
 /// Commits one certification after the other, as long as `go_on` says so for their count.

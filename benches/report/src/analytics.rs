@@ -14,6 +14,8 @@ pub struct Analytics {
     pub quality: [Quality; 5],
     /// Training on a tenth of the results, and on all.
     pub training: [Training; 2],
+    /// Seconds of the first `precinto model evaluate`, with all results in the vault.
+    pub evaluation_s: f64,
     /// Latency of one declaration with three reasons.
     pub single: Latency,
     /// Declarations a second in batches, without reasons.
@@ -99,6 +101,15 @@ impl Analytics {
                 format!("time for {many} results against {few}"),
                 format!("{growth:.1} times"),
                 Some(("at most 12 times", growth <= 12.0)),
+            ),
+            (
+                format!("evaluation of a model with {many} results"),
+                format!(
+                    "{:.1} s, or {:.0} % of the training time",
+                    self.evaluation_s,
+                    100.0 * self.evaluation_s / all.seconds
+                ),
+                Some(("under 50 %", self.evaluation_s < all.seconds / 2.0)),
             ),
             (
                 "one declaration with reasons".into(),
