@@ -141,11 +141,15 @@ def assert_same_scores(network: Network, name: str, file: Path, declarations: De
     )
 
 
-def test_the_card_has_the_lineage(card: Any, table: FeatureTable) -> None:
+def test_the_card_has_the_lineage(network: Network, card: Any, table: FeatureTable, tmp_path: Path) -> None:
     assert card["table"] == sha256(table.csv.read_bytes()).hexdigest()
     assert (card["manifest_root"], card["data"]) == (table.manifest_root, table.data)
-    for field, name in (("file", "model.json"), ("manifest", "manifest.cbor")):
-        assert card[field]["sha256"] == sha256(table.csv.with_name(name).read_bytes()).hexdigest()
+    registered = tmp_path / "registered.json"
+    command(network, "model", "show", card["reference"], "--model-file", registered)
+    for field, file in (("file", registered), ("manifest", table.csv.with_name("manifest.cbor"))):
+        assert card[field]["sha256"] == sha256(file.read_bytes()).hexdigest()
+    imported = sha256(table.csv.with_name("model.json").read_bytes()).hexdigest()
+    assert xgboost.Booster(model_file=registered).attr("precinto_imported_sha256") == imported
     sources = {it["member"]: it.get("agreement") for it in card["data"]["sources"]}
     assert sources == {"br-rfb": "pool", "uy-dna": None}
     assert card["parameters"] == {"trees": 100, "depth": 3}
@@ -176,6 +180,7 @@ def test_a_higher_rate_never_lowers_a_score(table: FeatureTable, import_argument
 def test_the_node_scores_an_imported_model_like_xgboost(
     network: Network, card: Any, table: FeatureTable, declarations: Declarations
 ) -> None:
+    assert "calibration" not in card, "the import has shifted the scores"
     assert_same_scores(network, card["reference"], table.csv.with_name("model.json"), declarations)
 
 

@@ -137,29 +137,37 @@ def test_threats_money_and_health(network: Network, tmp_path: Path) -> None:
     kept = [it for number, it in results if number % 16 == 0 or '"irregularities"' in it]
     (tmp_path / "kept.jsonl").write_text("".join(kept))
     command(network, "record", "file", "control-result", tmp_path / "kept.jsonl", account="officer", at=at)
-    command(network, "model", "train", "--trees", "20", at=at)
+    card = json.loads(command(network, "model", "train", "--trees", "20", "--json", at=at))["card"]
     with (sample / "declarations.jsonl").open() as file:
         declared = next(it for it in map(json.loads, file) if it["direction"] == "import")
-    declared["lines"] = declared["lines"][:1]
+    # Evaded duty is not declared, so the taxes must not count.
+    line = declared["lines"][0]
+    declared["lines"] = [{**line, "taxes": {**line["taxes"], "amount": "0"}}]
     bare = {**declared, "lines": [{"line": 1, "hs": "85"}]}
 
     with network.client(3, "analyst") as client:
         score = client.analytics.score(declared, model="risk/1")
         frame = client.analytics.frame([declared, bare], model="risk/1")
         health = client.analytics.models.health("risk/1")
-    revenue, taxes = score.threats[0], declared["lines"][0]["taxes"]
+    revenue, value = score.threats[0], line["value"]
     assert (revenue.threat, revenue.line, len(revenue.reasons)) == ("revenue", 1, 3)
     assert score.at_stake is not None
-    assert (score.at_stake.basis, score.at_stake.currency) == ("taxes", taxes["currency"])
-    assert float(score.at_stake.amount) == pytest.approx(revenue.score * float(taxes["amount"]), rel=0.01)
-    assert (score.absent, score.later_results, score.warnings) == ((), True, ())
+    assert (score.at_stake.basis, score.at_stake.currency) == ("value", value["currency"])
+    # No result states a recovered amount, so the whole value counts.
+    assert float(score.at_stake.amount) == pytest.approx(revenue.score * float(value["amount"]), rel=0.01)
+    assert (score.absent, score.later_results, score.warnings) == ((), True, health.warnings)
     assert list(frame.loc[0, ["score_revenue", "at_stake"]]) == [
         revenue.score,
         float(score.at_stake.amount),
     ]
     assert pd.isna(frame["at_stake"][1])
     assert "hs" in frame["absent"][1].split()
-    assert (health.uncovered, health.new_members, health.warnings) == (0, (), ())
+    assert (health.uncovered, health.new_members) == (0, ())
+    # Without later cases, only a warning of the card can hold.
+    assert {it.code for it in health.warnings} <= {it["code"] for it in card["warnings"]}
+    for standing in (score.since_training, health.since_training):
+        assert standing is not None
+        assert (standing.verdict in {"too-few-cases", "pending"}, standing.auc) == (True, None)
     assert 0.9 * len(kept) < health.records <= len(kept)
 
 

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import time
+from itertools import cycle
 from typing import Any
 
 import httpx
 import pytest
 
 from precinto import Client, PrecintoError, Retries
-from precinto.analytics import Score
+from precinto.analytics import ModelStanding, Score
 
 ENTRY = {"reference": "D1", "score": 0.25, "line": 1, "random": False, "reasons": []}
 EARLIER = {"model": "risk/1", "results": 9, "refused": 0, "scores": [ENTRY]}
@@ -64,6 +65,23 @@ def test_lists_and_unknown_threats_fit_into_a_frame() -> None:
         "later_results": False,
         "warnings": "uncovered-data new-members",
     }
+
+
+def test_each_score_has_the_warnings_and_the_verdict_of_its_batch() -> None:
+    standing = {"verdict": "works", "summary": "Text.", "auc": "0.85"}
+    answers = cycle(
+        {
+            **EARLIER,
+            "warnings": [{"code": it, "message": "Text."} for it in codes],
+            "since_training": standing,
+        }
+        for codes in (["unknown-values"], [], ["unusual-scores"])
+    )
+    http = httpx.MockTransport(lambda _: httpx.Response(200, json=next(answers)))
+    with Client("http://node", "t", http=http) as client:
+        frame = client.analytics.frame([{}] * 3, batch_size=1)
+        assert client.analytics.score({}).since_training == ModelStanding(**standing)
+    assert list(frame["warnings"]) == ["unknown-values", "", "unusual-scores"]
 
 
 def test_scoring_waits_for_the_rates(pauses: list[float]) -> None:

@@ -39,7 +39,7 @@ class Models:
         return (*(self.records.show(newest.id, version=it) for it in range(1, newest.version)), newest)
 
     def health(self, name: str) -> ModelHealth:
-        """Reports whether a risk model's training data is still covered, and which members are new."""
+        """Reports whether a risk model still works, and how its training data has changed."""
         path = ("v1", "records", "model", self.get(name).id, "health")
         return read(ModelHealth, when_loaded(self._transport, lambda: self._transport.get(*path)))
 

@@ -117,7 +117,8 @@ class Analytics:
         answer = when_loaded(self._transport, request)
         try:
             shared = {"model": answer["model"], "results": answer["results"]}
-            return [{**it, **shared, "warnings": answer.get("warnings", ())} for it in answer["scores"]]
+            shared |= {it: answer[it] for it in ("warnings", "since_training") if it in answer}
+            return [{**it, **shared} for it in answer["scores"]]
         except (KeyError, TypeError) as error:
             raise unexpected(f"the response has no scores: {error!r}") from error
 

@@ -63,18 +63,18 @@ class ThreatScore:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AtStake:
-    """The money at stake: the revenue score times the declared taxes, or else times the value."""
+    """The money at stake: the revenue score, times the value, times the share that findings recovered."""
 
     amount: str
     """A decimal number, such as `1234.50`."""
     currency: str
     basis: str
-    """`taxes` or `value`."""
+    """`value`; a node of an earlier release also returns `taxes`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ModelWarning:
-    """A change since a model's training that may make its scores unreliable."""
+    """A reason to doubt a model's scores."""
 
     code: str
     """Stable name of the cause, such as `uncovered-data` or `new-members`."""
@@ -82,8 +82,20 @@ class ModelWarning:
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
+class ModelStanding:
+    """The node's own test of a model on the controls since its training."""
+
+    verdict: str
+    """`works`, `too-few-cases`, `not-better-than-random`, `worse-than-card`, `pending` or `unknown`."""
+    summary: str
+    """The verdict and its figures in English."""
+    auc: str | None = None
+    """The AUC on the newest controls, as a decimal number; `None` with too few cases."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
 class ModelHealth:
-    """A comparison of a risk model's training data with the results that the member may use now."""
+    """Whether a risk model still works, and whether the member may still use its training data."""
 
     records: int
     """Number of control results that the model was trained on."""
@@ -92,6 +104,8 @@ class ModelHealth:
     new_members: tuple[str, ...] = ()
     """Members whose results are in the rates, but not in the training data."""
     warnings: tuple[ModelWarning, ...] = ()
+    since_training: ModelStanding | None = None
+    """Whether the model still works; `None` from a node of an earlier release."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -123,7 +137,9 @@ class Score:
     later_results: bool = False
     """Whether the rates include controls of later days than the declaration, which flatters a test."""
     warnings: tuple[ModelWarning, ...] = ()
-    """The model's warnings, as in `Models.health`."""
+    """The warnings of `Models.health`, and those about the request's batch, such as `unknown-values`."""
+    since_training: ModelStanding | None = None
+    """Whether the model still works; `None` from a node of an earlier release."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
