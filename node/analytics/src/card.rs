@@ -126,7 +126,7 @@ pub struct Data {
     pub unbiased_controls: u64,
     /// Random and campaign controls with a finding.
     pub unbiased_findings: u64,
-    /// Results that were entered long after their control, and count as known from the next day.
+    /// Results of an imported history, which count as known from the day after their control.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub assumed_known: u64,
     /// Fields that are ignored because their presence depends on the outcome, sorted by member.
@@ -159,7 +159,7 @@ pub struct Source {
     pub results: u64,
     /// Labelled lines.
     pub rows: u64,
-    /// Results with a finding. In feature version 1, lines with a finding.
+    /// Consignments with a finding. In feature version 2, results; in version 1, lines.
     pub findings: u64,
 }
 

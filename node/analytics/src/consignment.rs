@@ -5,6 +5,7 @@ use std::{
     sync::Arc,
 };
 
+use minicbor::{Decode, Encode};
 use precinto_protocol::aeo::{DAY_MS, Date, Scheme};
 use precinto_records::{firm, parse_time};
 use serde_json::Value;
@@ -20,32 +21,47 @@ use crate::{
 pub(crate) type Key = u64;
 
 /// A consignment as it was declared. `None` is a field that is absent or withheld.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Encode, Decode)]
 pub struct Consignment {
     /// Start of the consignment's day in its own time zone, Unix time in milliseconds.
+    #[n(0)]
     pub(crate) day_ms: u64,
     /// The same day as a date.
+    #[n(1)]
     pub(crate) day: Date,
+    #[n(2)]
     pub(crate) direction: Option<Key>,
     /// Year of the HS edition.
+    #[n(3)]
     pub(crate) edition: Option<u16>,
+    #[n(4)]
     importer: Option<Operator>,
+    #[n(5)]
     exporter: Option<Operator>,
+    #[n(6)]
     declarant: Option<Operator>,
+    #[n(7)]
     pub(crate) departure: Option<Key>,
+    #[n(8)]
     pub(crate) office: Option<Key>,
+    #[n(9)]
     pub(crate) transport: Option<Key>,
     /// At least one line.
+    #[n(10)]
     pub(crate) lines: Vec<Line>,
 }
 
 /// An operator in one role.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Encode, Decode)]
 struct Operator {
     /// The normalized identifier that the document has.
+    #[n(0)]
     written: Key,
     /// The canonical identifier of the firm. Aliases come and go, so they are looked up when the operator is counted.
-    firm: (Scheme, Arc<str>),
+    #[cbor(n(1), with = "crate::assignment::text")]
+    firm: Arc<str>,
+    #[n(2)]
+    scheme: Scheme,
 }
 
 /// The keys by which a consignment's operators are grouped.
@@ -57,17 +73,21 @@ pub(crate) struct Operators {
 }
 
 /// A line of a consignment.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Encode, Decode)]
 pub(crate) struct Line {
+    #[n(0)]
     pub(crate) number: Option<u16>,
+    #[n(1)]
     pub(crate) hs: Option<Hs>,
+    #[n(2)]
     pub(crate) origin: Option<[u8; 2]>,
+    #[n(3)]
     pub(crate) log_mass: Option<f32>,
     /// The customs value, unless it is zero.
+    #[n(4)]
     pub(crate) value: Option<Money>,
-    /// Only a declaration has taxes.
-    pub(crate) taxes: Option<Money>,
     /// The right code, if a control found the declared one wrong.
+    #[n(5)]
     pub(crate) found_hs: Option<Hs>,
 }
 
@@ -118,13 +138,19 @@ impl Consignment {
     /// Returns the canonical identifiers of the operators, which [`References::with_aliases`] must know.
     pub fn firms(&self) -> impl Iterator<Item = (Scheme, &str)> {
         let operators = [&self.importer, &self.exporter, &self.declarant].into_iter().flatten();
-        operators.map(|it| (it.firm.0, &*it.firm.1))
+        operators.map(|it| (it.scheme, &*it.firm))
+    }
+
+    /// Whether both consignments name an importer, and these are different firms.
+    pub(crate) fn has_other_importer(&self, other: &Consignment) -> bool {
+        let importers = self.importer.as_ref().zip(other.importer.as_ref());
+        importers.is_some_and(|(a, b)| (a.scheme, &a.firm) != (b.scheme, &b.firm))
     }
 
     /// Returns the keys of the operators under a feature version.
     pub(crate) fn operators(&self, version: Version, references: &References) -> Operators {
         match version.links_firms() {
-            true => self.keyed(|it| references.firm(it.firm.0, &it.firm.1)),
+            true => self.keyed(|it| references.firm(it.scheme, &it.firm)),
             false => self.written_operators(),
         }
     }
@@ -190,7 +216,6 @@ impl Line {
             origin: line["origin"].as_str().and_then(|it| it.as_bytes().try_into().ok()),
             log_mass: mass.filter(|it| *it > 0.0 && it.is_finite()).map(|it| it.ln() as f32),
             value: Money::read(&line["value"]).filter(|it| it.amount > 0.0),
-            taxes: Money::read(&line["taxes"]),
             found_hs: hs(&line["checked"]["hs"]["found"]),
         }
     }
@@ -223,6 +248,7 @@ fn operator(document: &Value, role: &str) -> Option<Operator> {
     let operator = entries(&document["operators"]).find(|it| it["role"] == role)?;
     let scheme: Scheme = operator["scheme"].as_str()?.parse().ok()?;
     let identifier = scheme.normalize_stored(operator["value"].as_str()?).ok()?;
-    let firm = firm::canonical(scheme, &identifier);
-    Some(Operator { written: key((scheme.name(), identifier)), firm: (firm.0, firm.1.into()) })
+    let written = key((scheme.name(), &identifier));
+    let (scheme, firm) = firm::canonical(scheme, &identifier);
+    Some(Operator { written, firm: firm.into(), scheme })
 }

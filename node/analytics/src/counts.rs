@@ -1,14 +1,14 @@
 //! Controls and findings by group, member and kind of check, from which the features are computed.
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     sync::Arc,
 };
 
 use precinto_protocol::aeo::{DAY_MS, Date};
 
 use crate::{
-    Consignment, ControlResult, Currency, References,
+    Consignment, ControlResult, Currency, References, Threat,
     consignment::{Key, Line, key},
     features::{GROUPS, Group, keys},
     fields::Presence,
@@ -25,6 +25,9 @@ const HALF_LIFE_DAYS: f64 = 30.0;
 /// The day with the weight 1, in 2060. An `f64` holds the weights of 80 years before and after it.
 const EPOCH: Date = Date(32_872);
 
+/// Largest share of the value that counts as recovered, so that one wrong amount does not rule all others.
+const MAX_RECOVERED: f64 = 10.0;
+
 /// Statistics of a set of labelled control results.
 #[derive(Default)]
 pub(crate) struct Counts {
@@ -38,6 +41,8 @@ pub(crate) struct Counts {
     pub(crate) medians: Medians,
     /// For the group of a declared HS subheading, the codes that controls found instead.
     pub(crate) found_codes: HashMap<Key, BTreeMap<Hs, i64>>,
+    /// By [`recovering`] goods: the findings that recovered an amount, and the sum of its shares of their value.
+    pub(crate) recovered: HashMap<Key, (i64, f64)>,
     /// Results by the start of their day.
     days_ms: BTreeMap<u64, i64>,
 }
@@ -101,6 +106,11 @@ pub(crate) fn peers(hs6: Key, currency: Option<Currency>) -> Key {
     key((hs6, currency))
 }
 
+/// Returns the group in which a member's recovered amounts are compared: one HS subheading and origin, or all goods.
+pub(crate) fn recovering(member: usize, goods: Option<Key>) -> Key {
+    key((member, goods))
+}
+
 impl Counts {
     pub(crate) fn new(version: Version) -> Counts {
         Counts { version, ..Counts::default() }
@@ -127,6 +137,8 @@ impl Counts {
         self.members[member].presence.count(result, found, sign);
         change(&mut self.days_ms, consignment.day_ms, sign);
         let shares = found.then(|| std::array::from_fn::<_, HEADS, _>(|head| result.shares(head)));
+        let revenue = shares.as_ref().map_or(&[][..], |it| &it[Threat::Revenue.head()]);
+        let mut recovering_goods = BTreeSet::from([None]);
         // `None` is the total of a kind of group. It has each line once, however many successors its code has.
         let mut parts: BTreeMap<(usize, Option<Key>), Part> = BTreeMap::new();
         let operators = consignment.operators(self.version, references);
@@ -145,6 +157,9 @@ impl Counts {
                         self.count_found_code(hs6, found, sign);
                     }
                 }
+                if revenue.get(at).is_some_and(|it| *it > 0.0) {
+                    recovering_goods.insert(keys[Group::Hs6Origin as usize]);
+                }
                 let keys = keys.into_iter().enumerate().filter(|it| it.1.is_some());
                 for key in keys.flat_map(|(group, key)| [(group, key), (group, None)]) {
                     let part = parts.entry(key).or_default();
@@ -156,6 +171,15 @@ impl Counts {
                             *finding += shares[at];
                         }
                     }
+                }
+            }
+        }
+        if let Some(share) = recovered_share(result, revenue, references) {
+            for key in recovering_goods.into_iter().map(|goods| recovering(member, goods)) {
+                let (findings, sum) = self.recovered.entry(key).or_default();
+                (*findings, *sum) = (*findings + sign, *sum + sign as f64 * share);
+                if *findings == 0 {
+                    self.recovered.remove(&key);
                 }
             }
         }
@@ -200,6 +224,15 @@ impl Counts {
             self.found_codes.remove(&hs6);
         }
     }
+}
+
+/// Returns the recovered amount as a share of the value of the lines that have a share in the finding.
+fn recovered_share(result: &ControlResult, shares: &[f64], references: &References) -> Option<f64> {
+    let (recovered, consignment) = (result.recovered?, &result.consignment);
+    let lines = consignment.lines.iter().zip(shares).filter(|(_, share)| **share > 0.0);
+    let value = |line: &Line| references.convert(line.value?, recovered.currency, consignment.day);
+    let value: f64 = lines.map(|(line, _)| Some(value(line)?.amount)).sum::<Option<f64>>()?;
+    (value > 0.0).then(|| (recovered.amount / value).min(MAX_RECOVERED))
 }
 
 impl Tally {

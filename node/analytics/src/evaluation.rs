@@ -1,23 +1,30 @@
-//! Evaluation in time: a model of the earlier results is tested on the member's last quarter.
+//! Evaluation in time: each test case is scored with the results that were known before its day.
+//!
+//! Training tests a model of the earlier results on the member's last quarter. `review.rs` tests registered models later.
 
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, HashMap},
+    sync::Arc,
 };
 
+use precinto_protocol::aeo::Date;
+
 use crate::{
-    Consignment, ControlResult, History, Input, Model, ModelError, Parameters, Part, Threat,
-    TrainingSet,
+    Consignment, ControlResult, Fingerprint, History, Input, Model, ModelError, Parameters, Part,
+    References, Threat, TrainingSet,
     card::{
         Evaluation, Figure, Method, Performance, RandomControls, Recovered, RecoveredShares,
         Segment, ThreatEvaluation, Warning,
     },
     consignment::{Key, Line, key},
     features::HS_ORIGIN,
+    fields::Presence,
     label::Selection,
     metrics::{BUDGETS, Ranking, estimate},
-    references::Money,
-    score::predict,
+    profile::{Known, MIN_CASES, Profile},
+    references::{Currency, Money},
+    score::{Scorer, known, predict},
     threat::{HEADS, Heads, OVERALL},
     training::FEW_RANDOM_FINDINGS,
 };
@@ -25,7 +32,7 @@ use crate::{
 /// AUC of the lookup above which labels are suspected of leaking.
 const LEAK_AUC: f64 = 0.9;
 /// Test findings below which the metrics say little.
-const FEW_TEST_FINDINGS: u64 = 30;
+pub(crate) const FEW_TEST_FINDINGS: u64 = 30;
 /// Origins that the card lists: those with the most cases.
 const MAX_ORIGINS: usize = 15;
 
@@ -36,120 +43,74 @@ pub type Truth = [(Consignment, Option<String>)];
 pub type Evaluations = (Evaluation, BTreeMap<Threat, ThreatEvaluation>);
 
 /// A test case.
-struct Case<'a> {
-    consignment: Consignment,
+pub(crate) struct Case<'a> {
+    pub(crate) consignment: Consignment,
     /// For each head, whether the case has a finding.
-    labels: [bool; HEADS],
+    pub(crate) labels: [bool; HEADS],
     /// `None` for a declaration of a sample.
-    result: Option<&'a ControlResult>,
+    pub(crate) result: Option<&'a ControlResult>,
 }
 
 /// What a model makes of a test case.
 #[derive(Default)]
-struct Ranked {
+pub(crate) struct Ranked {
     /// For each head of the model, the highest score among the lines.
-    scores: [f64; HEADS],
+    pub(crate) scores: [f64; HEADS],
     hs_origin: f64,
     at_stake: Option<Money>,
     value: Option<Money>,
+    known: Known,
+}
+
+/// A member's test cases from one day on.
+pub(crate) struct Test<'a> {
+    pub(crate) member: &'a str,
+    pub(crate) references: &'a Arc<References>,
+    pub(crate) from: Date,
+    pub(crate) cases: Vec<Case<'a>>,
+    /// Of the cases before the test.
+    pub(crate) lookup: Lookup,
 }
 
 impl TrainingSet {
-    /// Evaluates `model`, which was fitted to [`Part::BeforeTest`], against its baselines. The test
-    /// cases are the member's own results of the test period, or else the declarations of `truth`.
-    /// `None` unless the test cases have both outcomes.
-    ///
-    /// # Errors
-    /// If the local model cannot be trained with `parameters`.
-    pub fn evaluate(
+    /// Evaluates `holdout`, which was fitted to [`Part::BeforeTest`], against its baselines, and stores it in `model` with the
+    /// profile of the test period. The test cases are the member's own ones of that period, or else the declarations of
+    /// `truth`. `None` without `holdout`, or unless the test cases have both outcomes.
+    pub(crate) fn test(
         &self,
-        model: &Model,
+        model: &mut Model,
+        holdout: Option<Model>,
         parameters: Parameters,
         truth: Option<&Truth>,
     ) -> Result<Option<Evaluations>, ModelError> {
         let Some((from_ms, from)) = self.test else { return Ok(None) };
         let is_own = |it: &&Input| it.record.owner == self.member;
-        let own: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
+        let controlled = self.cases.iter().filter(is_own).map(|it| &*it.result);
         let mut cases: Vec<Case<'_>> = match truth {
             Some(truth) => truth.iter().map(Case::declared).collect(),
-            None => own.iter().map(|it| self.controlled(&it.result)).collect(),
+            None => controlled.map(|it| Case::controlled(it, &self.presence[&it.member])).collect(),
         };
         cases.retain(|case| case.consignment.day_ms >= from_ms);
-        let earlier = self.inputs.iter().map(|it| &*it.result).filter(|it| !self.is_holdout(it));
-        let (ranked, lookup) = (self.rank(model, &self.inputs, &cases), Lookup::new(earlier));
-        let column = |ranked: &[Ranked], head: usize| -> Vec<f64> {
-            ranked.iter().map(|it| it.scores[head]).collect()
-        };
+        // As in a review, so that the same cases have the same intervals.
+        cases.sort_by_key(|it| (it.consignment.day, it.result.map(|it| it.seed)));
+        let lookup =
+            Lookup::new(self.cases.iter().map(|it| &*it.result).filter(|it| !self.is_holdout(it)));
+        let test = Test { member: &self.member, references: &self.references, from, cases, lookup };
+        let models: Vec<&Model> = [&*model].into_iter().chain(&holdout).collect();
+        let ranked = test.rank(&models, self.inputs.iter().map(Input::entry));
+        model.profile = test.profile(&ranked[0]);
+        let Some(holdout) = holdout else { return Ok(None) };
 
-        let pooled = column(&ranked, OVERALL);
-        let mut scores = vec![(Method::Pooled, pooled.clone())];
+        let own: Vec<Input> = self.inputs.iter().filter(is_own).cloned().collect();
+        let mut local = None;
         if own.len() < self.inputs.len()
-            && let Some(local) = self.local_model(own.clone(), parameters)?
+            && let Some(model) = self.local_model(own.clone(), parameters)?
         {
-            scores.push((Method::Local, column(&self.rank(&local, &own, &cases), OVERALL)));
+            local = test.rank(&[&model], own.iter().map(Input::entry)).pop();
         }
-        scores.push((Method::HsOrigin, ranked.iter().map(|it| it.hs_origin).collect()));
-        let looked_up =
-            cases.iter().map(|it| lookup.rate(&it.consignment).unwrap_or(lookup.overall));
-        scores.push((Method::Lookup, looked_up.collect()));
-        scores.push((Method::Random, vec![0.0; cases.len()]));
-
-        let rank = |scores: &[f64], head: usize| {
-            Ranking::new(scores.iter().copied().zip(cases.iter().map(|case| case.labels[head])))
-        };
-        let findings = |head: usize| cases.iter().filter(|case| case.labels[head]).count() as u64;
-        let rankings: Vec<_> = scores.iter().map(|(of, it)| (*of, rank(it, OVERALL))).collect();
-        let Some(methods) = rankings.iter().map(performance).collect() else { return Ok(None) };
-        let local = rankings.iter().find(|(method, _)| *method == Method::Local);
-        let evaluation = Evaluation {
-            from: from.to_string(),
-            basis: if truth.is_some() { "truth" } else { "controls" }.into(),
-            cases: cases.len() as u64,
-            findings: findings(OVERALL),
-            methods,
-            gain: local.and_then(|(_, local)| estimate(&rankings[0].1, Some(local))),
-            segments: segments(&cases, &pooled, &lookup),
-            random: truth.is_none().then(|| random_controls(&cases, &pooled)),
-            money: self.recovered(&cases, &ranked),
-        };
-        let of_threat = |threat: Threat| {
-            let head = threat.head();
-            let metrics = estimate(&rank(&column(&ranked, head), head), None)?;
-            let single = estimate(&rank(&pooled, head), None)?;
-            let (cases, findings) = (cases.len() as u64, findings(head));
-            Some((threat, ThreatEvaluation { cases, findings, metrics, single }))
-        };
-        Ok(Some((evaluation, model.threats.iter().filter_map(|it| of_threat(it.0)).collect())))
-    }
-
-    fn controlled<'a>(&self, result: &'a ControlResult) -> Case<'a> {
-        let labels = std::array::from_fn(|head| result.has_finding(head));
-        Case { consignment: self.shown(result, 0.0), labels, result: Some(result) }
-    }
-
-    /// Scores each case with those of `inputs` that were known before its day.
-    fn rank(&self, model: &Model, inputs: &[Input], cases: &[Case<'_>]) -> Vec<Ranked> {
-        let cases: Vec<_> = cases.iter().map(|case| &case.consignment).collect();
-        let history = History::new(self.references.clone());
-        history.replay(inputs.iter().map(Input::entry), &cases, |history, day| {
-            let scorer = history.scorer(model, &self.member);
-            let rank = |at: &usize| {
-                let (lines, mut ranked) = (scorer.measure(cases[*at]), Ranked::default());
-                for (index, head) in model.heads() {
-                    let scores = predict(&lines, index, head);
-                    ranked.scores[index] = scores.iter().copied().fold(0.0, f64::max);
-                    if index == Threat::Revenue.head() {
-                        let sum = |scores: &[f64]| Some(scorer.at_stake(cases[*at], scores)?.0);
-                        (ranked.at_stake, ranked.value) =
-                            (sum(&scores), sum(&vec![1.0; lines.len()]));
-                    }
-                }
-                let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
-                let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
-                Ranked { hs_origin: rates.fold(0.0, f64::max), ..ranked }
-            };
-            day.iter().map(rank).collect()
-        })
+        let evaluations = test.evaluate(&holdout, &ranked[1], local.as_deref());
+        model.holdout = Some((Box::new(holdout), from));
+        Ok(evaluations)
     }
 
     /// Trains the model that the member would have had without its partners, if it could have one.
@@ -165,10 +126,99 @@ impl TrainingSet {
             _ => Ok(None),
         }
     }
+}
+
+impl Test<'_> {
+    /// Evaluates a model's scores against the baselines, and against those of a `local` model. `None` unless the cases have
+    /// both outcomes.
+    pub(crate) fn evaluate(
+        &self,
+        model: &Model,
+        ranked: &[Ranked],
+        local: Option<&[Ranked]>,
+    ) -> Option<Evaluations> {
+        let Test { cases, lookup, from, .. } = self;
+        let is_truth = cases.first()?.result.is_none();
+        let column = |ranked: &[Ranked], head: usize| -> Vec<f64> {
+            ranked.iter().map(|it| it.scores[head]).collect()
+        };
+        let pooled = column(ranked, OVERALL);
+        let mut scores = vec![(Method::Pooled, pooled.clone())];
+        scores.extend(local.map(|it| (Method::Local, column(it, OVERALL))));
+        scores.push((Method::HsOrigin, ranked.iter().map(|it| it.hs_origin).collect()));
+        let looked_up =
+            cases.iter().map(|it| lookup.rate(&it.consignment).unwrap_or(lookup.overall));
+        scores.push((Method::Lookup, looked_up.collect()));
+        scores.push((Method::Random, vec![0.0; cases.len()]));
+
+        let rank = |scores: &[f64], head: usize| {
+            Ranking::new(scores.iter().copied().zip(cases.iter().map(|case| case.labels[head])))
+        };
+        let findings = |head: usize| cases.iter().filter(|case| case.labels[head]).count() as u64;
+        let rankings: Vec<_> = scores.iter().map(|(of, it)| (*of, rank(it, OVERALL))).collect();
+        let methods = rankings.iter().map(performance).collect::<Option<_>>()?;
+        let local = rankings.iter().find(|(method, _)| *method == Method::Local);
+        let evaluation = Evaluation {
+            from: from.to_string(),
+            basis: if is_truth { "truth" } else { "controls" }.into(),
+            cases: cases.len() as u64,
+            findings: findings(OVERALL),
+            methods,
+            gain: local.and_then(|(_, local)| estimate(&rankings[0].1, Some(local))),
+            segments: segments(cases, &pooled, lookup),
+            random: (!is_truth).then(|| random_controls(cases, &pooled)),
+            money: model.currency.and_then(|it| self.recovered(ranked, it)),
+        };
+        let of_threat = |threat: Threat| {
+            let head = threat.head();
+            let metrics = estimate(&rank(&column(ranked, head), head), None)?;
+            let single = estimate(&rank(&pooled, head), None)?;
+            let (cases, findings) = (cases.len() as u64, findings(head));
+            Some((threat, ThreatEvaluation { cases, findings, metrics, single }))
+        };
+        Some((evaluation, model.threats.iter().filter_map(|it| of_threat(it.0)).collect()))
+    }
+
+    /// Returns what each model makes of each case, with those of `results` that were known before the case's day.
+    pub(crate) fn rank<'r>(
+        &self,
+        models: &[&Model],
+        results: impl Iterator<Item = (Fingerprint, &'r Arc<ControlResult>)>,
+    ) -> Vec<Vec<Ranked>> {
+        let cases: Vec<_> = self.cases.iter().map(|case| &case.consignment).collect();
+        let by_case =
+            History::new(self.references.clone()).replay(results, &cases, |history, day| {
+                let scorers: Vec<_> =
+                    models.iter().map(|it| (*it, history.scorer(it, self.member))).collect();
+                let rank = |at: &usize| {
+                    let rank = |(model, scorer): &(&Model, Scorer<'_>)| {
+                        Ranked::new(model, scorer, cases[*at])
+                    };
+                    scorers.iter().map(rank).collect::<Vec<_>>()
+                };
+                day.iter().map(rank).collect()
+            });
+        let mut by_model: Vec<Vec<Ranked>> = models.iter().map(|_| Vec::new()).collect();
+        for case in by_case {
+            by_model.iter_mut().zip(case).for_each(|(all, it)| all.push(it));
+        }
+        by_model
+    }
+
+    /// Describes the cases that resemble all declarations, or all cases if those are too few.
+    fn profile(&self, ranked: &[Ranked]) -> Option<Profile> {
+        let is_unbiased = |case: &Case<'_>| case.result.is_none() || case.is_random();
+        let has_enough = self.cases.iter().filter(|it| is_unbiased(it)).count() >= MIN_CASES;
+        let cases = self.cases.iter().zip(ranked).filter(|it| !has_enough || is_unbiased(it.0));
+        Profile::new(
+            &Vec::from_iter(cases.map(|(_, it)| (it.known, it.scores[OVERALL]))),
+            has_enough,
+        )
+    }
 
     /// Returns the shares of the recovered amounts that the top cases of three rankings hold.
-    fn recovered(&self, cases: &[Case<'_>], ranked: &[Ranked]) -> Option<Recovered> {
-        let currency = self.currency.filter(|_| ranked.iter().any(|it| it.at_stake.is_some()))?;
+    fn recovered(&self, ranked: &[Ranked], currency: Currency) -> Option<Recovered> {
+        let cases = ranked.iter().any(|it| it.at_stake.is_some()).then_some(&self.cases)?;
         let amount = |money: Option<Money>| {
             money.filter(|it| it.currency == currency).map_or(0.0, |it| it.amount)
         };
@@ -194,7 +244,34 @@ impl TrainingSet {
     }
 }
 
+impl Ranked {
+    fn new(model: &Model, scorer: &Scorer<'_>, case: &Consignment) -> Ranked {
+        let (lines, mut ranked) = (scorer.measure(case), Ranked::default());
+        for (index, head) in model.heads() {
+            let scores = predict(&lines, index, head);
+            ranked.scores[index] = scores.iter().copied().fold(0.0, f64::max);
+            if index == Threat::Revenue.head() {
+                ranked.at_stake = scorer.at_stake(case, &lines, &scores);
+                ranked.value = scorer.value(case, &vec![1.0; lines.len()]);
+            }
+        }
+        let rates = lines.iter().map(|it| it.features[OVERALL][HS_ORIGIN]);
+        let rates = rates.map(|rate| if rate.is_nan() { 1.0 } else { rate.into() });
+        Ranked { hs_origin: rates.fold(0.0, f64::max), known: known(&lines), ..ranked }
+    }
+}
+
 impl<'a> Case<'a> {
+    /// `presence` is that of all cases of the result's member.
+    pub(crate) fn controlled(result: &'a ControlResult, presence: &Presence) -> Case<'a> {
+        let labels = std::array::from_fn(|head| result.has_finding(head));
+        Case { consignment: presence.shown(result, 0.0), labels, result: Some(result) }
+    }
+
+    pub(crate) fn is_random(&self) -> bool {
+        self.result.is_some_and(|it| it.selection == Selection::Random)
+    }
+
     fn declared((consignment, irregularity): &(Consignment, Option<String>)) -> Case<'a> {
         let heads = irregularity.as_deref().map(|it| Heads::of(it, false));
         let labels = std::array::from_fn(|head| heads.is_some_and(|it| it.has(head)));
@@ -203,9 +280,7 @@ impl<'a> Case<'a> {
 }
 
 fn random_controls(cases: &[Case<'_>], scores: &[f64]) -> RandomControls {
-    let is_random =
-        |case: &Case<'_>| case.result.is_some_and(|it| it.selection == Selection::Random);
-    let random = cases.iter().zip(scores).filter(|(case, _)| is_random(case));
+    let random = cases.iter().zip(scores).filter(|(case, _)| case.is_random());
     let random: Vec<(f64, bool)> = random.map(|(case, it)| (*it, case.labels[OVERALL])).collect();
     let findings = random.iter().filter(|it| it.1).count() as u64;
     let ranking = (findings >= FEW_RANDOM_FINDINGS).then(|| Ranking::new(random.iter().copied()));
@@ -227,14 +302,14 @@ fn performance((method, ranking): &(Method, Ranking)) -> Option<Performance> {
 
 /// Outcomes by HS subheading, departure, origin and mass. No real data can be predicted by this
 /// tuple alone, so a lookup that succeeds reveals duplicates or a leak.
-struct Lookup {
+pub(crate) struct Lookup {
     /// Lines and findings.
     seen: HashMap<Key, (f64, f64)>,
     overall: f64,
 }
 
 impl Lookup {
-    fn new<'a>(results: impl Iterator<Item = &'a ControlResult>) -> Lookup {
+    pub(crate) fn new<'a>(results: impl Iterator<Item = &'a ControlResult>) -> Lookup {
         let mut seen: HashMap<Key, (f64, f64)> = HashMap::new();
         for result in results {
             for (line, share) in result.consignment.lines.iter().zip(result.shares(OVERALL)) {
@@ -335,6 +410,7 @@ impl Evaluation {
             );
             warnings.push(Warning::new("few-test-findings", message));
         }
+        warnings.extend(self.weakness());
         if let Some(RandomControls { cases, findings, metrics: None, .. }) = self.random {
             let message = format!(
                 "The test period has too few random controls to measure the model at the border: \

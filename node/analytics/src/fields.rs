@@ -1,6 +1,6 @@
 //! The optional fields of a consignment, and whether a member fills them in regardless of the outcome.
 
-use crate::ControlResult;
+use crate::{Consignment, ControlResult, metrics::split_mix, threat::OVERALL};
 
 /// Difference between the shares of findings and of clean results that state a field, from which the
 /// field is ignored.
@@ -117,9 +117,25 @@ impl Presence {
         })
     }
 
+    /// Returns a result's consignment without the fields whose presence would hint at the outcome,
+    /// and with each field hidden in the share `blanked` of the results. An HS code is hidden by cutting it to its heading.
+    pub(crate) fn shown(&self, result: &ControlResult, blanked: f64) -> Consignment {
+        let found = result.has_finding(OVERALL);
+        let (mut state, ignored) = (result.seed, self.telling());
+        let mut draw = || split_mix(&mut state) as f64 / u64::MAX as f64;
+        let mut shown = result.consignment.without(Fields::which(|field| {
+            let kept = if field == Field::Hs { 1.0 } else { 1.0 - blanked };
+            draw() > kept * self.evened(field, found) || ignored.has(field)
+        }));
+        if draw() < blanked {
+            shown.lines.iter_mut().for_each(|it| it.hs = it.hs.map(|hs| hs.first(4).unwrap_or(hs)));
+        }
+        shown
+    }
+
     /// Returns the share of an outcome's results that may keep a field, so that findings and clean
     /// results state the field equally often.
-    pub(crate) fn evened(&self, field: Field, found: bool) -> f64 {
+    fn evened(&self, field: Field, found: bool) -> f64 {
         match self.shares(field) {
             Some((shares, errors)) if errors >= SIGNIFICANT / 2.0 => {
                 (shares[usize::from(!found)] / shares[usize::from(found)]).min(1.0)

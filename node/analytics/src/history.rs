@@ -1,20 +1,17 @@
 //! The control results that a member may use at one moment.
 
-use std::{
-    collections::HashMap,
-    sync::{Arc, OnceLock},
-};
+use std::sync::{Arc, OnceLock};
 
 use precinto_protocol::{proof::trace::TrainingRecord, records::RecordId};
 
 use crate::{
-    Consignment, ControlResult, Currency, FEATURE_VERSION, References, consignment::key,
+    Consignment, ControlResult, Currency, References, cases::Results, consignment::key,
     counts::Counts, version::Version, version1,
 };
 
 /// The identity of a record, whatever its version. It exists only in memory.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub struct Fingerprint(u64);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Fingerprint(pub(crate) u64);
 
 impl Fingerprint {
     /// Returns the fingerprint of a member's record.
@@ -31,12 +28,14 @@ impl Fingerprint {
 /// Control results with their counts.
 #[derive(Default)]
 pub struct History {
-    results: HashMap<Fingerprint, Arc<ControlResult>>,
+    pub(crate) results: Results,
+    /// Results with a label.
+    labelled: u64,
     pub(crate) references: Arc<References>,
-    /// By the newest feature version.
+    /// Of the cases, by the newest feature version.
     pub(crate) counts: Counts,
-    /// By the earlier versions from 2 on, each computed when a model of that version first scores.
-    earlier: [OnceLock<Counts>; FEATURE_VERSION as usize - 2],
+    /// Of the single results; computed when a model of feature version 2 first scores.
+    version2: OnceLock<Counts>,
     /// Computed when a model of feature version 1 first scores.
     version1: OnceLock<version1::Counts>,
 }
@@ -50,20 +49,26 @@ impl History {
     /// Adds a result, in place of any earlier version of its record.
     pub fn insert(&mut self, record: Fingerprint, result: Arc<ControlResult>) {
         self.remove(record);
-        self.count(&result, 1);
         self.results.insert(record, result);
+        self.count(record, 1);
     }
 
     /// Removes a record's result, if the history has one.
     pub fn remove(&mut self, record: Fingerprint) {
-        if let Some(result) = self.results.remove(&record) {
-            self.count(&result, -1);
-        }
+        self.count(record, -1);
+        self.results.remove(record);
     }
 
-    fn count(&mut self, result: &ControlResult, sign: i64) {
-        self.counts.count(result, &self.references, sign);
-        for counts in self.earlier.iter_mut().filter_map(OnceLock::get_mut) {
+    fn count(&mut self, record: Fingerprint, sign: i64) {
+        let Some(result) = self.results.get(record) else { return };
+        if result.label().is_some() {
+            self.labelled = self.labelled.saturating_add_signed(sign);
+        }
+        let [without, with] = self.results.cases_around(record);
+        let (gone, new) = if sign > 0 { (without, with) } else { (with, without) };
+        gone.iter().for_each(|it| self.counts.count(it, &self.references, -1));
+        new.iter().for_each(|it| self.counts.count(it, &self.references, 1));
+        if let Some(counts) = self.version2.get_mut() {
             counts.count(result, &self.references, sign);
         }
         if let Some(counts) = self.version1.get_mut() {
@@ -73,10 +78,15 @@ impl History {
 
     /// Whether the history has a version of a record.
     pub fn contains(&self, record: Fingerprint) -> bool {
-        self.results.contains_key(&record)
+        self.results.get(record).is_some()
     }
 
-    /// Returns the members that have labelled results, each with their number.
+    /// Returns the number of results with a label.
+    pub fn labelled(&self) -> u64 {
+        self.labelled
+    }
+
+    /// Returns the members that have labelled results, each with the number of its cases.
     pub fn members(&self) -> impl Iterator<Item = (&str, u64)> {
         self.counts.members.iter().map(|it| (&*it.id, it.presence.results())).filter(|it| it.1 > 0)
     }
@@ -89,23 +99,19 @@ impl History {
     /// Counts all results again, by other tables or aliases.
     pub fn set_references(&mut self, references: Arc<References>) {
         // The old counts go first, so that the memory never holds both.
-        (self.counts, self.earlier, self.references) =
-            (Counts::default(), Default::default(), references);
-        self.counts = self.counted(Version::default());
-    }
-
-    fn counted(&self, version: Version) -> Counts {
-        let mut counts = Counts::new(version);
-        self.results.values().for_each(|result| counts.count(result, &self.references, 1));
-        counts
+        (self.counts, self.version2, self.references) =
+            (Counts::default(), OnceLock::new(), references);
+        self.results.cases().for_each(|(_, case)| self.counts.count(&case, &self.references, 1));
     }
 
     /// Returns the counts of a feature version from 2 on.
     pub(crate) fn counts(&self, version: Version) -> &Counts {
-        match self.earlier.get(version.0 as usize - 2) {
-            Some(counts) => counts.get_or_init(|| self.counted(version)),
-            None => &self.counts,
-        }
+        let of_results = || {
+            let mut counts = Counts::new(version);
+            self.results.iter().for_each(|result| counts.count(result, &self.references, 1));
+            counts
+        };
+        if version.0 == 2 { self.version2.get_or_init(of_results) } else { &self.counts }
     }
 
     /// Returns the currency of most values of a member's results, or else of all results.
@@ -118,7 +124,7 @@ impl History {
     pub(crate) fn version1(&self) -> &version1::Counts {
         self.version1.get_or_init(|| {
             let mut counts = version1::Counts::default();
-            self.results.values().for_each(|result| counts.count(result, 1));
+            self.results.iter().for_each(|result| counts.count(result, 1));
             counts
         })
     }

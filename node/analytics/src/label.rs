@@ -1,12 +1,14 @@
 //! The label policy: what a control result says about each of its lines, and from when.
 
-use std::sync::Arc;
+use std::{collections::HashMap, sync::Arc};
 
+use minicbor::{Decode, Encode};
 use precinto_protocol::{aeo::DAY_MS, hash::sha256};
 use precinto_records::parse_time;
 use serde_json::Value;
 
 use crate::{
+    cases::Identifier,
     consignment::{Consignment, entries},
     references::Money,
     threat::{Heads, OVERALL},
@@ -19,68 +21,103 @@ const SATISFACTORY: &str = "A1";
 /// Result code of any other check that found nothing, and of a dismissal.
 const CONSIDERED_SATISFACTORY: &str = "A2";
 
-/// Days between a control and its entry beyond which the entry is taken for the import of a history.
+/// Days between a control and its entry beyond which the entry may be the import of a history.
 pub(crate) const LATE_DAYS: u64 = 30;
 
+/// The late entries of one day are an import from this number on, if they are also [`IMPORTED_SHARE`] of the member's results.
+const IMPORTED_RESULTS: usize = 20;
+const IMPORTED_SHARE: f64 = 0.05;
+
 /// A control result, reduced to what training and scoring need.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Encode, Decode)]
 pub struct ControlResult {
+    #[cbor(n(0), with = "crate::assignment::text")]
     pub(crate) member: Arc<str>,
+    #[n(1)]
     pub(crate) consignment: Consignment,
+    #[n(2)]
+    pub(crate) identifiers: Vec<Identifier>,
+    /// Unix time in milliseconds; that of the entry if it is withheld.
+    #[n(3)]
+    pub(crate) controlled_ms: u64,
     /// The time from which the result was known, Unix time in milliseconds.
+    #[n(4)]
     pub(crate) known_ms: u64,
-    /// Whether `known_ms` is the time of the control, because the entry was over [`LATE_DAYS`] late.
+    /// Whether `known_ms` is the time of the control, because the result is part of an imported history.
+    #[n(5)]
     pub(crate) is_entry_assumed: bool,
+    #[n(6)]
     pub(crate) check: Check,
+    #[n(7)]
     pub(crate) outcome: Outcome,
+    #[n(8)]
     pub(crate) irregularities: Vec<Irregularity>,
+    #[n(9)]
     pub(crate) recovered: Option<Money>,
+    #[n(10)]
     pub(crate) selection: Selection,
     /// Seed of the random choices about this result. It is the same on every network.
+    #[n(11)]
     pub(crate) seed: u64,
 }
 
 /// The most thorough check of a control. Each kind has its own rate of findings.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub(crate) enum Check {
+    #[n(0)]
     Goods,
+    #[n(1)]
     Scan,
+    #[n(2)]
     Documents,
     /// Documents, after release.
+    #[n(3)]
     Audit,
     /// Seals and other checks, or a withheld kind.
+    #[n(4)]
     Other,
 }
 
 /// Number of kinds of checks.
 pub(crate) const CHECKS: usize = 5;
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub(crate) enum Outcome {
+    #[n(0)]
     Found,
     /// The goods were examined and were as declared.
+    #[n(1)]
     Satisfactory,
     /// Another kind of check found nothing.
+    #[n(2)]
     Passed,
     /// Nothing was checked, or the result is withheld.
+    #[n(3)]
     Unknown,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Encode, Decode)]
 pub(crate) struct Irregularity {
     /// Index of the line; `None` if the irregularity concerns the whole consignment.
+    #[n(0)]
     pub(crate) line: Option<usize>,
+    #[cbor(n(1), with = "crate::assignment::text")]
     pub(crate) kind: Arc<str>,
+    #[n(2)]
     pub(crate) heads: Heads,
 }
 
 /// The reason for a control.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub(crate) enum Selection {
+    #[n(0)]
     Random,
+    #[n(1)]
     Campaign,
     /// The model of this name.
-    Model(String),
+    #[n(2)]
+    Model(#[n(0)] String),
+    #[n(3)]
     Other,
 }
 
@@ -105,7 +142,6 @@ impl ControlResult {
         // Clocks may put the entry before the control; a result must never precede its own day.
         let entered_ms = entered.and_then(parse_time).unwrap_or(recorded_ms);
         let entered_ms = entered_ms.max(controlled_ms.unwrap_or(0));
-        let assumed_ms = controlled_ms.filter(|it| entered_ms - it > LATE_DAYS * DAY_MS);
         let consignment = Consignment::read(document, member, controlled.or(entered), entered_ms);
         let irregularity = |it: &Value| {
             let number = it["line"].as_u64().and_then(|it| u16::try_from(it).ok());
@@ -122,8 +158,10 @@ impl ControlResult {
         seed.copy_from_slice(&sha256(&parts.map(|it| it.unwrap_or_default().as_bytes())).0[..8]);
         ControlResult {
             member: member.into(),
-            known_ms: assumed_ms.unwrap_or(entered_ms),
-            is_entry_assumed: assumed_ms.is_some(),
+            identifiers: Identifier::all(document, member),
+            controlled_ms: controlled_ms.unwrap_or(entered_ms),
+            known_ms: entered_ms,
+            is_entry_assumed: false,
             check: check(document),
             outcome: outcome(document),
             irregularities: entries(&document["irregularities"]).map(irregularity).collect(),
@@ -173,6 +211,26 @@ impl ControlResult {
     /// Whether the consignment was selected without regard to its risk.
     pub(crate) fn is_unbiased(&self) -> bool {
         matches!(self.selection, Selection::Random | Selection::Campaign)
+    }
+}
+
+/// Lets the results of an imported history count as known from their controls. Every other time of entry holds.
+///
+/// One result cannot show whether it was imported or came late from a laboratory, so `results` are all that the member may use.
+pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut Arc<ControlResult>>) {
+    let mut all: HashMap<Arc<str>, usize> = HashMap::new();
+    let mut late: HashMap<_, Vec<_>> = HashMap::new();
+    for it in results {
+        *all.entry(it.member.clone()).or_default() += 1;
+        if it.known_ms - it.controlled_ms > LATE_DAYS * DAY_MS {
+            late.entry((it.member.clone(), it.known_ms / DAY_MS)).or_default().push(it);
+        }
+    }
+    late.retain(|(member, _), batch| {
+        batch.len() >= IMPORTED_RESULTS && batch.len() as f64 >= IMPORTED_SHARE * all[member] as f64
+    });
+    for result in late.into_values().flatten().map(Arc::make_mut) {
+        (result.known_ms, result.is_entry_assumed) = (result.controlled_ms, true);
     }
 }
 

@@ -13,10 +13,12 @@
 //!
 //! A [`Model`] has a [`Head`] of gradient-boosted trees for all findings and one for each [`Threat`], and is
 //! stored as XGBoost JSON. Its [`card::Card`] describes the training data and the evaluation. Of an image
-//! classifier, this crate has only the card: see [`classifier`].
+//! classifier, this crate has only the card: see [`classifier`]. [`review()`] tests trained models on later results, and
+//! [`Observed`] compares scored declarations with the test period.
 //!
 //! # Invariants
 //! * A feature of a row depends only on results that were known before the row's day.
+//! * The results of one member about one consignment are one row and one count.
 //! * The same results and parameters give the same model file, in whatever order the results come.
 //! * Removing a result from a history undoes adding it, except for rounding errors far below the steps of a rate.
 //! * A model scores with the features of the version that it was trained on.
@@ -26,7 +28,9 @@
 //! Storage, network, clocks, and randomness other than its own seeded generator.
 #![forbid(unsafe_code)]
 
+mod assignment;
 pub mod card;
+mod cases;
 pub mod classifier;
 mod consignment;
 mod counts;
@@ -41,29 +45,36 @@ mod medians;
 mod metrics;
 mod model;
 mod monitor;
+mod profile;
 mod rates;
 mod reason;
 mod references;
+mod review;
 mod score;
 mod threat;
 mod trained;
 mod training;
+mod verdict;
 mod version;
 mod version1;
 mod xgboost;
 
+pub use assignment::Assignment;
 pub use consignment::Consignment;
 pub use evaluation::{Evaluations, Truth};
 pub use features::{FEATURES, Feature, Features};
 pub use health::{Health, TrainedOn};
 pub use history::{Fingerprint, History};
-pub use label::ControlResult;
+pub use label::{ControlResult, date_imported};
 pub use model::{Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES, Model, ModelError, Parameters};
 pub use monitor::{Hit, HitRate, HitRates, monitor};
+pub use profile::{Comparison, Known, Observed};
 pub use reason::Reason;
 pub use references::{Correlation, Currency, ExchangeRates, PublishedTables, References};
+pub use review::{Candidate, Controls, Period, Portion, Review, Reviewed, review};
 pub use score::{AtStake, Score, Scorer, ThreatScore};
 pub use threat::Threat;
 pub use trained::{Trained, TrainingError, UNEVALUATED};
 pub use training::{DataError, Input, Part, Row, TrainingSet};
+pub use verdict::{Judgement, Recent, Verdict};
 pub use version::FEATURE_VERSION;

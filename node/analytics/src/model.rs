@@ -3,10 +3,11 @@
 use forust_ml::{
     GradientBooster, Matrix, constraints::Constraint, gradientbooster::ContributionsMethod,
 };
+use precinto_protocol::aeo::Date;
 
 use crate::{
-    Currency, FEATURES, Feature, Features, Threat, features::Kind, fields::Fields, threat::OVERALL,
-    xgboost,
+    Currency, FEATURES, Feature, Features, Threat, features::Kind, fields::Fields,
+    profile::Profile, threat::OVERALL, xgboost,
 };
 
 /// Most trees of a head.
@@ -55,6 +56,10 @@ pub struct Model {
     pub(crate) threats: Vec<(Threat, Head)>,
     /// The optional fields on which some head relies.
     pub(crate) fields: Fields,
+    /// The input and the scores of the test period.
+    pub(crate) profile: Option<Profile>,
+    /// The model that the card tested, and the first day of that test. It has only the overall head.
+    pub(crate) holdout: Option<(Box<Model>, Date)>,
 }
 
 /// The trees of one score.
@@ -82,9 +87,17 @@ impl Model {
         overall: Head,
         threats: Vec<(Threat, Head)>,
     ) -> Model {
-        let fields = Fields::default();
-        let mut model =
-            Model { version, is_version_assumed: false, currency, overall, threats, fields };
+        let (fields, profile, holdout) = (Fields::default(), None, None);
+        let mut model = Model {
+            version,
+            is_version_assumed: false,
+            currency,
+            overall,
+            threats,
+            fields,
+            profile,
+            holdout,
+        };
         let shares = model.heads().flat_map(|(_, head)| FEATURES.iter().zip(head.importance()));
         let relied: Vec<_> = shares.filter(|it| it.1 >= RELIED_ON).map(|it| it.0).collect();
         model.fields = Fields::which(|field| relied.iter().any(|it| it.fields().contains(&field)));

@@ -12,7 +12,7 @@ use std::{
 use crate::{
     Consignment, Currency, FEATURES, Features, References,
     consignment::{Key, Line},
-    counts::{Cell, Counts, Sum, Tally, compared, peers, weight},
+    counts::{Cell, Counts, Sum, Tally, compared, peers, recovering, weight},
     features::{Evidence, GROUPS, Group, Keys, Kind, Scope, keys},
     fields::Fields,
     label::CHECKS,
@@ -187,6 +187,21 @@ impl<'a> Rates<'a> {
             evidence = Evidence { controls: evidence.controls, ..Evidence::default() };
         }
         Some(evidence)
+    }
+
+    /// Returns the share of a line's value that the member's revenue findings recovered: that of the same goods, drawn
+    /// towards that of all goods by one finding. It is 1 if no finding states an amount.
+    pub(crate) fn recovered_share(&self, of: &Subject<'_>) -> f64 {
+        let sums = |goods| self.counts.recovered.get(&recovering(of.member?, goods)).copied();
+        let known = sums(None).filter(|_| self.counts.version.estimates_recovery());
+        let Some(all) = known.map(|(findings, sum)| sum / findings as f64) else { return 1.0 };
+        let goods = of.keys[Group::Hs6Origin as usize].and_then(|it| sums(Some(it)));
+        goods.map_or(all, |(findings, sum)| (sum + all) / (findings as f64 + 1.0)).max(0.0)
+    }
+
+    /// Whether a line's group has a control; `None` if the line lacks the fields for it.
+    pub(crate) fn knows(&self, of: &Subject<'_>, group: Group) -> Option<bool> {
+        Some(self.counts.groups.contains_key(&of.keys[group as usize]?))
     }
 
     /// Returns the codes that controls found under a line's HS subheading, the most frequent first.

@@ -5,6 +5,7 @@ use std::{
     fmt,
 };
 
+use minicbor::{Decode, Encode};
 use precinto_protocol::{
     aeo::{Date, Scheme},
     hash::Hash,
@@ -18,9 +19,12 @@ use crate::consignment::{Key, key};
 const MAX_SUCCESSORS: usize = 100;
 
 /// An ISO 4217 code.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize, Encode, Decode,
+)]
 #[serde(into = "String", try_from = "String")]
-pub struct Currency([u8; 3]);
+#[cbor(transparent)]
+pub struct Currency(#[n(0)] [u8; 3]);
 
 impl Currency {
     /// Reads three capital letters.
@@ -64,9 +68,11 @@ impl TryFrom<String> for Currency {
 }
 
 /// An amount that is not negative.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug, Encode, Decode)]
 pub(crate) struct Money {
+    #[n(0)]
     pub(crate) amount: f64,
+    #[n(1)]
     pub(crate) currency: Currency,
 }
 
@@ -83,9 +89,11 @@ impl Money {
 }
 
 /// An HS chapter, heading or subheading.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 pub(crate) struct Hs {
+    #[n(0)]
     number: u32,
+    #[n(1)]
     digits: u8,
 }
 
@@ -192,8 +200,12 @@ impl References {
 
     /// Returns the key of the firm that has a canonical identifier.
     pub(crate) fn firm(&self, scheme: Scheme, identifier: &str) -> Key {
-        let linked = self.aliases.as_ref().and_then(|aliases| aliases(scheme, identifier));
-        linked.map_or_else(|| key((scheme.name(), identifier)), key)
+        self.linked(scheme, identifier).map_or_else(|| key((scheme.name(), identifier)), key)
+    }
+
+    /// Returns the id that the declared aliases give to a canonical identifier.
+    pub(crate) fn linked(&self, scheme: Scheme, identifier: &str) -> Option<Hash> {
+        self.aliases.as_ref()?(scheme, identifier)
     }
 
     fn add_correlation(&mut self, Correlation { editions: [older, newer], changes }: &Correlation) {

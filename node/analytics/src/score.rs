@@ -8,6 +8,7 @@ use crate::{
     consignment::Line,
     features::{Evidence, Kind, VALUE, VALUE_VS_MEDIAN},
     fields::{Field, Fields},
+    profile::{COMPARED, Known},
     rates::Rates,
     references::Money,
     threat::{HEADS, OVERALL},
@@ -34,6 +35,9 @@ pub struct Score {
     pub unchecked: Vec<&'static str>,
     /// Whether the rates include controls of a later day than the declaration.
     pub later_results: bool,
+    /// The values that earlier controls had, for [`Observed`](crate::Observed).
+    #[serde(skip)]
+    pub known: Known,
 }
 
 /// The score of a declaration for one threat.
@@ -51,14 +55,14 @@ pub struct ThreatScore {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue times the line's taxes, or else its value.
+/// The sum over the lines of the score for revenue, times the value, times the share of the value that findings recovered.
 #[derive(Clone, PartialEq, Debug, Serialize)]
 pub struct AtStake {
     /// The amount, as a decimal number with two decimals.
     pub amount: String,
     /// The model's currency, or that of the declaration if there is no exchange rate.
     pub currency: Currency,
-    /// `taxes` if every line states them, otherwise `value`.
+    /// Always `value`. Fraud lowers the declared taxes on purpose.
     pub basis: &'static str,
 }
 
@@ -79,6 +83,9 @@ enum Counts<'a> {
 pub(crate) struct Measured<'a> {
     line: &'a Line,
     pub(crate) features: [Features; HEADS],
+    /// The share of the value that a revenue finding would recover.
+    recovered: f64,
+    known: Known,
 }
 
 impl History {
@@ -110,7 +117,7 @@ impl Scorer<'_> {
     pub fn results(&self) -> u64 {
         match self.counts {
             Counts::Version1(counts) => counts.results(),
-            Counts::Later(_) => self.history.members().map(|it| it.1).sum(),
+            Counts::Later(_) => self.history.labelled(),
         }
     }
 
@@ -121,13 +128,22 @@ impl Scorer<'_> {
     }
 
     pub(crate) fn measure<'c>(&self, of: &'c Consignment) -> Vec<Measured<'c>> {
-        let features = |line| match &self.counts {
-            Counts::Version1(counts) => [counts.features(of, line, self.member); HEADS],
+        let measure = |line| match &self.counts {
+            Counts::Version1(counts) => {
+                let features = [counts.features(of, line, self.member); HEADS];
+                Measured { line, features, recovered: 1.0, known: Known::default() }
+            }
             Counts::Later(rates) => {
-                rates.features(&rates.subject(of, line, self.member), self.currency)
+                let subject = rates.subject(of, line, self.member);
+                Measured {
+                    line,
+                    features: rates.features(&subject, self.currency),
+                    recovered: rates.recovered_share(&subject),
+                    known: Known(COMPARED.map(|(_, group)| rates.knows(&subject, group))),
+                }
             }
         };
-        of.lines.iter().map(|line| Measured { line, features: features(line) }).collect()
+        of.lines.iter().map(measure).collect()
     }
 
     /// Scores a declaration by its riskiest line, with at most `reasons` reasons for each score.
@@ -146,7 +162,7 @@ impl Scorer<'_> {
             let (score, line, reasons, scores) = rank(threat.head(), head);
             let mut found_codes = Vec::new();
             if let (Threat::Revenue, Counts::Later(rates)) = (threat, &self.counts) {
-                at_stake = self.at_stake(declaration, &scores);
+                at_stake = self.at_stake(declaration, &lines, &scores);
                 found_codes = rates.found_codes(&rates.subject(declaration, line, self.member));
             }
             ThreatScore {
@@ -161,7 +177,7 @@ impl Scorer<'_> {
         let (score, line, reasons, _) = rank(OVERALL, &model.overall);
         let is_absent =
             |field| declaration.lines.iter().any(|it| declaration.states(it, field) < 3);
-        let is_unchecked = |Measured { line, features }: &Measured<'_>| {
+        let is_unchecked = |Measured { line, features, .. }: &Measured<'_>| {
             line.value.is_some()
                 && [VALUE, VALUE_VS_MEDIAN].iter().all(|at| features[OVERALL][*at].is_nan())
         };
@@ -172,14 +188,15 @@ impl Scorer<'_> {
             line: line.number.unwrap_or(1),
             reasons,
             threats,
-            at_stake: at_stake.map(|(Money { amount, currency }, basis)| AtStake {
+            at_stake: at_stake.map(|Money { amount, currency }| AtStake {
                 amount: format!("{amount:.2}"),
                 currency,
-                basis,
+                basis: "value",
             }),
             absent: relied.filter(|it| is_absent(*it)).map(Field::name).collect(),
             unchecked: unchecked.iter().map(Field::name).collect(),
             later_results: self.has_later_results(declaration),
+            known: known(&lines),
         }
     }
 
@@ -189,29 +206,35 @@ impl Scorer<'_> {
         self.history.counts.newest_day_ms().is_some_and(|it| it >= next_ms)
     }
 
-    /// Returns the sum of the lines' amounts, each multiplied by its score, and the basis of the amounts.
+    /// Returns the money at stake with these scores for revenue. Scoring and the card's test both use this formula.
     pub(crate) fn at_stake(
         &self,
         of: &Consignment,
+        lines: &[Measured<'_>],
         scores: &[f64],
-    ) -> Option<(Money, &'static str)> {
-        let has_taxes = of.lines.iter().all(|it| it.taxes.is_some());
-        let amounts = of.lines.iter().map(|it| if has_taxes { it.taxes } else { it.value });
-        let amounts = amounts.zip(scores).filter_map(|(money, score)| Some((money?, score)));
+    ) -> Option<Money> {
+        self.value(
+            of,
+            &Vec::from_iter(lines.iter().zip(scores).map(|(it, score)| it.recovered * score)),
+        )
+    }
+
+    /// Returns the sum of the lines' values, each multiplied by its factor.
+    pub(crate) fn value(&self, of: &Consignment, factors: &[f64]) -> Option<Money> {
+        let amounts = of.lines.iter().zip(factors).filter_map(|(it, by)| Some((it.value?, by)));
         let sum = |currency| {
-            let converted = |(money, score): (Money, &f64)| {
-                Some(self.history.references.convert(money, currency, of.day)?.amount * score)
+            let converted = |(money, factor): (Money, &f64)| {
+                Some(self.history.references.convert(money, currency, of.day)?.amount * factor)
             };
             Some(Money { amount: amounts.clone().map(converted).sum::<Option<f64>>()?, currency })
         };
         let declared = amounts.clone().next()?.0.currency;
-        let money = self.currency.and_then(sum).or_else(|| sum(declared))?;
-        Some((money, if has_taxes { "taxes" } else { "value" }))
+        self.currency.and_then(sum).or_else(|| sum(declared))
     }
 
     fn explain(
         &self,
-        (of, Measured { line, features }): (&Consignment, &Measured<'_>),
+        (of, Measured { line, features, .. }): (&Consignment, &Measured<'_>),
         (at_head, head): (usize, &Head),
         reasons: usize,
     ) -> Vec<Reason> {
@@ -257,4 +280,9 @@ impl Scorer<'_> {
 /// Returns a head's score of each line.
 pub(crate) fn predict(lines: &[Measured<'_>], at: usize, head: &Head) -> Vec<f64> {
     lines.iter().map(|line| head.predict(&line.features[at])).collect()
+}
+
+/// Returns for each field whether earlier controls had the value of some line.
+pub(crate) fn known(lines: &[Measured<'_>]) -> Known {
+    Known(std::array::from_fn(|at| lines.iter().filter_map(|it| it.known.0[at]).max()))
 }

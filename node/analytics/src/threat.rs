@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, sync::LazyLock};
 
+use minicbor::{Decode, Encode};
 use precinto_protocol::records::Category;
 use precinto_records::CodeList;
 use serde::{Deserialize, Serialize};
@@ -57,8 +58,9 @@ impl fmt::Display for Threat {
 }
 
 /// The heads for which an irregularity is a finding.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Heads(u8);
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
+#[cbor(transparent)]
+pub(crate) struct Heads(#[n(0)] u8);
 
 impl Heads {
     /// Returns the heads of a type of irregularity.

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use precinto_protocol::aeo::Date;
 
 use crate::{
-    Currency, FEATURES, Feature, Head, Input, ModelError, Parameters, Part, Threat, TrainingSet,
-    Truth,
+    Currency, FEATURE_VERSION, FEATURES, Feature, Head, Input, Model, ModelError, Parameters, Part,
+    Threat, TrainingSet, Truth,
     card::{
         Calibration, Data, Evaluation, Figure, IgnoredField, Importance, Source, ThreatCard,
         Warning,
@@ -78,10 +78,9 @@ impl TrainingSet {
         if model.overall.depth() == 0 || varying.is_empty() {
             return Err(TrainingError::NoSplits);
         }
-        let (mut file, mut warnings) = (xgboost::write(&model), Vec::new());
-        if !xgboost::fits(&file) {
+        let mut warnings = Vec::new();
+        if !xgboost::fits(&xgboost::write(&model)) {
             model.threats.clear();
-            file = xgboost::write(&model);
             let message = "The model has no scores by threat, because its file would be too large \
                            with them. Train fewer or smaller trees.";
             warnings.push(Warning::new("no-threats", message));
@@ -93,12 +92,12 @@ impl TrainingSet {
             warnings.push(Warning::new("no-rates", message));
         }
         let threats: Vec<Threat> = model.threats.iter().map(|it| it.0).collect();
-        let mut evaluated = None;
+        let mut holdout = None;
         if self.test.is_some() && self.can_fit(OVERALL, Part::BeforeTest) {
-            let (earlier, _) = self.fit(Part::BeforeTest, (parameters, &threats), step)?;
-            evaluated = self.evaluate(&earlier, parameters, truth)?;
-            step();
+            holdout = Some(self.fit(Part::BeforeTest, (parameters, &threats), step)?.0);
         }
+        let evaluated = self.test(&mut model, holdout, parameters, truth)?;
+        step();
         let (evaluation, mut by_threat) = evaluated.unzip();
         warnings.extend(evaluation.is_none().then(|| Warning::new("no-evaluation", UNEVALUATED)));
         let card = |(threat, head): &(Threat, Head)| ThreatCard {
@@ -108,7 +107,31 @@ impl TrainingSet {
             evaluation: by_threat.as_mut().and_then(|it| it.remove(threat)),
         };
         let threats = model.threats.iter().map(card).collect();
-        Ok(Trained { file, calibration, evaluation, threats, warnings })
+        Ok(Trained { file: xgboost::write(&model), calibration, evaluation, threats, warnings })
+    }
+
+    /// Calibrates and tests a model that other software has trained on these rows, as [`train`](Self::train) does its own.
+    /// `model` was read from `file`, and `holdout` was trained on the rows before the test period.
+    ///
+    /// # Errors
+    /// If the model of own data cannot be trained in the holdout model's size.
+    pub fn adopt(
+        &self,
+        (file, mut model): (&[u8], Model),
+        mut holdout: Option<Model>,
+    ) -> Result<Trained, ModelError> {
+        // A table of an earlier release has other rows.
+        let is_current = (model.version, model.currency) == (FEATURE_VERSION, self.currency);
+        let calibration = is_current.then(|| self.calibrate(&mut model, Part::All)).flatten();
+        if let Some(holdout) = holdout.as_mut().filter(|_| is_current) {
+            self.calibrate(holdout, Part::BeforeTest);
+        }
+        let size = &holdout.as_ref().unwrap_or(&model).overall;
+        let parameters =
+            Parameters { trees: size.trees(), depth: size.depth().max(1), ..Parameters::default() };
+        let evaluation = self.test(&mut model, holdout, parameters, None)?.map(|it| it.0);
+        let file = if is_current { xgboost::amend(file, &model)? } else { file.to_vec() };
+        Ok(Trained { file, calibration, evaluation, threats: Vec::new(), warnings: Vec::new() })
     }
 
     /// Returns the features that have more than one value.
@@ -124,18 +147,21 @@ impl TrainingSet {
     /// Summarizes the data for the card.
     pub fn data(&self) -> Data {
         let mut sources: BTreeMap<_, Source> = BTreeMap::new();
-        for Input { record, agreement, result, .. } in &self.inputs {
+        for Input { record, agreement, .. } in &self.inputs {
             let source = sources.entry((&record.owner, agreement)).or_insert_with(|| Source {
                 member: record.owner.clone(),
                 agreement: agreement.clone(),
                 ..Source::default()
             });
             source.results += 1;
+        }
+        for Input { record, agreement, result, .. } in &self.cases {
+            let source = sources.entry((&record.owner, agreement)).or_default();
             source.rows += result.consignment.lines.len() as u64;
             source.findings += u64::from(result.has_finding(OVERALL));
         }
         let results = self.inputs.iter().map(|it| &it.result);
-        let unbiased = results.clone().filter(|it| it.is_unbiased());
+        let unbiased = self.cases.iter().map(|it| &it.result).filter(|it| it.is_unbiased());
         let days = results.clone().map(|it| it.consignment.day);
         let text = |day: Option<Date>| day.expect("a training set is not empty").to_string();
         let ignored = self.presence.iter().flat_map(|(member, presence)| {
@@ -196,6 +222,15 @@ impl TrainingSet {
     }
 }
 
+/// Returns the warning for `assumed` times of entry among `results`, if they are many.
+pub(crate) fn assumed_entries(assumed: u64, results: u64) -> Option<Warning> {
+    let message = format!(
+        "{assumed} results were entered together, more than {LATE_DAYS} days after their controls, as in \
+         an imported history. The figures assume that each was known from the day after its control."
+    );
+    (assumed as f64 > MANY * results as f64).then(|| Warning::new("assumed-entry", message))
+}
+
 /// Joins the first names of a list.
 pub(crate) fn named(names: impl Iterator<Item = String>) -> String {
     let mut names: Vec<String> = names.take(MAX_NAMED + 1).collect();
@@ -224,15 +259,7 @@ impl Data {
             warnings.push(Warning::new("no-partners", message));
         }
         let results: u64 = self.sources.iter().map(|it| it.results).sum();
-        if self.assumed_known as f64 > MANY * results as f64 {
-            let message = format!(
-                "{} results were entered more than {LATE_DAYS} days after their control, as in an \
-                 imported history. Training and the test assume that each was known from the day \
-                 after its control.",
-                self.assumed_known
-            );
-            warnings.push(Warning::new("assumed-entry", message));
-        }
+        warnings.extend(assumed_entries(self.assumed_known, results));
         let members = self.ignored_fields.chunk_by(|a, b| a.member == b.member).map(|fields| {
             format!("{} ({})", fields[0].member, named(fields.iter().map(|it| it.field.clone())))
         });

@@ -5,12 +5,12 @@ use std::{collections::BTreeMap, sync::Arc};
 use precinto_protocol::{aeo::Date, proof::trace::TrainingRecord};
 
 use crate::{
-    Consignment, ControlResult, Currency, FEATURE_VERSION, Features, Fingerprint, Head, History,
-    Model, ModelError, Parameters, References, Threat,
+    ControlResult, Currency, FEATURE_VERSION, Features, Fingerprint, Head, History, Model,
+    ModelError, Parameters, References, Threat,
     card::Calibration,
-    fields::{Field, Fields, Presence},
+    cases::cases,
+    fields::Presence,
     label::{Check, Selection},
-    metrics::split_mix,
     model::{Example, logistic},
     rates::Rates,
     threat::OVERALL,
@@ -72,7 +72,7 @@ pub enum Part {
 /// A row of the feature table.
 #[derive(Clone, Copy, Debug)]
 pub struct Row<'a> {
-    /// The result that the row comes from.
+    /// The first result about the row's consignment.
     pub record: &'a TrainingRecord,
     /// Number of the line, if the result has lines.
     pub line: Option<u16>,
@@ -91,14 +91,16 @@ pub struct Row<'a> {
 /// The labelled results that a member trains on, with their features.
 pub struct TrainingSet {
     pub(crate) member: String,
-    /// Sorted by owner and id.
+    /// The results, sorted by owner and id.
     pub(crate) inputs: Vec<Input>,
+    /// One for each consignment, under the record of its first control.
+    pub(crate) cases: Vec<Input>,
     pub(crate) references: Arc<References>,
     pub(crate) currency: Option<Currency>,
     pub(crate) presence: BTreeMap<Arc<str>, Presence>,
     /// The threats with enough findings.
     pub(crate) threats: Vec<Threat>,
-    /// For each input: the features of its lines for the overall head, then for each of `threats`.
+    /// For each case: the features of its lines for the overall head, then for each of `threats`.
     features: Vec<Vec<Features>>,
     /// Start and first day of the test period: the last quarter of the member's own results.
     pub(crate) test: Option<(u64, Date)>,
@@ -122,7 +124,10 @@ impl TrainingSet {
         inputs.retain(|it| it.result.label().is_some());
         let unlabelled = read - findings_only - inputs.len() as u64;
         inputs.sort_by(|a, b| a.record.cmp(&b.record));
-        let results = || inputs.iter().map(|it| &*it.result);
+        let cases = cases(inputs.iter().map(|it| &it.result)).into_iter();
+        let cases: Vec<_> =
+            cases.map(|(at, result)| Input { result, ..inputs[at].clone() }).collect();
+        let results = || cases.iter().map(|it| &*it.result);
         let first = results().next().ok_or(DataError::NoResults(read))?.has_finding(OVERALL);
         if results().all(|it| it.has_finding(OVERALL) == first) {
             return Err(DataError::OneClass(first));
@@ -143,6 +148,7 @@ impl TrainingSet {
             presence,
             references,
             inputs,
+            cases,
             unlabelled,
             findings_only,
         };
@@ -152,22 +158,22 @@ impl TrainingSet {
         Ok(set)
     }
 
-    /// Returns the number of results with a finding for a head.
+    /// Returns the number of cases with a finding for a head.
     pub(crate) fn findings(&self, head: usize) -> u64 {
-        self.inputs.iter().filter(|it| it.result.has_finding(head)).count() as u64
+        self.cases.iter().filter(|it| it.result.has_finding(head)).count() as u64
     }
 
-    /// Computes the features of each input from the results that were known before its day.
+    /// Computes the features of each case from the results that were known before its day.
     fn features_in_time_order(&self) -> Vec<Vec<Features>> {
-        let cases: Vec<_> = self.inputs.iter().map(|it| &it.result.consignment).collect();
+        let cases: Vec<_> = self.cases.iter().map(|it| &it.result.consignment).collect();
         let heads = [OVERALL].into_iter().chain(self.threats.iter().map(|it| it.head()));
         let results = self.inputs.iter().map(Input::entry);
         History::new(self.references.clone()).replay(results, &cases, |history, day| {
             let rates = Rates::new(&history.counts, &history.references);
             let rates = rates.ignoring(|member| self.presence[member].telling());
             let features = |at: &usize| {
-                let result = &self.inputs[*at].result;
-                let shown = self.shown(result, BLANKED);
+                let result = &self.cases[*at].result;
+                let shown = self.presence[&result.member].shown(result, BLANKED);
                 let lines =
                     shown.lines.iter().map(|line| rates.subject(&shown, line, &result.member));
                 let lines: Vec<_> = lines.map(|it| rates.features(&it, self.currency)).collect();
@@ -175,22 +181,6 @@ impl TrainingSet {
             };
             day.iter().map(features).collect()
         })
-    }
-
-    /// Returns a result's consignment without the fields whose presence would hint at the outcome,
-    /// and with each field hidden in the share `blanked` of the results. An HS code is hidden by cutting it to its heading.
-    pub(crate) fn shown(&self, result: &ControlResult, blanked: f64) -> Consignment {
-        let (presence, found) = (&self.presence[&result.member], result.has_finding(OVERALL));
-        let (mut state, ignored) = (result.seed, presence.telling());
-        let mut draw = || split_mix(&mut state) as f64 / u64::MAX as f64;
-        let mut shown = result.consignment.without(Fields::which(|field| {
-            let kept = if field == Field::Hs { 1.0 } else { 1.0 - blanked };
-            draw() > kept * presence.evened(field, found) || ignored.has(field)
-        }));
-        if draw() < blanked {
-            shown.lines.iter_mut().for_each(|it| it.hs = it.hs.map(|hs| hs.first(4).unwrap_or(hs)));
-        }
-        shown
     }
 
     /// Returns the currency of the amounts among the features.
@@ -226,7 +216,7 @@ impl TrainingSet {
     }
 
     fn part(&self, part: Part) -> impl Iterator<Item = (&Input, &Vec<Features>)> {
-        let inputs = self.inputs.iter().zip(&self.features);
+        let inputs = self.cases.iter().zip(&self.features);
         inputs.filter(move |(it, _)| part == Part::All || !self.is_holdout(&it.result))
     }
 
@@ -256,22 +246,20 @@ impl TrainingSet {
             step();
             head
         };
-        let (mut overall, mut heads) = (fit(None)?, Vec::new());
+        let (overall, mut heads) = (fit(None)?, Vec::new());
         for threat in threats.iter().filter(|it| self.can_fit(it.head(), part)) {
             heads.push((*threat, fit(Some(*threat))?));
         }
         heads.retain(|(_, head)| head.depth() > 0);
-        let calibration = self.calibration(&overall, part).map(|(shift, calibration)| {
-            overall.0.base_score += shift;
-            heads.iter_mut().for_each(|(_, head)| head.0.base_score += shift);
-            calibration
-        });
-        Ok((Model::new(FEATURE_VERSION, self.currency, overall, heads), calibration))
+        let mut model = Model::new(FEATURE_VERSION, self.currency, overall, heads);
+        let calibration = self.calibrate(&mut model, part);
+        Ok((model, calibration))
     }
 
-    /// Returns the shift of the log-odds with which the mean score of the member's random controls of
-    /// goods equals their hit rate, if these controls have enough of both outcomes.
-    fn calibration(&self, head: &Head, part: Part) -> Option<(f64, Calibration)> {
+    /// Shifts the log-odds, so that the mean score of the member's random controls of goods equals
+    /// their hit rate, if these controls have enough of both outcomes.
+    pub(crate) fn calibrate(&self, model: &mut Model, part: Part) -> Option<Calibration> {
+        let head = &model.overall;
         let random = self.part(part).filter(|(Input { result, .. }, _)| {
             *result.member == *self.member
                 && (&result.selection, result.check) == (&Selection::Random, Check::Goods)
@@ -295,7 +283,9 @@ impl TrainingSet {
             let expected: f64 = cases.iter().map(|it| logistic(it.0 + shift)).sum();
             *(if expected < findings as f64 { &mut low } else { &mut high }) = shift;
         }
-        Some((low, Calibration { controls, findings }))
+        let threats = model.threats.iter_mut().map(|it| &mut it.1);
+        threats.chain([&mut model.overall]).for_each(|head| head.0.base_score += low);
+        Some(Calibration { controls, findings })
     }
 
     /// Returns the records for the training manifest.

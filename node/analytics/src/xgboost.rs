@@ -1,18 +1,21 @@
 //! The model file: XGBoost's JSON format (`gbtree`, `binary:logistic`, numeric splits).
 //!
 //! The file is the model of the overall score. The heads for threats are complete XGBoost models under
-//! the additional key `threats`, which XGBoost ignores.
+//! the additional key `threats`, which XGBoost ignores. So is the model that the card tested, under `holdout`.
 
 use std::collections::BTreeMap;
 
 use forust_ml::{GradientBooster, tree::Tree};
-use precinto_protocol::hash::{Hash, sha256};
+use precinto_protocol::{
+    aeo::Date,
+    hash::{Hash, sha256},
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
     Currency, FEATURE_VERSION, FEATURES, Feature, Head, MAX_DEPTH, MAX_MODEL_BYTES, MAX_TREES,
-    Model, ModelError, Threat,
+    Model, ModelError, Threat, model::logistic,
 };
 
 /// Attribute with the SHA-256 of the file as it is with zeros in the digest's place. It detects
@@ -24,6 +27,15 @@ const CURRENCY: &str = "precinto_currency";
 
 /// Attribute with the feature version. Files of versions 1 and 2 lack it, and differ in their columns.
 const VERSION: &str = "precinto_feature_version";
+
+/// Attribute with the input and the scores of the test period, as JSON.
+const PROFILE: &str = "precinto_profile";
+
+/// Attribute of the holdout model with the first day of its test.
+const TESTED_FROM: &str = "precinto_tested_from";
+
+/// Attribute with the SHA-256 of an imported file, as its software wrote it.
+const IMPORTED: &str = "precinto_imported_sha256";
 
 /// Smallest cover of a node: TreeSHAP divides by covers.
 const MIN_COVER: f32 = 1e-9;
@@ -41,11 +53,12 @@ const NO_CHILD: i64 = -1;
 struct File {
     learner: Learner,
     #[serde(default)]
-    threats: BTreeMap<Threat, ThreatFile>,
+    threats: BTreeMap<Threat, HeadFile>,
+    holdout: Option<HeadFile>,
 }
 
 #[derive(Deserialize)]
-struct ThreatFile {
+struct HeadFile {
     learner: Learner,
 }
 
@@ -104,7 +117,7 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
         format!("the file has more texts and lists than a model of {MAX_TREES} trees")
     })?;
     let not_xgboost = |error| ModelError(format!("the file is not an XGBoost JSON model: {error}"));
-    let File { learner, threats } = serde_json::from_slice(file).map_err(not_xgboost)?;
+    let File { learner, threats, holdout } = serde_json::from_slice(file).map_err(not_xgboost)?;
     if let Some(stated) = learner.attributes.get(CHECKSUM) {
         let blank = String::from_utf8_lossy(file).replacen(stated, &Hash::ZERO.to_hex(), 1);
         ensure(sha256(&[blank.as_bytes()]).to_hex() == *stated, || {
@@ -127,14 +140,26 @@ pub(crate) fn read(file: &[u8]) -> Result<Model, ModelError> {
     let version = stated.or_else(|| (1..FEATURE_VERSION).find(is_of)).unwrap_or(FEATURE_VERSION);
     let is_version_assumed = stated.is_none() && !learner.attributes.contains_key(CHECKSUM);
     let currency = learner.attributes.get(CURRENCY).and_then(|it| Currency::parse(it));
-    let head = |(threat, file): (Threat, ThreatFile)| match read_head(file.learner, version) {
+    let head = |(threat, file): (Threat, HeadFile)| match read_head(file.learner, version) {
         Ok(head) => Ok((threat, head)),
         Err(error) => Err(ModelError(format!("head {threat}: {error}"))),
     };
     let threats =
         threats.into_iter().filter(|_| version > 1).map(head).collect::<Result<_, _>>()?;
+    let profile = learner.attributes.get(PROFILE).map(|it| serde_json::from_str(it)).transpose();
+    let profile = profile.map_err(|error| ModelError(format!("{PROFILE} is invalid: {error}")))?;
+    let read_holdout = |HeadFile { learner }| {
+        let from = learner.attributes.get(TESTED_FROM).and_then(|it| Date::parse(it));
+        let from =
+            from.ok_or_else(|| ModelError(format!("the holdout model lacks {TESTED_FROM}")))?;
+        Ok((
+            Box::new(Model::new(version, currency, read_head(learner, version)?, Vec::new())),
+            from,
+        ))
+    };
+    let holdout = holdout.map(read_holdout).transpose()?;
     let model = Model::new(version, currency, read_head(learner, version)?, threats);
-    Ok(Model { is_version_assumed, ..model })
+    Ok(Model { is_version_assumed, profile, holdout, ..model })
 }
 
 fn read_head(learner: Learner, version: u64) -> Result<Head, ModelError> {
@@ -238,17 +263,53 @@ impl Nodes {
 
 /// Writes a trained model. The same trees give the same bytes.
 pub(crate) fn write(model: &Model) -> Vec<u8> {
-    let (mut file, blank) = (write_head(&model.overall), Hash::ZERO.to_hex());
-    file["learner"]["attributes"][CHECKSUM] = json!(blank);
-    file["learner"]["attributes"][VERSION] = json!(model.version.to_string());
-    if let Some(currency) = model.currency {
-        file["learner"]["attributes"][CURRENCY] = json!(currency);
-    }
+    let mut file = write_head(&model.overall);
     for (threat, head) in &model.threats {
         file["threats"][threat.name()] = write_head(head);
     }
-    let text = file.to_string();
+    finish(file, model)
+}
+
+/// Writes an imported file again, with the calibration and the test of `model`, which was read from it. The trees and all
+/// unknown keys stay as they are.
+pub(crate) fn amend(imported: &[u8], model: &Model) -> Result<Vec<u8>, ModelError> {
+    let mut file: Value =
+        serde_json::from_slice(imported).map_err(|it| ModelError(it.to_string()))?;
+    let set_base = |file: &mut Value, head| {
+        let stated = &mut file["learner"]["learner_model_param"]["base_score"];
+        let is_list = stated.as_str().is_some_and(|it| it.starts_with('['));
+        *stated = json!(if is_list { format!("[{}]", base_score(head)) } else { base_score(head) });
+    };
+    set_base(&mut file, &model.overall);
+    for (threat, head) in &model.threats {
+        set_base(&mut file["threats"][threat.name()], head);
+    }
+    file["learner"]["attributes"][IMPORTED] = json!(sha256(&[imported]).to_hex());
+    Ok(finish(file, model))
+}
+
+/// Adds the attributes and, if the file has room for it, the holdout model.
+fn finish(mut file: Value, model: &Model) -> Vec<u8> {
+    let (attributes, blank) = (&mut file["learner"]["attributes"], Hash::ZERO.to_hex());
+    attributes[CHECKSUM] = json!(blank);
+    attributes[VERSION] = json!(model.version.to_string());
+    if let Some(currency) = model.currency {
+        attributes[CURRENCY] = json!(currency);
+    }
+    if let Some(profile) = &model.profile {
+        attributes[PROFILE] = json!(json!(profile).to_string());
+    }
+    let mut text = file.to_string();
+    if let Some((holdout, from)) = &model.holdout {
+        file["holdout"] = write_head(&holdout.overall);
+        file["holdout"]["learner"]["attributes"][TESTED_FROM] = json!(from.to_string());
+        text = Some(file.to_string()).filter(|it| fits(it.as_bytes())).unwrap_or(text);
+    }
     text.replacen(&blank, &sha256(&[text.as_bytes()]).to_hex(), 1).into_bytes()
+}
+
+fn base_score(Head(booster): &Head) -> String {
+    format!("{:E}", logistic(booster.base_score) as f32)
 }
 
 /// Whether a file is within the limits of [`read`].
@@ -260,10 +321,9 @@ fn delimiters(file: &[u8]) -> usize {
     file.iter().filter(|it| matches!(it, b'"' | b'[')).count()
 }
 
-fn write_head(Head(booster): &Head) -> Value {
-    let trees: Vec<Value> = booster.trees.iter().enumerate().map(write_tree).collect();
+fn write_head(head: &Head) -> Value {
+    let trees: Vec<Value> = head.0.trees.iter().enumerate().map(write_tree).collect();
     let (count, features) = (trees.len(), FEATURES.len().to_string());
-    let base = (1.0 / (1.0 + (-booster.base_score).exp())) as f32;
     json!({
         "learner": {
             "attributes": {},
@@ -279,7 +339,7 @@ fn write_head(Head(booster): &Head) -> Value {
                 },
             },
             "learner_model_param": {
-                "base_score": format!("{base:E}"), "boost_from_average": "1", "num_class": "0",
+                "base_score": base_score(head), "boost_from_average": "1", "num_class": "0",
                 "num_feature": features, "num_target": "1",
             },
             "objective": { "name": "binary:logistic", "reg_loss_param": { "scale_pos_weight": "1" } },

@@ -181,6 +181,8 @@ pub const NO_ACTIVE_MODEL: &str = "no-active-model";
 pub const INVALID_MODEL: &str = "invalid-model";
 /// The node is already running a training job.
 pub const TRAINING_RUNNING: &str = "training-running";
+/// The node is still testing a model.
+pub const EVALUATION_RUNNING: &str = "evaluation-running";
 /// The node is still computing the rates for scoring.
 pub const RATES_LOADING: &str = "rates-loading";
 /// The node is still indexing the records that an earlier release stored.
@@ -277,6 +279,7 @@ const NODE: &[CodeInfo] = &[
     info(EXPIRED_BY_CLOCK, 503, "Expired by this node's clock", "This status is not final: the transaction may still be executed. Check its status or resubmit it. Sign a new transaction only when the status is `expired`."),
     info(NODE_BEHIND, 503, "Node behind", "Try again shortly, or continue at the node that issued the cursor."),
     info(NOT_CAUGHT_UP, 503, "Not caught up", "Try again shortly. If the error persists, the node cannot reach a majority of the voters (see /readyz): use another node."),
+    info(EVALUATION_RUNNING, 503, "Evaluation is running", "Repeat the same request. The node continues meanwhile, and keeps the result."),
     info(RATES_LOADING, 503, "Rates are loading", "The node reads its control results once after each start. Try again shortly."),
     info(INDEX_INCOMPLETE, 503, "Index incomplete", "The node builds some indexes after each start, and others once after an upgrade or a restore. Try again shortly. If the error persists, the node's log names the cause."),
     info(NODE_STOPPING, 503, "Node stopping", "The node is shutting down; use another one or try again."),

@@ -68,8 +68,9 @@ pub use http::{
 pub use keyed_lock::{KeyGuard, KeyedLock};
 pub use ports::{
     analytics::{
-        AnalyticsPort, ModelHealth, ModelWarning, MoneyAtStake, ResultsPage, ResultsQuery,
-        ScoreDetails, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer, TrainingResult,
+        AnalyticsPort, EvaluationQuery, ModelHealth, ModelStanding, ModelWarning, MoneyAtStake,
+        ResultsPage, ResultsQuery, ScoreDetails, ScoreReason, ScoreRequest, Scored, Scores,
+        ThreatAnswer, TrainingResult,
     },
     exchange::{
         Deliveries, ExchangeStatus, Holder, LostRecord, LostRecords, OutstandingErasures, Partner,

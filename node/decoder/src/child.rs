@@ -43,6 +43,13 @@ impl Output {
             exit(1);
         }
     }
+
+    /// Sends the messages so far at once, for a job that computes for long between two.
+    pub fn flush(&mut self) {
+        if self.0.flush().is_err() {
+            exit(1);
+        }
+    }
 }
 
 /// Runs the job that arrives on the standard input, which is a socket, and ends the process.

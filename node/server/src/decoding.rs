@@ -9,7 +9,10 @@ use precinto_library::{PreviewSize, preview};
 use precinto_protocol::tables::Publish;
 use serde::{Deserialize, Serialize};
 
-use crate::table_cache::{ReadContents, ReadCorrelation, ReadExchangeRates};
+use crate::{
+    evaluating::Evaluate,
+    table_cache::{ReadContents, ReadCorrelation, ReadExchangeRates},
+};
 
 /// The first argument with which the binary must call [`serve`].
 pub const ARGUMENT: &str = "internal-decoder";
@@ -35,6 +38,7 @@ pub fn serve() -> ! {
         Entry::of::<ReadContents>(),
         Entry::of::<ReadCorrelation>(),
         Entry::of::<ReadExchangeRates>(),
+        Entry::of::<Evaluate>(),
     ])
 }
 

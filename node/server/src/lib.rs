@@ -13,6 +13,7 @@
 #![forbid(unsafe_code)]
 
 pub mod decoding;
+mod evaluating;
 pub mod fields;
 pub mod files;
 pub mod genesis;

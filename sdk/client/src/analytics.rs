@@ -10,8 +10,8 @@ use crate::{
     client::{Client, answer},
     error::ClientError,
     types::{
-        DetailedScores, ModelHealth, ResultsAnswer, ResultsQuery, ScoreOptions, ScoresAnswer,
-        TransactionAnswer,
+        DetailedScores, EvaluationOptions, ModelHealth, ResultsAnswer, ResultsQuery, ScoreOptions,
+        ScoresAnswer, TransactionAnswer,
     },
 };
 
@@ -70,6 +70,17 @@ impl Client {
     /// `unknown-model`, `invalid-model`, and the retryable `rates-loading`.
     pub async fn model_health(&self, id: &str) -> Result<ModelHealth, ClientError> {
         self.get(&["v1", "records", "model", id, "health"], &()).await
+    }
+
+    /// Tests one or two risk models on the member's own control results.
+    ///
+    /// # Errors
+    /// `unknown-model`, `no-active-model`, and the retryable `rates-loading` and `evaluation-running`.
+    pub async fn evaluate_models(
+        &self,
+        options: &EvaluationOptions,
+    ) -> Result<serde_json::Value, ClientError> {
+        self.get(&["v1", "analytics", "evaluation"], options).await
     }
 
     /// Returns the exchange rates and HS correlations that the member's risk models use.

@@ -88,7 +88,8 @@ pub use register::{
     RegisterQuery, RegisterRow, WatchList,
 };
 pub use scores::{
-    AtStake, DetailedReason, DetailedScore, DetailedScores, ModelHealth, ModelWarning, ThreatScore,
+    AtStake, DetailedReason, DetailedScore, DetailedScores, EvaluationOptions, ModelHealth,
+    ModelStanding, ModelWarning, ThreatScore,
 };
 pub use search::{
     Detailed, DetailedFound, DetailedList, DetailedNumber, DetailedOperator, DetailedPending,

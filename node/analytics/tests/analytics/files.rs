@@ -103,6 +103,7 @@ fn trees_after_the_best_iteration_are_dropped_except_in_version_1() {
         let mut file = foreign();
         file["learner"]["attributes"] = json!({"best_iteration": best});
         if version == 1 {
+            file["holdout"].take();
             file["learner"]["feature_names"].as_array_mut().unwrap().truncate(20);
             let trees = file.pointer_mut("/learner/gradient_booster/model/trees").unwrap();
             for tree in trees.as_array_mut().unwrap() {

@@ -1,10 +1,12 @@
 //! Training, scoring and model files, on synthetic samples.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
+mod cases;
 mod features;
 mod files;
 mod firms;
 mod real_data;
+mod review;
 mod scoring;
 mod shapes;
 mod training;
@@ -13,6 +15,7 @@ use std::sync::{Arc, LazyLock};
 
 use precinto_analytics::{
     ControlResult, DataError, History, Input, Parameters, Trained, TrainingSet, card::Warning,
+    date_imported,
 };
 use precinto_protocol::{aeo::Date, hash::sha256, proof::trace::TrainingRecord, records::RecordId};
 use precinto_sample::{Options, Sample};
@@ -56,7 +59,8 @@ fn inputs(documents: &[(&str, Value)]) -> Vec<Input> {
     documents.iter().map(|(member, document)| input(member, document)).collect()
 }
 
-fn set_of(inputs: Vec<Input>) -> Result<TrainingSet, DataError> {
+fn set_of(mut inputs: Vec<Input>) -> Result<TrainingSet, DataError> {
+    date_imported(inputs.iter_mut().map(|it| &mut it.result));
     TrainingSet::new(OWN, inputs, Arc::default())
 }
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use precinto_analytics::{
-    Consignment, Correlation, ExchangeRates, History, Input, Model, Parameters, PublishedTables,
-    References, Score, Threat, Trained, TrainingError, TrainingSet,
+    Consignment, Correlation, ExchangeRates, History, Input, Model, Observed, Parameters,
+    PublishedTables, References, Score, Threat, Trained, TrainingError, TrainingSet, date_imported,
 };
 use serde_json::{Value, json};
 
@@ -52,7 +52,9 @@ fn year(count: u32, goods: impl Fn(u32) -> (Value, f64)) -> Vec<Value> {
 }
 
 fn own(documents: &[Value]) -> Vec<Input> {
-    documents.iter().map(|it| input(OWN, it)).collect()
+    let mut inputs: Vec<_> = documents.iter().map(|it| input(OWN, it)).collect();
+    date_imported(inputs.iter_mut().map(|it| &mut it.result));
+    inputs
 }
 
 /// A model, with the results that it was trained on.
@@ -315,10 +317,6 @@ fn each_threat_ranks_its_own_goods_first() {
 
     let at_stake = shoes.at_stake.unwrap();
     assert_eq!((at_stake.amount, at_stake.basis), (format!("{:.2}", 2e4 * revenue[0]), "value"));
-    let mut taxed = declaration(SHOES);
-    taxed["lines"][0]["taxes"] = json!({"amount": "3000", "currency": "USD"});
-    let at_stake = border.explain(&taxed).at_stake.unwrap();
-    assert_eq!((at_stake.amount, at_stake.basis), (format!("{:.2}", 3e3 * revenue[0]), "taxes"));
 
     let random = border.trained.evaluation.as_ref().unwrap().random.as_ref().unwrap();
     let hit_rate = random.findings as f64 / random.cases as f64;
@@ -351,4 +349,51 @@ fn results_of_one_day_teach_no_rate() {
         Border::of(&results.into_iter().enumerate().map(weighed).collect::<Vec<_>>())
             .warns("no-rates")
     );
+}
+
+#[test]
+fn money_at_stake_follows_the_recovered_share_of_the_value_and_not_the_declared_taxes() {
+    let goods = [(SHOES, 0.8, "7000"), (COFFEE, 0.8, "200"), (RICE, 0.02, "200")];
+    let mut results =
+        year(450, |it| (declaration(goods[it as usize % 3].0), goods[it as usize % 3].1));
+    for (it, goods) in
+        results.iter_mut().zip(goods.iter().cycle()).filter(|it| it.0["result"] == "A5")
+    {
+        it["irregularities"] = json!([{"type": "false-origin-proof", "severity": "major"}]);
+        it["recovered"] = json!({"amount": goods.2, "currency": "USD"});
+    }
+    let border = Border::of(&results);
+    for (hs, taxes, recovered) in [(SHOES, "0", 7000.0), (COFFEE, "9000", 200.0)] {
+        let mut taxed = declaration(hs);
+        taxed["lines"][0]["taxes"] = json!({"amount": taxes, "currency": "USD"});
+        let score = border.explain(&taxed);
+        let at_stake: f64 = score.at_stake.unwrap().amount.parse().unwrap();
+        assert!((at_stake / score.threats[0].score - recovered).abs() < 50.0, "{hs}: {at_stake}");
+    }
+    let tested = &border.trained.evaluation.unwrap().money.unwrap().budgets[3];
+    assert!(tested.at_stake.0 > 0.2 && tested.at_stake > tested.value, "{tested:?}");
+}
+
+#[test]
+fn declarations_unlike_the_test_period_have_a_warning() {
+    let named = |number: u32| with(declaration(RICE), "/operators", importer(2 + number % 20));
+    let border = Border::of(&year(600, |it| (named(it), if it % 20 == 0 { 0.9 } else { 0.05 })));
+    let model = Model::read(&border.trained.file).unwrap();
+    let warnings = |count: u32, importer: fn(u32) -> u32| {
+        let (scorer, mut observed) = (border.history.scorer(&model, OWN), Observed::default());
+        for number in (0..count).map(importer) {
+            let declared = with(declaration(RICE), "/operators", self::importer(number));
+            observed.add(
+                &model,
+                &scorer.score(&model, &Consignment::of_declaration(&declared, OWN), 0),
+            );
+        }
+        observed.warnings(&model)
+    };
+    assert_eq!(warnings(400, |it| 2 + it % 20), []);
+    assert_eq!(warnings(3, |it| 100 + it), [], "a few new importers are no sign");
+    let unknown = &warnings(20, |it| 100 + it)[0];
+    let expected = "0 of 20 declarations have a known importer (expected about 100 %)";
+    assert!(unknown.code == "unknown-values" && unknown.message.contains(expected), "{unknown:?}");
+    assert_eq!(crate::codes(warnings(60, |_| 2)), ["unusual-scores"]);
 }

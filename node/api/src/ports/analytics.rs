@@ -1,6 +1,9 @@
 //! What the HTTP API needs of a node's analytics.
 
-use precinto_protocol::records::{RecordId, Version};
+use precinto_protocol::{
+    aeo::Date,
+    records::{RecordId, Version},
+};
 use precinto_records::{Facts, Problem};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -17,6 +20,9 @@ pub trait AnalyticsPort: Send + Sync + 'static {
 
     /// Compares a risk model's training data with the results that may be used now.
     fn health(&self, id: RecordId) -> PortFuture<'_, ModelHealth>;
+
+    /// Tests one or two risk models on the member's own control results.
+    fn evaluate(&self, query: EvaluationQuery) -> PortFuture<'_, serde_json::Value>;
 
     /// Returns the exchange rates and HS correlations that the member's models use.
     fn tables(&self) -> PortFuture<'_, serde_json::Value>;
@@ -60,6 +66,34 @@ pub struct TrainingResult {
     pub document: Option<String>,
 }
 
+/// A request for an evaluation.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct EvaluationQuery {
+    /// Name of the model; the active model if `None`.
+    pub model: Option<String>,
+    /// Name of a second model.
+    pub against: Option<String>,
+    /// First day of the controls.
+    pub from: Option<Date>,
+    /// Last day of the controls.
+    pub until: Option<Date>,
+}
+
+/// The node's own test of a model on the controls since its training.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
+pub struct ModelStanding {
+    /// `works`, `too-few-cases`, `not-better-than-random` or `worse-than-card`. It is `pending` while the node tests the
+    /// model on new results, and `unknown` if the test failed.
+    #[schema(example = "works")]
+    pub verdict: &'static str,
+    /// The verdict and its figures in English.
+    pub summary: String,
+    /// The AUC on the newest controls, as a decimal number; absent with too few cases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "0.8512")]
+    pub auc: Option<String>,
+}
+
 /// A request for scores.
 #[derive(Clone, PartialEq, Debug)]
 pub struct ScoreRequest {
@@ -80,8 +114,10 @@ pub struct Scores {
     pub model: String,
     /// Control results behind the rates.
     pub results: u64,
-    /// Warnings about the model and the tables that it uses.
+    /// Warnings about the model, the tables that it uses, and the declarations as a whole.
     pub warnings: Vec<ModelWarning>,
+    /// Whether the model still works.
+    pub since_training: ModelStanding,
     /// The score or the validation errors of each declaration, in order.
     pub scores: Vec<Result<Scored, Vec<Problem>>>,
 }
@@ -134,7 +170,7 @@ pub struct ThreatAnswer {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue times the line's taxes, or else its value.
+/// The sum over the lines of the score for revenue, times the value, times the share of the value that findings recovered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, ToSchema)]
 pub struct MoneyAtStake {
     /// The amount, as a decimal number.
@@ -142,7 +178,7 @@ pub struct MoneyAtStake {
     pub amount: String,
     /// The model's currency, or that of the declaration if there is no exchange rate.
     pub currency: String,
-    /// `taxes` if every line states them, otherwise `value`. Only amounts of one currency and basis are comparable.
+    /// Always `value`. Only amounts of one currency are comparable.
     pub basis: &'static str,
 }
 
@@ -155,8 +191,11 @@ pub struct ModelHealth {
     pub uncovered: u64,
     /// Members whose results are in the rates, but were not in the training data.
     pub new_members: Vec<String>,
-    /// Warnings with the codes `uncovered-data` and `new-members`.
+    /// Warnings: `not-better-than-random`, `worse-than-card`, `not-evaluated`, `uncovered-data`, `new-members`.
     pub warnings: Vec<ModelWarning>,
+    /// Whether the model still works.
+    #[schema(required = false)]
+    pub since_training: ModelStanding,
 }
 
 /// A warning about a model.

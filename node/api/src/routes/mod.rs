@@ -163,6 +163,7 @@ fn record_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(library::scans::show))
         .routes(routes!(library::scans::training))
         .routes(routes!(analytics::results::list))
+        .routes(routes!(analytics::evaluation::show))
         .routes(routes!(analytics::scoring::score))
         .routes(routes!(ledger::query))
         .routes(routes!(events::follow))

@@ -444,6 +444,10 @@ impl AnalyticsPort for FakeKeeper {
         Box::pin(async { Err(NodeError::new("unknown-model", "uy-dna has no such model")) })
     }
 
+    fn evaluate(&self, _: precinto_api::EvaluationQuery) -> PortFuture<'_, serde_json::Value> {
+        Box::pin(async { Err(NodeError::new("no-active-model", "uy-dna has no active model")) })
+    }
+
     fn tables(&self) -> PortFuture<'_, serde_json::Value> {
         Box::pin(async { Ok(serde_json::json!({})) })
     }

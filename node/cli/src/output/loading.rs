@@ -65,7 +65,7 @@ impl Index {
             loop {
                 let outcome = request().await;
                 let code = outcome.as_ref().err().and_then(ClientError::code);
-                let is_due = code == Some("rates-loading")
+                let is_due = matches!(code, Some("rates-loading" | "evaluation-running"))
                     || ((matches!(code, Some("overloaded" | "request-timeout"))
                         || outcome.as_ref().is_ok_and(&is_partial))
                         && (self.progress(client).await.is_some()

@@ -17,6 +17,9 @@ pub struct DetailedScores {
     /// Warnings about the model and the tables that it uses.
     #[serde(default)]
     pub warnings: Vec<ModelWarning>,
+    /// Whether the model still works; `None` from a node of an earlier release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_training: Option<ModelStanding>,
     /// One entry for each declaration, in the order of the request.
     pub scores: Vec<DetailedScore>,
 }
@@ -88,7 +91,7 @@ pub struct ThreatScore {
     pub found_codes: Vec<String>,
 }
 
-/// The sum over the lines of the score for revenue times the line's taxes, or else its value.
+/// The sum over the lines of the score for revenue, times the value, times the share of the value that findings recovered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct AtStake {
@@ -96,7 +99,7 @@ pub struct AtStake {
     pub amount: String,
     /// The currency of the amount.
     pub currency: String,
-    /// `taxes` or `value`. Only amounts of one currency and basis are comparable.
+    /// `value`; a node of an earlier release also has `taxes`. Only amounts of one currency and basis are comparable.
     pub basis: String,
 }
 
@@ -112,6 +115,36 @@ pub struct ModelHealth {
     pub new_members: Vec<String>,
     /// Warnings for those who approve or use the model.
     pub warnings: Vec<ModelWarning>,
+    /// Whether the model still works; `None` from a node of an earlier release.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_training: Option<ModelStanding>,
+}
+
+/// The node's own test of a model on the controls since its training.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ModelStanding {
+    /// `works`, `too-few-cases`, `not-better-than-random`, `worse-than-card`, `pending` or `unknown`.
+    pub verdict: String,
+    /// The verdict and its figures in English.
+    pub summary: String,
+    /// The AUC on the newest controls, as a decimal number; `None` with too few cases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub auc: Option<String>,
+}
+
+/// The models and the period of an evaluation.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+#[non_exhaustive]
+pub struct EvaluationOptions {
+    /// Name of a registered model; default: the active model.
+    pub model: Option<String>,
+    /// Name of a second model, which is tested on the same cases.
+    pub against: Option<String>,
+    /// First day of the controls, `YYYY-MM-DD`.
+    pub from: Option<String>,
+    /// Last day of the controls.
+    pub until: Option<String>,
 }
 
 /// A warning about a model.

@@ -21,6 +21,7 @@ mod disk;
 mod documents;
 mod embedded;
 mod endorsement;
+mod evaluation;
 mod events;
 mod exchange;
 mod exporting;

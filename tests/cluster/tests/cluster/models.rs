@@ -15,6 +15,7 @@ use serde_json::{
 
 use crate::{
     commands::{assert_fails, json, run},
+    evaluation,
     exchange::{TYPE, file, finding},
     purposes::agree,
     searching::{call, get},
@@ -132,6 +133,7 @@ async fn a_model_is_trained_approved_used_and_traced() {
         &["[unknown-record]"],
     );
     an_alias_joins_the_results_of_a_firm(&network).await;
+    evaluation::the_node_notices_that_its_active_model_has_stopped_working(&network).await;
     training::a_job_ends_with_its_node(&mut network).await;
     NODES[1..].iter().for_each(|&node| network.kill(node));
     let proven = &json(&network, &["verify", &inside, "--check"])["proves"][0];
@@ -252,6 +254,7 @@ async fn an_alias_joins_the_results_of_a_firm(network: &Network) {
     let (mut result, mut declared) =
         (serde_json::from_str::<Value>(finding("F-9", "-").get()).unwrap(), declaration());
     (result["operators"], declared["operators"]) = (named(["tin", "UY217610870014"]), named(duns));
+    result["identifiers"] = json!([{ "scheme": "ucr", "value": "5UY9" }]);
     file(&network.client(1), to_raw_value(&result).unwrap()).await;
     let [declarations, model] = ["alias.json", "alias.model"].map(|it| path(network, it));
     fs::write(&declarations, declared.to_string()).unwrap();

@@ -13,7 +13,7 @@ use crate::{
     state::AppState,
 };
 
-/// Compares a risk model's training data with the control results that may be used now.
+/// Tells whether a risk model still works, and whether its training data may still be used.
 ///
 /// After a start, the node first reads all usable results; until then it responds with `rates-loading`.
 #[utoipa::path(

@@ -1,5 +1,6 @@
 //! Training data, scoring, and the status of registered models.
 
+pub(crate) mod evaluation;
 pub(crate) mod health;
 pub(crate) mod models;
 pub(crate) mod reasons;

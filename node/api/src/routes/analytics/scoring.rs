@@ -12,7 +12,8 @@ use crate::{
     error::ApiError,
     http::extract::{ApiJson, ApiQuery},
     ports::analytics::{
-        ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest, Scored, Scores, ThreatAnswer,
+        ModelStanding, ModelWarning, MoneyAtStake, ScoreReason, ScoreRequest, Scored, Scores,
+        ThreatAnswer,
     },
     routes::{
         records::{answers::FaultAnswer, check_reader},
@@ -58,9 +59,13 @@ pub(crate) struct ScoresAnswer {
     results: u64,
     /// Number of declarations that were refused.
     refused: usize,
-    /// Warnings about the model: `uncovered-data`, `new-members`, `coverage-unknown`, `unusable-table`.
+    /// The warnings of the model's health, `coverage-unknown` and `unusable-table`. `unknown-values` and `unusual-scores`
+    /// say that the declarations of this request are unlike those on which the model was tested.
     #[schema(required = false)]
     warnings: Vec<ModelWarning>,
+    /// Whether the model still works.
+    #[schema(required = false)]
+    since_training: ModelStanding,
     /// One entry for each declaration, in the order of the request.
     scores: Vec<ScoreAnswer>,
 }
@@ -161,7 +166,8 @@ pub(crate) async fn score(
     check_count(declarations.len())?;
     let declarations = declarations.into_iter().map(|it| Box::<str>::from(it).into()).collect();
     let request = ScoreRequest { model: params.model, declarations, reasons, random_share };
-    let Scores { model, results, warnings, scores } = state.analytics.score(request).await?;
+    let Scores { model, results, warnings, since_training, scores } =
+        state.analytics.score(request).await?;
     if let (true, Some(Err(faults))) = (is_single, scores.first()) {
         let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
@@ -169,7 +175,7 @@ pub(crate) async fn score(
     let refused = scores.iter().filter(|it| it.is_err()).count();
     reading.record(json!({ "model": model, "reasons": reasons }), None, scores.len() - refused)?;
     let scores = scores.into_iter().map(ScoreAnswer::from).collect();
-    Ok(Json(ScoresAnswer { model, results, refused, warnings, scores }))
+    Ok(Json(ScoresAnswer { model, results, refused, warnings, since_training, scores }))
 }
 
 /// Returns the declarations of a [`ScoreForm`]; `None` if the body is a single declaration.

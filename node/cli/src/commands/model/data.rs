@@ -7,7 +7,7 @@ use std::{
 
 use precinto_analytics::{
     Consignment, ControlResult, DataError, History, Input, PublishedTables, References,
-    TrainingSet, card::Source,
+    TrainingSet, card::Source, date_imported,
 };
 use precinto_client::{
     Client,
@@ -85,6 +85,7 @@ pub(super) async fn read(
         Ok(())
     })
     .await?;
+    date_imported(inputs.iter_mut().filter(|it| !it.findings_only).map(|it| &mut it.result));
     Ok(inputs)
 }
 

@@ -1,9 +1,9 @@
-//! The node's warnings about a model's training data.
+//! The node's warnings about a model's performance and its training data.
 
 use precinto_analytics::classifier::AnyCard;
 use precinto_client::{
     Client,
-    types::{ModelHealth, ModelWarning},
+    types::{ModelHealth, ModelStanding, ModelWarning},
 };
 
 use super::registry::Registered;
@@ -19,7 +19,7 @@ pub(crate) async fn of(client: &Client, model: &Registered) -> anyhow::Result<Op
         Err(error) if error.code().is_some() => {
             let name = model.card.reference();
             output::notice(format_args!(
-                "The node cannot check whether the training data of {name} is still covered: {error}"
+                "The node cannot check whether {name} still works, and whether its training data is still covered: {error}"
             ));
             Ok(None)
         }
@@ -31,5 +31,20 @@ pub(crate) async fn of(client: &Client, model: &Registered) -> anyhow::Result<Op
 pub(crate) fn warn(warnings: &[ModelWarning]) {
     for ModelWarning { code, message, .. } in warnings {
         output::notice(format_args!("warning: {message} [{code}]"));
+    }
+}
+
+/// Prints a verdict on standard error, unless the model works or a warning has said it.
+pub(crate) fn doubt(standing: Option<&ModelStanding>) {
+    if let Some(it) = standing.filter(|it| ["too-few-cases", "pending"].contains(&&*it.verdict)) {
+        output::notice(format_args!("{}", it.summary));
+    }
+}
+
+/// Prints a model's warnings, and any doubt about its verdict, on standard error.
+pub(super) fn report(health: Option<&ModelHealth>) {
+    if let Some(health) = health {
+        warn(&health.warnings);
+        doubt(health.since_training.as_ref());
     }
 }

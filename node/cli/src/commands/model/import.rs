@@ -4,10 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::ensure;
 use clap::Args;
-use precinto_analytics::{
-    Model, Parameters, TrainingSet, UNEVALUATED,
-    card::{Evaluation, Warning},
-};
+use precinto_analytics::{Model, Trained, TrainingSet, UNEVALUATED, card::Warning};
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::hash::{Hash, sha256};
 
@@ -91,20 +88,25 @@ impl Import {
             );
             warnings.push(Warning::new("stale-table", message));
         }
-        let evaluation = match holdout {
-            Some((_, holdout)) => {
-                let holdout = holdout.or_in(lineage.currency).or_of_version(version);
-                let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
-                inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
-                let set = data::training_set(client, inputs, &[]).await?;
-                let unverified = check_holdout(&set, &model, &holdout)?;
-                let evaluation = evaluate(&set, &holdout, lineage.test_from_ms)?;
-                warnings.extend(evaluation.is_ok().then_some(unverified));
-                evaluation
-            }
-            None => Err("The model was imported without --holdout-model, so it was not evaluated."),
-        };
-        warnings.extend(evaluation.as_ref().err().map(|why| Warning::new("no-evaluation", *why)));
+        let mut inputs = data::read(client, ResultsQuery::default(), None, json).await?;
+        inputs.retain(|it| manifest.records.binary_search(&it.record).is_ok());
+        let set = data::training_set(client, inputs, &[]).await?;
+        let holdout = holdout.map(|(_, it)| it.or_in(lineage.currency).or_of_version(version));
+        let unverified = holdout.as_ref().map(|it| check_holdout(&set, &model, it)).transpose()?;
+        let has_period = set.test_from_ms() == lineage.test_from_ms;
+        let Trained { file, calibration, evaluation, .. } =
+            set.adopt((&file, model), holdout.filter(|_| has_period))?;
+        let unevaluated = |why| Warning::new("no-evaluation", why);
+        warnings.push(match unverified {
+            Some(unverified) if evaluation.is_some() => unverified,
+            Some(_) if has_period => unevaluated(UNEVALUATED),
+            Some(_) => unevaluated(
+                "The model was not evaluated: changed results have moved the test period.",
+            ),
+            None => unevaluated(
+                "The model was imported without --holdout-model, so its card has no figures.",
+            ),
+        });
         let model = Unregistered {
             file,
             feature_version: version,
@@ -114,8 +116,8 @@ impl Import {
             table: Some(lineage.sha256),
             data: lineage.data,
             currency: lineage.currency,
-            calibration: None,
-            evaluation: evaluation.ok(),
+            calibration,
+            evaluation,
             threats: Vec::new(),
             warnings,
         };
@@ -135,21 +137,4 @@ fn check_holdout(set: &TrainingSet, model: &Model, holdout: &Model) -> anyhow::R
          the same settings and never saw the test period. The correlation of the two models' scores is {correlation:.2}."
     );
     Ok(Warning::new("unverified-holdout", message))
-}
-
-/// Evaluates a holdout model on the table's records, or says why that is not possible.
-fn evaluate(
-    set: &TrainingSet,
-    model: &Model,
-    test_from_ms: Option<u64>,
-) -> anyhow::Result<Result<Evaluation, &'static str>> {
-    if set.test_from_ms() != test_from_ms {
-        return Ok(Err("The model was not evaluated: changed results have moved the test period."));
-    }
-    let parameters = Parameters {
-        trees: model.overall().trees(),
-        depth: model.overall().depth().max(1),
-        ..Parameters::default()
-    };
-    Ok(set.evaluate(model, parameters, None)?.map(|it| it.0).ok_or(UNEVALUATED))
 }

@@ -3,6 +3,7 @@
 mod card;
 mod classifier;
 pub(crate) mod data;
+pub(crate) mod evaluate;
 pub(crate) mod health;
 mod import;
 mod monitor;
@@ -34,6 +35,8 @@ pub enum ModelCommand {
     List,
     /// Show a model's card and status history
     Show(show::Show),
+    /// Test a risk model on your control results since its training, or compare two models on the same cases
+    Evaluate(evaluate::Evaluate),
     /// Write the feature table, to train a model with other software
     Table {
         /// New directory for features.csv, weights.csv, table.json and manifest.cbor
@@ -79,6 +82,7 @@ pub async fn run(command: ModelCommand, client: &Client, json: bool) -> anyhow::
         ModelCommand::Train(train) => train.run(client, json).await,
         ModelCommand::List => registry::list(client, json).await,
         ModelCommand::Show(show) => show.run(client, json).await,
+        ModelCommand::Evaluate(evaluate) => evaluate.run(client, json).await,
         ModelCommand::Table { directory, incomplete, xlsx } => {
             table::write(client, &directory, incomplete, xlsx, json).await
         }

@@ -3,8 +3,11 @@
 use precinto_analytics::monitor;
 use precinto_client::{Client, types::ResultsQuery};
 
-use super::{card::percent, data};
-use crate::output::{self, Table};
+use super::{card::percent, data, health, registry};
+use crate::{
+    exit::Failure,
+    output::{self, Table},
+};
 
 pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> anyhow::Result<()> {
     let query =
@@ -12,6 +15,12 @@ pub(super) async fn run(client: &Client, model: Option<&str>, json: bool) -> any
     let inputs = data::read(client, query, None, json).await?;
     let mut rates = monitor(inputs.iter().map(|it| &*it.result));
     rates.retain(|it| model.is_none() || it.model.is_none() || it.model.as_deref() == model);
+    match registry::find(client, model).await {
+        Ok(model) => health::report(health::of(client, &model).await?.as_ref()),
+        // A `Failure` means that the registry has no such model. Control results may name any.
+        Err(error) if error.is::<Failure>() => {}
+        Err(error) => return Err(error),
+    }
     if json {
         output::json(&serde_json::json!({ "months": rates }));
         return Ok(());

@@ -23,7 +23,7 @@ use precinto_protocol::{
 };
 use serde::Serialize;
 
-use super::health;
+use super::{evaluate, health};
 use crate::{
     WAIT,
     commands::{
@@ -315,8 +315,17 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         output::json(&serde_json::json!({ "models": listed }));
         return Ok(());
     }
-    let mut table =
-        Table::new(["MODEL", "KIND", "STATUS", "TRAINED", "DATA", "MEMBERS", "AUC", "WARNINGS"]);
+    let mut table = Table::new([
+        "MODEL",
+        "KIND",
+        "STATUS",
+        "TRAINED",
+        "DATA",
+        "MEMBERS",
+        "AUC",
+        "SINCE TRAINING",
+        "WARNINGS",
+    ]);
     for Listed { model: Registered { status, card, .. }, health } in listed {
         let (kind, data, members, auc) = match &card {
             AnyCard::Risk(card) => {
@@ -333,8 +342,20 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
             }
         };
         let current = health.iter().flat_map(|it| &it.warnings).map(|it| it.code.as_str());
-        let warnings: Vec<&str> =
-            current.chain(card.warnings().iter().map(|it| it.code.as_str())).collect();
+        let mut warnings: Vec<&str> = current.collect();
+        let on_card = card.warnings().iter().map(|it| it.code.as_str());
+        warnings.extend(on_card.filter(|it| !warnings.contains(it)).collect::<Vec<_>>());
+        let since = health.as_ref().and_then(|it| it.since_training.as_ref()).map(|it| {
+            match it
+                .auc
+                .as_ref()
+                .and_then(|auc| auc.parse::<f64>().ok())
+                .filter(|_| it.verdict != "too-few-cases")
+            {
+                Some(auc) => format!("AUC {auc:.2}"),
+                None => it.verdict.replace('-', " "),
+            }
+        });
         table.row([
             card.reference().to_owned(),
             kind.to_owned(),
@@ -343,6 +364,7 @@ pub(super) async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
             data,
             members.len().to_string(),
             auc.map_or_else(|| "-".into(), |it| format!("{:.2}", it.value.0)),
+            since.unwrap_or_else(|| "-".into()),
             warnings.join(", "),
         ]);
     }
@@ -358,6 +380,8 @@ pub(super) async fn activate(
 ) -> anyhow::Result<()> {
     let model = find(client, Some(name)).await?;
     let health = health::of(client, &model).await?;
+    let previous =
+        all(client).await?.into_iter().find(|it| it.status == ModelStatus::Active.name());
     let done = match reason {
         Some(reason) => {
             client.activate_model_with_reason(&model.id, reason, Some(WAIT)).received().await?
@@ -365,9 +389,22 @@ pub(super) async fn activate(
         None => client.activate_model(&model.id, Some(WAIT)).received().await?,
     };
     conclude(&done, &format!("Model {name} is active."), json)?;
-    health.iter().for_each(|it| health::warn(&it.warnings));
-    for warning in model.card.warnings().iter().filter(|_| !json) {
+    health::report(health.as_ref());
+    if json {
+        return Ok(());
+    }
+    let said = |code: &str| health.iter().flat_map(|it| &it.warnings).any(|it| it.code == code);
+    for warning in model.card.warnings().iter().filter(|it| !said(&it.code)) {
         output::notice(format_args!("warning: {} [{}]", warning.message, warning.code));
+    }
+    // After the activation, so that a test never delays a rollback.
+    if let Some(previous) = previous.as_ref().map(|it| it.card.reference()) {
+        match evaluate::comparison(client, name, previous).await {
+            Ok(lines) => lines.iter().for_each(|it| output::notice(format_args!("{it}"))),
+            Err(error) => output::notice(format_args!(
+                "The node cannot compare {name} with {previous}: {error}"
+            )),
+        }
     }
     Ok(())
 }

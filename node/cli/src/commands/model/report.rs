@@ -40,7 +40,12 @@ fn page(card: &Card, status: &str, life: Option<&Life>) -> Markup {
                     p.warning { strong { "Warning: " } (warning.message) }
                 }
                 @for warning in life.iter().flat_map(|it| &it.health).flat_map(|it| &it.warnings) {
-                    p.warning { strong { "Warning: " } (warning.message) }
+                    @if card.warnings.iter().all(|it| it.message != warning.message) {
+                        p.warning { strong { "Warning: " } (warning.message) }
+                    }
+                }
+                @if let Some(it) = life.and_then(|it| it.health.as_ref()?.since_training.as_ref()) {
+                    p { strong { "Since training: " } (it.summary) }
                 }
                 @if let Some(evaluation) = &card.evaluation { (evaluated(evaluation)) }
                 @if !card.threats.is_empty() {

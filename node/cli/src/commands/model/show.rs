@@ -90,6 +90,9 @@ impl Show {
             output::line(format_args!("\nRecord {}", model.id));
             output::table(&life.table());
             life.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
+            if let Some(it) = life.health.as_ref().and_then(|it| it.since_training.as_ref()) {
+                output::line(format_args!("Since training: {}", it.summary));
+            }
             life.health.iter().for_each(|it| health::warn(&it.warnings));
         }
         match (&self.report, &model.card) {

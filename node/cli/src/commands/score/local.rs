@@ -3,11 +3,14 @@
 use std::path::Path;
 
 use precinto_analytics::{
-    Consignment, FEATURE_VERSION, Feature, History, Input, Model, classifier::AnyCard,
+    Consignment, FEATURE_VERSION, Feature, History, Input, Model, Observed, Period,
+    card::{Card, Warning},
+    classifier::AnyCard,
+    review,
 };
 use precinto_client::{
     Client,
-    types::{DetailedScore, ModelWarning},
+    types::{DetailedScore, ModelHealth, ModelWarning},
 };
 use precinto_protocol::aeo::Date;
 use precinto_records::read_declaration;
@@ -15,7 +18,7 @@ use precinto_records::read_declaration;
 use super::{ScoreArgs, Scored, outcome::Outcome};
 use crate::{
     commands::{
-        model::{data, health, read_model, registry, table},
+        model::{data, evaluate, health, read_model, registry, table},
         record::documents::Document,
     },
     exit::Failure,
@@ -36,10 +39,8 @@ struct Declared<'a> {
 /// What the registry knows of a model.
 #[derive(Default)]
 struct Known {
-    name: Option<String>,
-    /// Day of the last control that the model was trained on.
-    until: Option<Date>,
-    warnings: Vec<ModelWarning>,
+    card: Option<Card>,
+    health: Option<ModelHealth>,
 }
 
 /// Returns the valid declarations, and the outcomes of the others.
@@ -65,7 +66,9 @@ impl ScoreArgs {
         documents: &[Document],
         json: bool,
     ) -> anyhow::Result<Scored> {
-        let (model, Known { name, until, warnings }) = self.load(client, json).await?;
+        let (model, Known { card, health }) = self.load(client, json).await?;
+        let name = card.as_ref().map(|it| it.reference.clone());
+        let until = card.as_ref().and_then(|it| Date::parse(&it.data.until));
         let member = client.status().await?.member;
         let (declared, mut outcomes) = validate(documents, &member);
         let cases: Vec<_> = declared.iter().map(|it| &it.consignment).collect();
@@ -77,16 +80,44 @@ impl ScoreArgs {
             indices.map(|at| scorer.score(&model, cases[*at], self.reasons)).collect::<Vec<_>>()
         };
         let scores = match self.backtest {
-            true => History::new(references).replay(inputs.iter().map(Input::entry), &cases, score),
-            false => score(&data::history(&inputs, references), &Vec::from_iter(0..cases.len())),
+            true => History::new(references.clone()).replay(
+                inputs.iter().map(Input::entry),
+                &cases,
+                score,
+            ),
+            false => {
+                score(&data::history(&inputs, references.clone()), &Vec::from_iter(0..cases.len()))
+            }
         };
+        drop(progress);
+        let mut observed = Observed::default();
+        scores.iter().for_each(|it| observed.add(&model, it));
+        let (mut warnings, mut notices) = (observed.warnings(&model), Vec::new());
+        if self.backtest && !cases.is_empty() {
+            let days = cases.iter().map(|it| it.day());
+            let period = Period { from: days.clone().min(), until: days.max() };
+            let results: Vec<_> = inputs.iter().map(|it| it.result.clone()).collect();
+            let review =
+                review(&member, (&results, &references), &[(&model, card.as_ref())], period);
+            notices = evaluate::summary(&review);
+            warnings.extend(review.warnings);
+        }
         for (Declared { document, reference, consignment }, score) in declared.iter().zip(scores) {
             let mut score: DetailedScore = serde_json::from_value(serde_json::to_value(score)?)?;
             score.reference = Some(reference.clone());
             score.later_results |= self.backtest && until.is_some_and(|it| it >= consignment.day());
             outcomes.push(Outcome::new(document, name.clone(), score));
         }
-        Ok(Scored { outcomes, warnings })
+        let convert = |it: Warning| serde_json::from_value(serde_json::to_value(it)?);
+        let mut warnings =
+            warnings.into_iter().map(convert).collect::<Result<Vec<ModelWarning>, _>>()?;
+        warnings.extend(health.iter().flat_map(|it| it.warnings.clone()));
+        Ok(Scored {
+            outcomes,
+            warnings,
+            standing: health.and_then(|it| it.since_training),
+            notices,
+        })
     }
 
     async fn load(&self, client: &Client, json: bool) -> anyhow::Result<(Model, Known)> {
@@ -111,11 +142,9 @@ impl ScoreArgs {
             return Err(Failure::failed("invalid-model", message, "specify a risk model").into());
         };
         let model = Model::read(&registered.fetch(client, &card.file, json).await?)?;
-        let (name, until) = (Some(card.reference.clone()), Date::parse(&card.data.until));
-        let warnings =
-            health::of(client, &registered).await?.map(|it| it.warnings).unwrap_or_default();
+        let health = health::of(client, &registered).await?;
         let model = model.or_in(card.currency).or_of_version(card.feature_version);
-        Ok((model, Known { name, until, warnings }))
+        Ok((model, Known { card: Some(Card::clone(card)), health }))
     }
 }
 

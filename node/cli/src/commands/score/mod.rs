@@ -13,14 +13,14 @@ use futures::{StreamExt, stream};
 use precinto_analytics::{FEATURE_VERSION, Threat};
 use precinto_client::{
     Client,
-    types::{ModelWarning, ScoreOptions},
+    types::{ModelStanding, ModelWarning, ScoreOptions},
 };
 use precinto_records::read_declaration;
 use serde_json::value::RawValue;
 
 use self::outcome::{AT_STAKE, Outcome};
 use super::{
-    model::health::warn,
+    model::{health, registry},
     record::{batches, documents::Document, is_fit},
 };
 use crate::{
@@ -45,7 +45,8 @@ pub struct ScoreArgs {
     /// random control
     #[arg(long, value_name = "FILE", conflicts_with_all = ["model", "random_share"])]
     model_file: Option<PathBuf>,
-    /// Score each declaration with only the results that were known before the day on which it was accepted
+    /// Score each declaration with only the results that were known before the day on which it was accepted, and print the
+    /// model's figures on your control results of these days
     #[arg(long, conflicts_with = "random_share")]
     backtest: bool,
     /// Number of reasons for each score, at most 20. Scoring without reasons is much faster
@@ -78,6 +79,19 @@ pub struct ScoreArgs {
 struct Scored {
     outcomes: Vec<Outcome>,
     warnings: Vec<ModelWarning>,
+    standing: Option<ModelStanding>,
+    /// The figures of a backtest.
+    notices: Vec<String>,
+}
+
+impl Scored {
+    /// Adds a later part of the file. Its warnings replace those with the same code.
+    fn extend(&mut self, Scored { outcomes, warnings, standing, .. }: Scored) {
+        self.outcomes.extend(outcomes);
+        self.warnings.retain(|known| warnings.iter().all(|it| it.code != known.code));
+        self.warnings.extend(warnings);
+        self.standing = standing.or(self.standing.take());
+    }
 }
 
 impl ScoreArgs {
@@ -98,13 +112,25 @@ impl ScoreArgs {
                 local::print_features(client, &documents, version, self.output.as_deref());
             return conclude(invalid + printed.await?);
         }
-        let Scored { mut outcomes, warnings } = match self.top {
+        let mut scored = match self.top {
             _ if self.backtest || self.model_file.is_some() => {
                 self.locally(client, &documents, json).await?
             }
             None => self.at_node(client, &documents, self.reasons, json).await?,
             Some(top) => self.top_at_node(client, documents, top, json).await?,
         };
+        // Scoring never waits for a verdict, but a model's health does.
+        if scored.standing.as_ref().is_some_and(|it| it.verdict == "pending") {
+            let model = registry::find(client, self.model.as_deref()).await?;
+            if let Some(it) = health::of(client, &model).await? {
+                scored.extend(Scored {
+                    warnings: it.warnings,
+                    standing: it.since_training,
+                    ..Scored::default()
+                });
+            }
+        }
+        let Scored { mut outcomes, warnings, standing, notices } = scored;
         outcomes.extend(bad_rows);
         outcomes.sort_by_key(Outcome::place);
         if let Some(top) = self.top {
@@ -116,7 +142,9 @@ impl ScoreArgs {
         for it in outcomes.iter().filter(|it| self.output.is_none() || it.is_refused()) {
             if json { output::json_line(it) } else { it.print() }
         }
-        warn(&warnings);
+        notices.iter().for_each(|it| output::notice(format_args!("{it}")));
+        health::warn(&warnings);
+        health::doubt(standing.as_ref());
         self.report_hindsight(&outcomes);
         conclude(outcomes.iter().filter(|it| it.is_refused()).count())
     }
@@ -146,11 +174,13 @@ impl ScoreArgs {
         top: usize,
         json: bool,
     ) -> anyhow::Result<Scored> {
-        let mut outcomes = self.at_node(client, &documents, 0, json).await?.outcomes;
+        let Scored { mut outcomes, warnings, .. } =
+            self.at_node(client, &documents, 0, json).await?;
         outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
         outcomes.sort_by_key(Outcome::place);
         documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
-        self.at_node(client, &documents, self.reasons, json).await
+        // Only the warnings about the whole file count: its highest scores are unusual by design.
+        Ok(Scored { warnings, ..self.at_node(client, &documents, self.reasons, json).await? })
     }
 
     async fn at_node(
@@ -169,11 +199,9 @@ impl ScoreArgs {
             reasons: Some(reasons),
             random_share: self.random_share,
         };
-        let mut add = |Scored { outcomes, warnings }| {
-            progress.get_or_insert_with(start).add(outcomes.len());
-            all.outcomes.extend(outcomes);
-            all.warnings.retain(|known| warnings.iter().all(|it| it.code != known.code));
-            all.warnings.extend(warnings);
+        let mut add = |scored: Scored| {
+            progress.get_or_insert_with(start).add(scored.outcomes.len());
+            all.extend(scored);
         };
         // The first response names the model for all others, even if a supervisor activates another one meanwhile.
         for batch in batches.by_ref() {
@@ -206,7 +234,7 @@ async fn send(
     let refuse =
         |it: &Document| Some(Outcome::invalid(it, read_declaration(it.text.as_bytes()).err()?));
     let mut scored =
-        Scored { outcomes: unfit.into_iter().filter_map(refuse).collect(), warnings: Vec::new() };
+        Scored { outcomes: unfit.into_iter().filter_map(refuse).collect(), ..Scored::default() };
     if !fit.is_empty() {
         let texts = fit.iter().map(|it| RawValue::from_string(it.text.clone()));
         let texts = texts.collect::<Result<Vec<_>, _>>()?;
@@ -220,7 +248,7 @@ async fn send(
                 let mut scored = Box::pin(send(client, first, options)).await?;
                 let model = scored.outcomes.iter().find_map(|it| it.model.clone());
                 let options = ScoreOptions { model: model.or(options.model.clone()), ..*options };
-                scored.outcomes.extend(Box::pin(send(client, second, &options)).await?.outcomes);
+                scored.extend(Box::pin(send(client, second, &options)).await?);
                 return Ok(scored);
             }
             answer => answer?,
@@ -229,7 +257,7 @@ async fn send(
         scored
             .outcomes
             .extend(scores.map(|(it, score)| Outcome::new(it, Some(answer.model.clone()), score)));
-        scored.warnings = answer.warnings;
+        (scored.warnings, scored.standing) = (answer.warnings, answer.since_training);
     }
     Ok(scored)
 }

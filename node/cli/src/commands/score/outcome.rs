@@ -139,7 +139,7 @@ pub(super) fn keep_top(
     let scored = outcomes.iter().filter(|it| !it.is_refused()).count();
     if let Some(by) = by.filter(|_| scored > 0) {
         let message = format!("cannot rank by {by}: no declaration has this score");
-        let hint = "`precinto model show` lists the model's threats; at-stake needs revenue and declared amounts";
+        let hint = "`precinto model show` lists the model's threats; at-stake needs revenue and declared values";
         ensure!(
             outcomes.iter().any(|it| it.rank(Some(by)).is_some()),
             Failure::failed("cannot-rank", message, hint)
@@ -159,9 +159,14 @@ pub(super) fn keep_top(
         };
         let kinds = units.iter().map(describe).collect::<Vec<_>>().join("; ");
         let message = format!("cannot rank amounts of different kinds: {kinds}");
-        let hint = "publish an exchange rate for each currency, and state the taxes in all declarations or in none; \
-                    or write all scores with --output, and sort them there";
+        let hint = "publish an exchange rate for each currency, or write all scores with --output, and sort them there";
         ensure!(units.len() <= 1, Failure::failed("cannot-rank", message, hint));
+        let unranked = scored - units.values().map(Vec::len).sum::<usize>();
+        if unranked > 0 {
+            output::notice(format_args!(
+                "Declarations that rank last because they state no value: {unranked}"
+            ));
+        }
     }
     let rank =
         |it: &Outcome| if it.is_refused() { f64::INFINITY } else { it.rank(by).unwrap_or(-1.0) };

@@ -3,6 +3,7 @@
 
 mod clock;
 mod ledger;
+mod model;
 mod network;
 mod raft;
 mod register;
@@ -15,8 +16,8 @@ use precinto_protocol::{identity::NodeId, registry::Identity};
 use prometheus::{GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry};
 
 use self::{
-    clock::ClockMetrics, ledger::LedgerMetrics, network::NetworkMetrics, raft::RaftMetrics,
-    register::Registrar, storage::StorageMetrics,
+    clock::ClockMetrics, ledger::LedgerMetrics, model::ModelMetrics, network::NetworkMetrics,
+    raft::RaftMetrics, register::Registrar, storage::StorageMetrics,
 };
 use super::problems::Problems;
 
@@ -87,6 +88,7 @@ pub(in crate::node) struct Metrics {
     pub vault_defects: IntGaugeVec,
     /// Training records of the active risk model: all, and those that are no longer covered.
     model_records: IntGaugeVec,
+    pub(in crate::node) model: ModelMetrics,
     /// Accepted and unfinished transactions.
     pub pending: IntGauge,
     /// Blocks and transactions.
@@ -176,6 +178,7 @@ impl Metrics {
                 &["kind"],
             )?,
             pending: to.gauge("precinto_pending_transactions", "Unfinished transactions accepted by this node.")?,
+            model: ModelMetrics::register(&to)?,
             ledger: LedgerMetrics::register(&to)?,
             raft: RaftMetrics::register(&to)?,
             network: NetworkMetrics::register(&to)?,

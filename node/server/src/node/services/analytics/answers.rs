@@ -5,8 +5,11 @@ use precinto_api::{
     ModelHealth, ModelWarning, MoneyAtStake, ScoreDetails, ScoreReason, Scored, ThreatAnswer,
 };
 
+use super::testing::Judged;
+
 pub(super) fn scored(reference: &str, random: bool, score: Score) -> Scored {
-    let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results } = score;
+    let Score { score, line, reasons, threats, at_stake, absent, unchecked, later_results, .. } =
+        score;
     let threat = |ThreatScore { threat, score, line, reasons, found_codes }| ThreatAnswer {
         threat: threat.name(),
         score,
@@ -46,12 +49,12 @@ fn explained(reasons: Vec<Reason>) -> Vec<ScoreReason> {
     reasons.into_iter().map(reason).collect()
 }
 
-pub(super) fn health(Health { records, uncovered, new_members, warnings }: Health) -> ModelHealth {
-    let warning = |Warning { code, message }| ModelWarning { code, message };
-    ModelHealth {
-        records,
-        uncovered,
-        new_members,
-        warnings: warnings.into_iter().map(warning).collect(),
-    }
+pub(super) fn health(health: Health, (since_training, judged): Judged) -> ModelHealth {
+    let Health { records, uncovered, new_members, warnings } = health;
+    let warnings = judged.into_iter().chain(warnings).map(warning).collect();
+    ModelHealth { records, uncovered, new_members, warnings, since_training }
+}
+
+pub(super) fn warning(Warning { code, message }: Warning) -> ModelWarning {
+    ModelWarning { code, message }
 }

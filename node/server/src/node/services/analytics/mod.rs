@@ -1,31 +1,33 @@
 //! Analytics at a node: the purpose-bound read of control results, and scoring with live rates.
 //!
-//! Training runs in another process. The node only loads validated models ([`models`]) and keeps the
+//! Training and evaluation ([`testing`]) run in other processes. The node only loads validated models ([`models`]) and keeps the
 //! rates of all usable results in memory ([`rates`]), counted by the published [`tables`]. Neither
 //! rates nor declarations are ever written to disk.
 
 mod answers;
+mod evaluations;
 mod lineage;
 mod models;
 mod rates;
 mod results;
 mod tables;
+mod testing;
 
 use std::{
     sync::{
-        Arc,
+        Arc, Mutex,
         atomic::{AtomicBool, Ordering},
     },
-    time::Duration,
+    time::{Duration, Instant},
 };
 
-use precinto_analytics::Consignment;
+use precinto_analytics::{Consignment, Observed, card::Warning};
 use precinto_api::{
-    AnalyticsPort, ModelHealth, ModelWarning, NodeError, PortFuture, ResultsPage, ResultsQuery,
+    AnalyticsPort, EvaluationQuery, ModelHealth, NodeError, PortFuture, ResultsPage, ResultsQuery,
     ScoreRequest, Scores, codes,
 };
 use precinto_exchange::IdKeys;
-use precinto_protocol::{outcome::code::UNKNOWN_CONTRACT, records::RecordId};
+use precinto_protocol::{hash::Hash, outcome::code::UNKNOWN_CONTRACT, records::RecordId};
 use precinto_records::{RecordType, read_declaration};
 use serde_json::Value;
 use tokio::{
@@ -36,6 +38,7 @@ use zeroize::Zeroizing;
 
 pub(in crate::node) use self::rates::Rates;
 use self::{
+    evaluations::{Evaluations, Stamp},
     lineage::Lineages,
     models::{Loaded, Models},
     tables::Tables,
@@ -72,6 +75,9 @@ pub(in crate::node) struct Analytics {
     exchange: Arc<Exchange>,
     models: Arc<Models>,
     lineages: Arc<Lineages>,
+    evaluations: Evaluations,
+    /// The commitment of the active model, and the declarations that it has scored lately.
+    observed: Mutex<(Option<Hash>, Observed)>,
     tables: Tables,
     controls: Arc<Live<Controls>>,
     /// Whether the rates have been requested since the node started.
@@ -91,6 +97,8 @@ impl Analytics {
         let analytics = Arc::new(Analytics {
             lineages: Arc::new(Lineages::new(models.clone())),
             models,
+            evaluations: Evaluations::default(),
+            observed: Mutex::default(),
             tables: Tables::new(exchange.clone(), indexes, lookup_key),
             controls,
             has_rates: AtomicBool::default(),
@@ -98,18 +106,21 @@ impl Analytics {
             exchange,
         });
         owner::spawn_task("rates", analytics.clone().follow());
+        owner::spawn_task("evaluations", analytics.clone().evaluate_forever());
         analytics
     }
 
     async fn follow(self: Arc<Self>) {
         let mut timer = interval(FOLLOW_EVERY);
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut unloadable: Option<(RecordId, Instant)> = None;
         loop {
             timer.tick().await;
             let exchange = self.exchange.clone();
             let active = owner::blocking(move || active_model(&exchange)).await.ok();
             if active.is_none() {
                 self.exchange.metrics.training_records(0, 0);
+                self.watch(None);
             }
             let is_needed = active.is_some() || self.has_rates.load(Ordering::Relaxed);
             if !is_needed || self.exchange.check_caught_up().await.is_err() {
@@ -124,8 +135,20 @@ impl Analytics {
                 Some(id) => self.lineages.of(id).await.ok(),
                 None => None,
             };
+            // A model that cannot be loaded is not read again twice a second.
+            let model = match active
+                .filter(|it| unloadable.is_none_or(|(id, at)| id != *it || at.elapsed() > WAIT))
+            {
+                Some(id) => {
+                    let loaded = self.models.load(id, &id.to_string()).await.ok();
+                    unloadable = loaded.is_none().then(|| (id, Instant::now()));
+                    loaded
+                }
+                None => None,
+            };
             match self.current_rates().await {
                 Ok((rates, _)) => {
+                    self.watch(model.as_ref().zip(Some(&Stamp::of(&rates))));
                     let health = owner::blocking(move || lineage.map(|it| it.health(&rates))).await;
                     let (all, uncovered) = health.map_or((0, 0), |it| (it.records, it.uncovered));
                     self.exchange.metrics.training_records(all, uncovered);
@@ -213,48 +236,67 @@ impl Analytics {
             let hint = Some("Send fewer declarations, or do not request reasons.".into());
             return Err(NodeError { hint, ..NodeError::new(codes::TOO_MANY_ITEMS, message) });
         }
-        let lineage = self.patiently(self.lineages.of(loaded.id)).await;
+        let lineage = self.patiently(self.lineages.of(loaded.record.id)).await;
         let turn = timeout(WAIT, self.turns.clone().acquire_owned()).await;
         let turn = turn.map_err(|_| {
             NodeError::new(codes::OVERLOADED, "too many scoring requests are waiting").retryable()
         })?;
         let (rates, tables) = self.patiently(self.current_rates()).await?;
-        let member = self.exchange.member.clone();
+        let (since_training, mut warnings) = self.known_verdict(&loaded, &Stamp::of(&rates));
+        let (member, model) = (self.exchange.member.clone(), loaded.clone());
+        let is_active = request.model.is_none()
+            || active_model(&self.exchange).is_ok_and(|it| it == loaded.record.id);
         // Dropped with the request, which stops the work.
         let waiting = Arc::new(());
         let client = Arc::downgrade(&waiting);
-        let scores = owner::blocking(move || {
+        let (scores, results, health) = owner::blocking(move || {
             let _turn = turn;
-            let scorer = rates.history.scorer(&loaded.model, &member);
+            let scorer = rates.history.scorer(&model.model, &member);
             let score = |text: &String| {
                 let declaration = read_declaration(text.as_bytes())?;
                 let consignment = Consignment::of_declaration(&declaration, &member);
                 let reference = declaration["reference"].as_str().unwrap_or_default();
                 let random = keys.draw(reference).is_some_and(|it| it < request.random_share);
-                Ok(answers::scored(
-                    reference,
+                Ok((
+                    reference.to_owned(),
                     random,
-                    scorer.score(&loaded.model, &consignment, request.reasons),
+                    scorer.score(&model.model, &consignment, request.reasons),
                 ))
             };
             let wanted = request.declarations.iter().take_while(|_| client.strong_count() > 0);
-            let scores = wanted.map(score).collect();
-            let mut warnings = match lineage {
-                Ok(lineage) => answers::health(lineage.health(&rates)).warnings,
-                Err(error) => vec![warning(
-                    "coverage-unknown",
-                    "check whether the training data is still covered",
-                    &error.message,
-                )],
-            };
-            if let Some(cause) =
-                tables.tables.unusable.first().filter(|_| loaded.model.feature_version() > 1)
-            {
-                warnings.push(warning("unusable-table", "use a published table", cause));
-            }
-            Scores { model: loaded.name.clone(), results: scorer.results(), warnings, scores }
-        });
-        Ok(scores.await)
+            let scores: Vec<Result<_, _>> = wanted.map(score).collect();
+            (scores, scorer.results(), lineage.map(|it| it.health(&rates)))
+        })
+        .await;
+        match health {
+            Ok(health) => warnings.extend(health.warnings),
+            Err(error) => warnings.push(warning(
+                "coverage-unknown",
+                "check whether the training data is still covered",
+                &error.message,
+            )),
+        }
+        if let Some(cause) =
+            tables.tables.unusable.first().filter(|_| loaded.model.feature_version() > 1)
+        {
+            warnings.push(warning("unusable-table", "use a published table", cause));
+        }
+        let (valid, mut observed) =
+            (Vec::from_iter(scores.iter().flatten().map(|it| &it.2)), Observed::default());
+        valid.iter().for_each(|it| observed.add(&loaded.model, it));
+        warnings.extend(observed.warnings(&loaded.model));
+        if is_active {
+            self.observe(&loaded, &valid);
+        }
+        let scored =
+            |(reference, random, score): (String, _, _)| answers::scored(&reference, random, score);
+        Ok(Scores {
+            model: loaded.card.reference.clone(),
+            results,
+            warnings: warnings.into_iter().map(answers::warning).collect(),
+            since_training,
+            scores: scores.into_iter().map(|it| it.map(scored)).collect(),
+        })
     }
 }
 
@@ -264,8 +306,8 @@ fn active_model(exchange: &Exchange) -> Result<RecordId, NodeError> {
     })
 }
 
-fn warning(code: &str, operation: &str, cause: &str) -> ModelWarning {
-    ModelWarning { code: code.into(), message: format!("The node cannot {operation}: {cause}.") }
+fn warning(code: &str, operation: &str, cause: &str) -> Warning {
+    Warning::new(code, format!("The node cannot {operation}: {cause}."))
 }
 
 impl AnalyticsPort for Analytics {
@@ -287,8 +329,15 @@ impl AnalyticsPort for Analytics {
             let (lineage, (rates, _)) = self
                 .patiently(async { Ok((self.lineages.of(id).await?, self.current_rates().await?)) })
                 .await?;
-            Ok(answers::health(owner::blocking(move || lineage.health(&rates)).await))
+            let (stamp, health) =
+                owner::blocking(move || (Stamp::of(&rates), lineage.health(&rates))).await;
+            let model = self.models.load(id, &id.to_string()).await?;
+            Ok(answers::health(health, self.verdict(&model, &stamp).await))
         })
+    }
+
+    fn evaluate(&self, query: EvaluationQuery) -> PortFuture<'_, Value> {
+        Box::pin(self.evaluation(query))
     }
 
     fn tables(&self) -> PortFuture<'_, Value> {

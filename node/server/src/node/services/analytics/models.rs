@@ -31,9 +31,9 @@ const CACHED: usize = 4;
 /// A model that is ready to score.
 pub(super) struct Loaded {
     /// Commitment of the model's card.
-    card: Hash,
-    pub(super) id: RecordId,
-    pub(super) name: String,
+    pub(super) commitment: Hash,
+    pub(super) record: RecordRef,
+    pub(super) card: Card,
     pub(super) model: Model,
 }
 
@@ -69,7 +69,7 @@ impl Models {
         name: &str,
     ) -> Result<Arc<Loaded>, NodeError> {
         let (record, commitment) = self.locate(id, name)?;
-        let cached = || self.cache().iter().find(|it| it.card == commitment).cloned();
+        let cached = || self.cache().iter().find(|it| it.commitment == commitment).cloned();
         if let Some(loaded) = cached() {
             return Ok(loaded);
         }
@@ -111,7 +111,7 @@ impl Models {
             );
             return Err(invalid(&record, &problem));
         }
-        Ok(Loaded { card: commitment, id: record.id, name: card.reference, model })
+        Ok(Loaded { commitment, record, card, model })
     }
 
     /// Returns the card of a risk model.

@@ -1,0 +1,140 @@
+//! A review with all its input, in the form in which a node passes it to a child process of the same binary.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use minicbor::{Decoder, Encoder, bytes::ByteSlice, decode};
+use precinto_protocol::{
+    aeo::{Date, Scheme},
+    hash::Hash,
+};
+
+use crate::{
+    ControlResult, History, Model, ModelError, Period, PublishedTables, References, Review,
+    card::Card,
+    date_imported,
+    review::{allows_holdouts, review, unseen_from},
+};
+
+/// By scheme and canonical identifier: the firm of each operator that an alias concerns.
+type Aliases = BTreeMap<Scheme, BTreeMap<String, Hash>>;
+
+/// The input of a review.
+pub struct Assignment {
+    member: String,
+    /// The file and the card of each model.
+    models: Vec<(Vec<u8>, Card)>,
+    period: Period,
+    results: Vec<Arc<ControlResult>>,
+    references: Arc<References>,
+    tables: PublishedTables,
+}
+
+impl Assignment {
+    /// Takes the results that a history has now. `tables` are those of its references.
+    pub fn new(
+        member: &str,
+        (history, tables): (&History, &PublishedTables),
+        models: Vec<(Vec<u8>, Card)>,
+        period: Period,
+    ) -> Assignment {
+        let from = models.iter().map(|it| unseen_from(Some(&it.1))).max();
+        let is_case =
+            |it: &Arc<ControlResult>| *it.member == *member && Some(it.consignment.day) >= from;
+        let has_cases =
+            allows_holdouts(models.len(), period) || history.results.iter().any(is_case);
+        Assignment {
+            member: member.into(),
+            models,
+            period,
+            results: history.results.iter().filter(|_| has_cases).cloned().collect(),
+            references: history.references.clone(),
+            tables: tables.clone(),
+        }
+    }
+
+    /// Whether the review has no cases, and so takes no time.
+    pub fn is_empty(&self) -> bool {
+        self.results.is_empty()
+    }
+
+    /// Encodes the assignment for [`Assignment::decode`].
+    ///
+    /// # Panics
+    /// Never: writing to memory cannot fail.
+    pub fn encode(self) -> Vec<u8> {
+        let mut aliases = Aliases::new();
+        for (scheme, identifier) in self.results.iter().flat_map(|it| it.consignment.firms()) {
+            if let Some(firm) = self.references.linked(scheme, identifier) {
+                aliases.entry(scheme).or_default().insert(identifier.into(), firm);
+            }
+        }
+        let (files, cards): (Vec<&ByteSlice>, Vec<_>) =
+            self.models.iter().map(|(file, card)| (<&ByteSlice>::from(&file[..]), card)).unzip();
+        let json = serde_json::json!([cards, self.tables]).to_string();
+        let head = (&self.member, files, json, self.period.from, self.period.until, aliases);
+        let mut encoder = Encoder::new(Vec::new());
+        let results: Vec<&ControlResult> = self.results.iter().map(|it| &**it).collect();
+        encoder.encode(head).and_then(|it| it.encode(results)).expect("memory takes every write");
+        encoder.into_writer()
+    }
+
+    /// Reads what [`Assignment::encode`] wrote.
+    ///
+    /// # Errors
+    /// If the bytes are anything else.
+    pub fn decode(bytes: &[u8]) -> Result<Assignment, decode::Error> {
+        let mut decoder = Decoder::new(bytes);
+        let (member, files, json, from, until, aliases) =
+            decoder.decode::<(_, Vec<&ByteSlice>, &str, Option<Date>, Option<Date>, Aliases)>()?;
+        let (cards, tables): (Vec<Card>, _) =
+            serde_json::from_str(json).map_err(decode::Error::message)?;
+        let results = decoder.array_iter()?.map(|it| it.map(Arc::new)).collect::<Result<_, _>>()?;
+        let firm = move |scheme, identifier: &str| aliases.get(&scheme)?.get(identifier).copied();
+        Ok(Assignment {
+            member,
+            models: files.into_iter().map(|it| it.to_vec()).zip(cards).collect(),
+            period: Period { from, until },
+            results,
+            references: Arc::new(References::new(&tables).with_aliases(firm)),
+            tables,
+        })
+    }
+
+    /// Runs the review.
+    ///
+    /// # Errors
+    /// If a model's file is invalid.
+    pub fn run(mut self) -> Result<Review, ModelError> {
+        date_imported(self.results.iter_mut());
+        let read = |(file, card): &(Vec<u8>, Card)| {
+            Ok(Model::read(file)?.or_in(card.currency).or_of_version(card.feature_version))
+        };
+        let models = self.models.iter().map(read).collect::<Result<Vec<_>, ModelError>>()?;
+        let candidates: Vec<_> =
+            models.iter().zip(self.models.iter().map(|it| Some(&it.1))).collect();
+        Ok(review(&self.member, (&self.results, &self.references), &candidates, self.period))
+    }
+}
+
+/// The encoding of shared text.
+pub(crate) mod text {
+    use std::sync::Arc;
+
+    use minicbor::{
+        Decoder, Encoder,
+        decode::Error as DecodeError,
+        encode::{Error, Write},
+    };
+
+    pub(crate) fn encode<C, W: Write>(
+        text: &str,
+        encoder: &mut Encoder<W>,
+        _: &mut C,
+    ) -> Result<(), Error<W::Error>> {
+        encoder.str(text).map(drop)
+    }
+
+    pub(crate) fn decode<C>(decoder: &mut Decoder<'_>, _: &mut C) -> Result<Arc<str>, DecodeError> {
+        decoder.str().map(Arc::from)
+    }
+}

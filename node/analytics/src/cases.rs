@@ -1,0 +1,204 @@
+//! Cases: a member's results about one consignment count as one control.
+//!
+//! A scan, the examination that follows it and a later audit are three results. A declaration at the border never sees any of
+//! them, and they show one irregularity. The case is therefore the first control, with the findings of all.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
+
+use minicbor::{Decode, Encode};
+use precinto_protocol::{aeo::DAY_MS, records::ConsignmentScheme};
+use serde_json::Value;
+
+use crate::{
+    ControlResult, Fingerprint,
+    consignment::{Key, entries, key},
+    label::{Irregularity, Outcome},
+};
+
+/// Days after which a container is taken to carry another consignment.
+const CONTAINER_DAYS: u64 = 14;
+
+/// Most results of one case. More come from a placeholder or from a fleet of containers, and stay separate.
+const MAX_RESULTS: usize = 20;
+
+/// Most results among which an identifier is looked up. One that occurs more often links nothing.
+const MAX_USES: usize = 200;
+
+/// An identifier of a consignment, within one member's results.
+#[derive(Clone, Copy, Debug, Encode, Decode)]
+pub(crate) struct Identifier {
+    #[n(0)]
+    scheme: ConsignmentScheme,
+    #[n(1)]
+    key: Key,
+}
+
+impl Identifier {
+    pub(crate) fn all(document: &Value, member: &str) -> Vec<Identifier> {
+        let read = |it: &Value| {
+            let scheme: ConsignmentScheme = it["scheme"].as_str()?.parse().ok()?;
+            let value = scheme.normalize(it["value"].as_str()?).ok()?;
+            // A word such as `n/a` is a valid UCR.
+            let is_number = value.bytes().any(|it| it.is_ascii_digit());
+            is_number.then(|| Identifier { scheme, key: key((member, scheme.name(), value)) })
+        };
+        let mut all: Vec<_> = entries(&document["identifiers"]).filter_map(read).collect();
+        all.shrink_to_fit();
+        all
+    }
+}
+
+/// Control results, with the links between those that have a label.
+#[derive(Default)]
+pub(crate) struct Results {
+    by_record: HashMap<Fingerprint, Arc<ControlResult>>,
+    by_identifier: BTreeSet<(Key, Fingerprint)>,
+}
+
+/// The records of one case, sorted.
+type Records = Vec<Fingerprint>;
+
+impl Results {
+    pub(crate) fn get(&self, record: Fingerprint) -> Option<&Arc<ControlResult>> {
+        self.by_record.get(&record)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Arc<ControlResult>> {
+        self.by_record.values()
+    }
+
+    /// Adds the result of a record that has none.
+    pub(crate) fn insert(&mut self, record: Fingerprint, result: Arc<ControlResult>) {
+        self.by_identifier.extend(identifiers(&result).iter().map(|it| (it.key, record)));
+        self.by_record.insert(record, result);
+    }
+
+    pub(crate) fn remove(&mut self, record: Fingerprint) {
+        let Some(result) = self.by_record.remove(&record) else { return };
+        for it in identifiers(&result) {
+            self.by_identifier.remove(&(it.key, record));
+        }
+    }
+
+    /// Returns each case, with the record of its first control, in no order.
+    pub(crate) fn cases(&self) -> impl Iterator<Item = (Fingerprint, Arc<ControlResult>)> {
+        let cases = self.by_record.keys().map(|it| (it, self.case_of(*it, None)));
+        cases.filter(|(record, case)| **record == case[0]).map(|(_, case)| self.joined(case))
+    }
+
+    /// Returns the cases that exist only without a record, and those that exist only with it.
+    pub(crate) fn cases_around(&self, record: Fingerprint) -> [Vec<Arc<ControlResult>>; 2] {
+        let (result, mut near) = (&self.by_record[&record], BTreeSet::new());
+        for identifier in identifiers(result) {
+            let others = self.uses(identifier.key, Some(record));
+            // With this record, the identifier becomes too frequent for all others.
+            let is_last = others.len() == MAX_USES;
+            let is_near =
+                |it: &Fingerprint| is_last || links(*identifier, result, &self.by_record[it]);
+            near.extend(others.into_iter().filter(is_near));
+        }
+        let cases = |records: &BTreeSet<Fingerprint>, without| -> BTreeSet<Records> {
+            records.iter().map(|it| self.case_of(*it, without)).collect()
+        };
+        let reached = [Some(record), None].map(|without| cases(&near, without));
+        near.extend(reached.into_iter().flatten().flatten().filter(|it| *it != record));
+        let without = cases(&near, Some(record));
+        near.insert(record);
+        let with = cases(&near, None);
+        [without.difference(&with), with.difference(&without)]
+            .map(|cases| cases.map(|it| self.joined(it.clone()).1).collect())
+    }
+
+    /// Returns the records with an identifier; none if they are too many.
+    fn uses(&self, key: Key, without: Option<Fingerprint>) -> Records {
+        let all = self.by_identifier.range((key, Fingerprint(0))..=(key, Fingerprint(u64::MAX)));
+        let all = all.map(|it| it.1).filter(|it| Some(*it) != without);
+        Some(all.take(MAX_USES + 1).collect::<Records>())
+            .filter(|it| it.len() <= MAX_USES)
+            .unwrap_or_default()
+    }
+
+    fn case_of(&self, record: Fingerprint, without: Option<Fingerprint>) -> Records {
+        let (mut case, mut next) = (vec![record], 0);
+        while let Some(result) = case.get(next).map(|it| &self.by_record[it]) {
+            next += 1;
+            for identifier in identifiers(result) {
+                for other in self.uses(identifier.key, without) {
+                    if !case.contains(&other) && links(*identifier, result, &self.by_record[&other])
+                    {
+                        case.push(other);
+                    }
+                    if case.len() > MAX_RESULTS {
+                        return vec![record];
+                    }
+                }
+            }
+        }
+        case.sort_unstable();
+        case
+    }
+
+    /// Only a finding leads to further controls, so their kinds and details would give the outcome away.
+    fn joined(&self, mut records: Records) -> (Fingerprint, Arc<ControlResult>) {
+        records.sort_by_key(|it| {
+            let result = &self.by_record[it];
+            (result.controlled_ms, result.known_ms, result.seed)
+        });
+        let mut joined = self.by_record[&records[0]].clone();
+        for later in records[1..].iter().map(|it| &self.by_record[it]) {
+            let case = Arc::make_mut(&mut joined);
+            case.known_ms = case.known_ms.max(later.known_ms);
+            case.recovered = later.recovered.or(case.recovered);
+            if later.outcome == Outcome::Found {
+                case.outcome = Outcome::Found;
+            }
+            let lines = &mut case.consignment.lines;
+            for line in lines.iter_mut() {
+                let same = later.consignment.lines.iter().find(|it| it.number == line.number);
+                line.found_hs = same.and_then(|it| it.found_hs).or(line.found_hs);
+            }
+            for it in &later.irregularities {
+                let number = it.line.map(|at| later.consignment.lines[at].number);
+                let line = lines.iter().position(|line| Some(line.number) == number);
+                let is_known = |known: &Irregularity| {
+                    (known.line, &known.kind, known.heads) == (line, &it.kind, it.heads)
+                };
+                if !case.irregularities.iter().any(is_known) {
+                    case.irregularities.push(Irregularity { line, ..it.clone() });
+                }
+            }
+        }
+        (records[0], joined)
+    }
+}
+
+/// Returns the cases of results in the order of their first controls' indices, each with that index.
+pub(crate) fn cases<'a>(
+    results: impl Iterator<Item = &'a Arc<ControlResult>>,
+) -> Vec<(usize, Arc<ControlResult>)> {
+    let mut all = Results::default();
+    (0..).zip(results).for_each(|(at, it)| all.insert(Fingerprint(at), it.clone()));
+    let mut cases: Vec<_> = all.cases().map(|(at, case)| (at.0 as usize, case)).collect();
+    cases.sort_unstable_by_key(|it| it.0);
+    cases
+}
+
+fn identifiers(result: &ControlResult) -> &[Identifier] {
+    if result.label().is_some() { &result.identifiers } else { &[] }
+}
+
+/// Whether an identifier that two results share means one consignment. A container is used again, and may hold several.
+fn links(shared: Identifier, a: &ControlResult, b: &ControlResult) -> bool {
+    let is_in_both = |own: &Identifier| {
+        own.scheme != shared.scheme && b.identifiers.iter().any(|it| it.scheme == own.scheme)
+    };
+    shared.scheme != ConsignmentScheme::Container
+        || a.controlled_ms.abs_diff(b.controlled_ms) <= CONTAINER_DAYS * DAY_MS
+            && a.consignment.direction == b.consignment.direction
+            && !a.consignment.has_other_importer(&b.consignment)
+            // Where both have an MRN, for example, that decides.
+            && !a.identifiers.iter().any(is_in_both)
+}

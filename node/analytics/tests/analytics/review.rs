@@ -1,0 +1,148 @@
+//! Tests of a model after its training.
+
+use precinto_analytics::{
+    Assignment, FEATURE_VERSION, Model, Parameters, Period, PublishedTables, Review, Trained,
+    TrainingSet, Verdict,
+    card::{Card, Method},
+};
+use precinto_protocol::aeo::Date;
+use serde_json::{Value, json};
+
+use crate::{OWN, chance, codes, history_of, input, result, set_of};
+
+/// Heavy consignments are irregular.
+fn heavy(mass: u32) -> f64 {
+    if mass > 1_600 { 0.7 } else { 0.05 }
+}
+
+fn light(mass: u32) -> f64 {
+    if mass < 500 { 0.55 } else { 0.1 }
+}
+
+/// Returns the 500 random controls of a year.
+fn year(seed: u32, year: u32, risk: fn(u32) -> f64) -> Vec<Value> {
+    let control = |at: u32| {
+        let number = seed * 10_000 + year * 500 + at;
+        let mass = (chance("mass", number) * 2_000.0) as u32;
+        let mut control =
+            result(number, year * 365 + at * 360 / 500, mass, chance("found", number) < risk(mass));
+        control["selection"] = json!({"reason": "random"});
+        control
+    };
+    (0..500).map(control).collect()
+}
+
+fn set(results: &[Value]) -> TrainingSet {
+    set_of(results.iter().map(|it| input(OWN, it)).collect()).unwrap()
+}
+
+fn registered(
+    name: &str,
+    set: &TrainingSet,
+    Trained { file, evaluation, .. }: Trained,
+) -> (Vec<u8>, Card) {
+    let listed = json!({"sha256": "", "bytes": 0, "media_type": ""});
+    let card = json!({
+        "reference": name, "trained": "", "engine": "", "feature_version": FEATURE_VERSION,
+        "parameters": {"trees": 0, "depth": 0}, "file": listed, "manifest": listed, "manifest_root": "",
+        "data": set.data(), "importance": [], "evaluation": evaluation, "warnings": [],
+    });
+    (file, serde_json::from_value(card).unwrap())
+}
+
+fn trained(name: &str, results: &[Value]) -> (Vec<u8>, Card) {
+    let (set, parameters) = (set(results), Parameters { trees: 10, depth: 2, learning_rate: 0.3 });
+    registered(name, &set, set.train(parameters, None, &mut || ()).unwrap())
+}
+
+/// Runs a review as a node's child process does.
+fn review(results: &[Value], models: &[&(Vec<u8>, Card)], period: Period) -> Review {
+    let history = history_of(&Vec::from_iter(results.iter().map(|it| input(OWN, it))));
+    let models = models.iter().map(|it| (*it).clone()).collect();
+    let assignment = Assignment::new(OWN, (&history, &PublishedTables::default()), models, period);
+    Assignment::decode(&assignment.encode()).unwrap().run().unwrap()
+}
+
+#[test]
+fn a_change_of_pattern_gives_a_warning_and_a_steady_pattern_hardly_ever() {
+    let mut false_alarms = 0;
+    for seed in 0..20 {
+        let first = year(seed, 0, heavy);
+        let model = trained("risk/1", &first);
+        let [steady, changed] = [heavy, light].map(|risk| {
+            let results = [&first[..], &year(seed, 1, risk)].concat();
+            review(&results, &[&model], Period::default()).models.remove(0).judgement
+        });
+        false_alarms += usize::from(steady.verdict != Verdict::Works);
+        assert_eq!(
+            codes(changed.warnings),
+            ["not-better-than-random", "worse-than-card"],
+            "seed {seed}"
+        );
+    }
+    assert!(false_alarms <= 1, "{false_alarms}");
+}
+
+#[test]
+fn the_verdict_follows_the_newest_controls_that_no_model_selected() {
+    let first = year(0, 0, |mass| f64::from(mass > 1_400));
+    let model = trained("risk/1", &first);
+    let verdict = |later: &[Value]| {
+        review(&[&first, later].concat(), &[&model], Period::default()).models[0].judgement.verdict
+    };
+    assert_eq!(verdict(&[]), Verdict::TooFewCases);
+    assert_eq!(verdict(&year(0, 1, light)[..80]), Verdict::TooFewCases);
+    assert_eq!(verdict(&year(0, 1, heavy)), Verdict::WorseThanCard);
+    let late_change = [year(0, 1, heavy), year(0, 2, heavy), year(0, 3, light)].concat();
+    assert_eq!(verdict(&late_change), Verdict::NotBetterThanRandom);
+    let mut selected = year(0, 1, |_| 0.7);
+    selected
+        .iter_mut()
+        .for_each(|it| it["selection"] = json!({"reason": "model", "model": "risk/1"}));
+    assert_eq!(verdict(&selected), Verdict::TooFewCases);
+}
+
+#[test]
+fn two_models_are_compared_on_cases_that_neither_has_seen() {
+    let (first, second) = (year(0, 0, heavy), year(0, 1, light));
+    let all = [first.clone(), second].concat();
+    let (old, new) = (trained("risk/1", &first), trained("risk/2", &all));
+    let compared = review(&all, &[&new, &old], Period::default());
+    let card = new.1.evaluation.as_ref().unwrap();
+    assert_eq!((&compared.from, compared.cases), (&card.from, card.cases));
+    assert_eq!(Vec::from_iter(compared.models.iter().map(|it| it.holdout)), [true, false]);
+    let [on_card, now] = [card, compared.models[0].evaluation.as_ref().unwrap()]
+        .map(|it| it.of(Method::Pooled).unwrap().metrics.auc.value.0);
+    assert!((on_card - now).abs() < 1e-3, "{on_card} {now}");
+    assert!(compared.difference.unwrap().auc.low.0 > 0.0);
+
+    let [from, until] = ["2025-01-01", "2026-02-28"].map(Date::parse);
+    let period = review(&[all, year(0, 2, light)].concat(), &[&old], Period { from, until });
+    let random = &period.models[0].random;
+    assert_eq!(Vec::from_iter(random.months.keys()).last().unwrap().as_str(), "2026-02");
+    assert_eq!(random.months.values().map(|it| it.cases).sum::<u64>(), period.cases);
+    assert_eq!(random.calibration.iter().map(|it| it.findings).sum::<u64>(), period.findings);
+    assert!(period.models[0].selected.months.is_empty());
+}
+
+#[test]
+fn an_imported_model_is_calibrated_and_keeps_its_trees() {
+    let (results, later) = (year(0, 0, heavy), year(0, 1, heavy));
+    let mut foreign: Value = serde_json::from_slice(&trained("", &results).0).unwrap();
+    foreign["learner"]["attributes"] = json!({"note": "kept"});
+    foreign["learner"]["learner_model_param"]["base_score"] = "[9E-1]".into();
+    foreign.as_object_mut().unwrap().remove("holdout");
+    let (file, set) = (foreign.to_string().into_bytes(), set(&results));
+    let model = Model::read(&file).unwrap().or_of_version(FEATURE_VERSION);
+    let adopted = set.adopt((&file, model), None).unwrap();
+    assert_eq!(adopted.calibration.unwrap().controls, 500);
+    let stored: Value = serde_json::from_slice(&adopted.file).unwrap();
+    assert_eq!(stored["learner"]["gradient_booster"], foreign["learner"]["gradient_booster"]);
+    assert_eq!(stored["learner"]["attributes"]["note"], "kept");
+    let model = registered("risk/1", &set, adopted);
+    let reviewed =
+        review(&[results, later].concat(), &[&model], Period::default()).models.remove(0);
+    let random = reviewed.evaluation.unwrap().random.unwrap();
+    assert!((random.mean_score.0 - random.findings as f64 / 500.0).abs() < 0.05, "{random:?}");
+    assert_eq!(reviewed.judgement.verdict, Verdict::Works);
+}

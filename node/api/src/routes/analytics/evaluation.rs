@@ -1,0 +1,67 @@
+//! Testing registered models on the member's own control results.
+
+use axum::{Json, extract::State};
+use precinto_protocol::aeo::Date;
+use precinto_records::RecordType;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use utoipa::IntoParams;
+
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    error::ApiError,
+    http::extract::ApiQuery,
+    ports::analytics::EvaluationQuery,
+    routes::records::check_reader,
+    state::AppState,
+};
+
+/// The models and the period of an evaluation.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct EvaluationParams {
+    /// Name of a registered model of any status; default: the active model.
+    model: Option<String>,
+    /// Name of a second model, which is tested on the same cases.
+    against: Option<String>,
+    /// First day of the controls, `YYYY-MM-DD`. The test never begins with cases that a model has seen.
+    from: Option<String>,
+    /// Last day of the controls, `YYYY-MM-DD`.
+    until: Option<String>,
+}
+
+/// Tests one or two risk models on the member's own control results.
+///
+/// Each case is scored with the results that were known before its day. The response has `from`, `until`, `cases`,
+/// `findings`, `warnings`, and for two models their `difference`. Each entry of `models` has a `verdict`, the `evaluation` and
+/// `threats` of a card, and the `months` and `calibration` of the `random` and of the `selected` controls. `holdout` is true
+/// if the model was trained on the cases, so that the model of its card's test stood in.
+///
+/// A test that takes longer than 15 seconds continues after the retryable error `evaluation-running`.
+#[utoipa::path(
+    get, path = "/v1/analytics/evaluation", operation_id = "evaluate_models", tag = "analytics",
+    params(EvaluationParams),
+    responses((status = 200, description = "The evaluation", body = Object)),
+)]
+pub(crate) async fn show(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(EvaluationParams { model, against, from, until }): ApiQuery<EvaluationParams>,
+) -> Result<Json<Value>, ApiError> {
+    check_reader(&caller, RecordType::ControlResult)?;
+    let asked = json!({ "model": model, "against": against, "from": from, "until": until });
+    let day = |name: &str, text: Option<String>| {
+        let invalid = || ApiError::parameter(name, "expected a date as YYYY-MM-DD");
+        text.map(|it| Date::parse(&it).ok_or_else(invalid)).transpose()
+    };
+    let (from, until) = (day("from", from)?, day("until", until)?);
+    if from.zip(until).is_some_and(|(from, until)| from > until) {
+        return Err(ApiError::parameter("until", "must not be before `from`"));
+    }
+    let evaluation =
+        state.analytics.evaluate(EvaluationQuery { model, against, from, until }).await?;
+    reading.record(asked, None, None)?;
+    Ok(Json(evaluation))
+}

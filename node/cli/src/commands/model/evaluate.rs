@@ -1,0 +1,166 @@
+//! `precinto model evaluate`, and an evaluation in words.
+
+use clap::Args;
+use precinto_analytics::{
+    Controls, Review, Reviewed,
+    card::{Estimate, Method},
+};
+use precinto_client::{Client, types::EvaluationOptions};
+use precinto_protocol::aeo::Date;
+use serde_json::Value;
+
+use super::card::{self, BUDGET, percent};
+use crate::{
+    input,
+    output::{self, Table, loading::CONTROL_RESULTS},
+};
+
+/// Options of an evaluation.
+#[derive(Debug, Args)]
+pub struct Evaluate {
+    /// Name of the model, such as risk/1; default: the active model
+    model: Option<String>,
+    /// Also test this model on the same cases, and compare the two
+    #[arg(long, value_name = "MODEL")]
+    against: Option<String>,
+    /// First day of the controls, YYYY-MM-DD; default: the day after the training data
+    #[arg(long, value_name = "DATE", value_parser = input::day)]
+    from: Option<Date>,
+    /// Last day of the controls, YYYY-MM-DD
+    #[arg(long, value_name = "DATE", value_parser = input::day)]
+    until: Option<Date>,
+}
+
+impl Evaluate {
+    pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let review = self.request(client).await?;
+        if json {
+            output::json(&review);
+            return Ok(());
+        }
+        let review: Review = serde_json::from_value(review)?;
+        match &review.models[..] {
+            [model] => print_details(&review, model),
+            _ => summary(&review).iter().for_each(|it| output::line(format_args!("{it}"))),
+        }
+        card::print_warnings(&review.warnings);
+        Ok(())
+    }
+
+    async fn request(self, client: &Client) -> anyhow::Result<Value> {
+        let mut options = EvaluationOptions::default();
+        (options.model, options.against) = (self.model, self.against);
+        [options.from, options.until] =
+            [self.from, self.until].map(|it| it.map(|day| day.to_string()));
+        Ok(CONTROL_RESULTS.when_loaded(client, || client.evaluate_models(&options)).await?)
+    }
+}
+
+/// Returns the [`summary`] of two models on the same cases.
+pub(super) async fn comparison(
+    client: &Client,
+    model: &str,
+    against: &str,
+) -> anyhow::Result<Vec<String>> {
+    let evaluate = Evaluate {
+        model: Some(model.into()),
+        against: Some(against.into()),
+        from: None,
+        until: None,
+    };
+    Ok(summary(&serde_json::from_value(evaluate.request(client).await?)?))
+}
+
+fn cases(review: &Review) -> String {
+    let Review { cases, from, findings, .. } = review;
+    match &review.until {
+        Some(until) => format!(
+            "Tested on {cases} own controls from {from} to {until}, {findings} of them irregular (95 % intervals)."
+        ),
+        None => format!(
+            "There is nothing to test: the period has no own controls from {from} on, which is after the training data."
+        ),
+    }
+}
+
+fn stand_in(model: &Reviewed) -> Option<String> {
+    let name = &model.model;
+    model.holdout.then(|| {
+        format!(
+            "{name} was trained on these cases, so the model of its card's test stands in for it."
+        )
+    })
+}
+
+/// Returns the cases, each model's main figures, and the difference between two models.
+pub(crate) fn summary(review: &Review) -> Vec<String> {
+    let mut lines = vec![cases(review)];
+    for it in &review.models {
+        let metrics = it.evaluation.as_ref().and_then(|it| Some(&it.of(Method::Pooled)?.metrics));
+        let name = if it.model.is_empty() { "The model" } else { &it.model };
+        lines.extend(metrics.and_then(|it| Some((it.auc, it.at(BUDGET)?))).map(|(auc, at)| {
+            format!(
+                "{name}: AUC {auc}, precision at {BUDGET} % {}, recall {}.",
+                at.precision, at.recall
+            )
+        }));
+    }
+    lines.extend(review.models.iter().filter_map(stand_in));
+    if let [first, second] = &review.models[..] {
+        lines.push(match review.difference.as_ref().map(|it| it.auc) {
+            None => "There are too few cases to compare the models.".into(),
+            Some(Estimate { value, low, high }) => {
+                let verdict = match (low.0 > 0.0, high.0 < 0.0) {
+                    (true, _) => "is better than",
+                    (_, true) => "is worse than",
+                    _ => "is not clearly different from",
+                };
+                format!(
+                    "{} {verdict} {}: the difference in AUC is {:+.2} ({:+.2} to {:+.2}).",
+                    first.model, second.model, value.0, low.0, high.0
+                )
+            }
+        });
+    }
+    lines
+}
+
+fn print_details(review: &Review, model: &Reviewed) {
+    output::line(format_args!("Model {}\n{}", model.model, model.judgement.summary));
+    output::line(format_args!("\n{}", cases(review)));
+    stand_in(model).inspect(|it| output::line(format_args!("{it}")));
+    if let Some(evaluation) = &model.evaluation {
+        output::table(&card::methods(evaluation, BUDGET));
+        card::at_the_border(evaluation).inspect(|it| output::line(format_args!("{it}")));
+        if let Some(money) = &evaluation.money {
+            output::line(format_args!("\n{}", card::recovered(money)));
+            output::table(&card::recovered_shares(money));
+        }
+    }
+    for (threat, it) in &model.threats {
+        output::line(format_args!(
+            "Threat {threat}: AUC {} on {} findings.",
+            it.metrics.auc, it.findings
+        ));
+    }
+    let mut table = Table::new(["CONTROLS", "MONTH", "CASES", "HIT RATE", "MEAN SCORE", "AUC"]);
+    for (kind, Controls { months, .. }) in
+        [("random", &model.random), ("selected", &model.selected)]
+    {
+        for (month, it) in months {
+            table.row([
+                kind.into(),
+                month.clone(),
+                it.cases.to_string(),
+                percent(it.findings, it.cases),
+                format!("{:.3}", it.mean_score.0),
+                it.auc.map_or_else(|| "-".into(), |auc| auc.to_string()),
+            ]);
+        }
+    }
+    if review.cases > 0 {
+        output::line(format_args!(""));
+        output::table(&table);
+    }
+    card::print_warnings(&model.judgement.warnings);
+}

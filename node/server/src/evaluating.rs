@@ -1,0 +1,69 @@
+//! The child process in which a node evaluates risk models. It needs as much memory as the rates, and gets its input from the node.
+
+use std::{
+    sync::mpsc::{self, RecvTimeoutError},
+    thread,
+    time::Duration,
+};
+
+use precinto_analytics::{Assignment, Review};
+use precinto_decoder::{Child, Decoder, Failure, Job, Limits, Output};
+use serde::{Deserialize, Serialize};
+
+use crate::decoding::ARGUMENT;
+
+/// One evaluation at a time, for all channels.
+static EVALUATIONS: Decoder = Decoder::new(&[ARGUMENT], 1);
+
+/// Added to the node's nice value, as for training.
+const NICENESS: i32 = 10;
+
+/// Interval of the child's signs of life.
+const HEARTBEAT: Duration = Duration::from_secs(20);
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Evaluate;
+
+impl Job for Evaluate {
+    const LIMITS: Limits = Limits { memory_mib: 16 << 10, seconds: 3600, message_mib: 16 };
+
+    fn run(self, file: &[u8], output: &mut Output) {
+        // The evaluation is right at any priority.
+        let _ = rustix::process::nice(NICENESS);
+        let (done, outcome) = mpsc::sync_channel(1);
+        let run = || {
+            Assignment::decode(file)
+                .map_err(|it| it.to_string())?
+                .run()
+                .map_err(|it| it.to_string())
+        };
+        thread::scope(|scope| {
+            scope.spawn(move || done.send(run()));
+            loop {
+                match outcome.recv_timeout(HEARTBEAT) {
+                    Ok(review) => return output.message(&Some(review)),
+                    Err(RecvTimeoutError::Timeout) => output.message(&None::<()>),
+                    Err(RecvTimeoutError::Disconnected) => return,
+                }
+                output.flush();
+            }
+        });
+    }
+}
+
+/// Runs an encoded [`Assignment`]. The error is the cause in words.
+pub(crate) async fn evaluate(assignment: Vec<u8>) -> Result<Review, String> {
+    let read = |child: &mut Child| loop {
+        if let Some(review) = child.message()? {
+            return Ok(review);
+        }
+    };
+    EVALUATIONS.run(Evaluate, assignment, read).await.unwrap_or_else(|failure| {
+        Err(match failure {
+            Failure::Memory(_) => "the evaluation ran out of memory".into(),
+            Failure::Time(seconds) => format!("the evaluation takes more than {seconds} seconds"),
+            Failure::Unavailable(error) => format!("the process of the evaluation failed: {error}"),
+            Failure::Output(_) | Failure::Crashed => "the process of the evaluation crashed".into(),
+        })
+    })
+}

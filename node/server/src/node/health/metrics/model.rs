@@ -1,0 +1,53 @@
+//! Metrics of the active risk model's performance and input.
+
+use precinto_analytics::{Comparison, card::Warning};
+use prometheus::{GaugeVec, IntGaugeVec, Result};
+
+use super::register::Registrar;
+
+/// Exported as zero from the start.
+const CODES: [&str; 5] = [
+    "not-better-than-random",
+    "worse-than-card",
+    "not-evaluated",
+    "unknown-values",
+    "unusual-scores",
+];
+
+#[derive(Clone)]
+pub(in crate::node) struct ModelMetrics {
+    warnings: IntGaugeVec,
+    shares: GaugeVec,
+}
+
+impl ModelMetrics {
+    pub(super) fn register(to: &Registrar) -> Result<ModelMetrics> {
+        Ok(ModelMetrics {
+            warnings: to.gauges(
+                "precinto_model_warning",
+                "1 while the active risk model, or its recent input, has this warning.",
+                &["code"],
+            )?,
+            shares: to.float_gauges(
+                "precinto_model_input_share",
+                "Share of the recently scored declarations with a known value, or in a band of scores, and that in the test.",
+                &["name", "period"],
+            )?,
+        })
+    }
+
+    pub(in crate::node) fn set(&self, warnings: &[Warning], shares: &[Comparison]) {
+        for code in CODES {
+            self.warnings
+                .with_label_values(&[code])
+                .set(warnings.iter().any(|it| it.code == code).into());
+        }
+        if shares.is_empty() {
+            self.shares.reset();
+        }
+        for it in shares.iter().filter(|it| it.of > 0) {
+            self.shares.with_label_values(&[it.name, "recent"]).set(it.count as f64 / it.of as f64);
+            self.shares.with_label_values(&[it.name, "test"]).set(it.expected);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Whether the member's models still work, and whether the scored declarations resemble those of their tests.
+
+use std::{
+    sync::{Arc, PoisonError},
+    time::{Duration, Instant},
+};
+
+use precinto_analytics::{
+    Assignment, MAX_MODEL_BYTES, Observed, Period, Score, Verdict, card::Warning,
+};
+use precinto_api::{EvaluationQuery, ModelStanding, NodeError, codes};
+use serde_json::Value;
+
+use super::{
+    Analytics, WAIT,
+    evaluations::{Latest, Need, Outcome, Question, Stamp},
+    models::Loaded,
+};
+use crate::{
+    evaluating,
+    node::{owner, port::internal},
+};
+
+/// Longest wait of a model's health for its verdict.
+const VERDICT_WAIT: Duration = Duration::from_secs(5);
+
+/// A verdict with its warnings.
+pub(super) type Judged = (ModelStanding, Vec<Warning>);
+
+impl Analytics {
+    /// Evaluates one question after another.
+    pub(super) async fn evaluate_forever(self: Arc<Self>) {
+        loop {
+            let question = self.evaluations.next().await;
+            let (started, mut stamp) = (Instant::now(), None);
+            let outcome = self.run(&question, &mut stamp).await;
+            if let Err(error) = &outcome {
+                tracing::warn!(model = question.models[0].card.reference, %error, "failed to evaluate a model");
+            }
+            self.evaluations.finish(&question, started, stamp, outcome);
+        }
+    }
+
+    async fn run(&self, question: &Question, stamp: &mut Option<Stamp>) -> Outcome {
+        let mut models = Vec::new();
+        for it in &question.models {
+            let file = self.models.file(&it.record, &it.card.file, MAX_MODEL_BYTES as u64).await?;
+            models.push((file, it.card.clone()));
+        }
+        let (rates, tables) = self.current_rates().await?;
+        *stamp = Some(Stamp::of(&rates));
+        let (member, period) = (self.exchange.member.clone(), question.period);
+        let assign =
+            move || Assignment::new(&member, (&rates.history, &tables.tables), models, period);
+        let assignment = owner::blocking(assign).await;
+        let review = match assignment.is_empty() {
+            true => owner::blocking(move || assignment.run().map_err(|it| it.to_string())).await,
+            false => evaluating::evaluate(owner::blocking(move || assignment.encode()).await).await,
+        };
+        review.map(Arc::new).map_err(|cause| NodeError::new(codes::INTERNAL, cause))
+    }
+
+    pub(super) async fn evaluation(&self, query: EvaluationQuery) -> Result<Value, NodeError> {
+        self.exchange.check_caught_up().await?;
+        let keys = self.exchange.id_keys().await?;
+        let mut models = vec![self.model(&keys, query.model.as_deref()).await?];
+        if let Some(name) = &query.against {
+            models.push(self.model(&keys, Some(name)).await?);
+        }
+        let question = Question { models, period: Period { from: query.from, until: query.until } };
+        let stamp = Stamp::of(&self.patiently(self.current_rates()).await?.0);
+        let review =
+            self.evaluations.awaited(&question, (Need::Figures, &stamp), WAIT).await.figures()?;
+        serde_json::to_value(&*review).map_err(|error| internal(&error.into()))
+    }
+
+    /// Returns the latest verdict at once.
+    pub(super) fn known_verdict(&self, model: &Arc<Loaded>, stamp: &Stamp) -> Judged {
+        judged(model, self.evaluations.latest(&since_training(model), Need::Background, stamp))
+    }
+
+    /// Waits a moment for a current verdict. A list of models would wait for each, so a queue ends the waiting.
+    pub(super) async fn verdict(&self, model: &Arc<Loaded>, stamp: &Stamp) -> Judged {
+        let patience = if self.evaluations.is_busy() { VERDICT_WAIT / 5 } else { VERDICT_WAIT };
+        let question = since_training(model);
+        judged(model, self.evaluations.awaited(&question, (Need::Verdict, stamp), patience).await)
+    }
+
+    /// Adds scores of the active model to those that the metrics describe.
+    pub(super) fn observe(&self, active: &Loaded, scores: &[&Score]) {
+        let mut observed = self.observed.lock().unwrap_or_else(PoisonError::into_inner);
+        if observed.0 != Some(active.commitment) {
+            *observed = (Some(active.commitment), Observed::default());
+        }
+        for score in scores {
+            observed.1.fade();
+            observed.1.add(&active.model, score);
+        }
+    }
+
+    /// Updates the metrics of the active model, and keeps its verdict current.
+    pub(super) fn watch(&self, active: Option<(&Arc<Loaded>, &Stamp)>) {
+        let (mut warnings, mut shares) = (Vec::new(), Vec::new());
+        if let Some((active, stamp)) = active {
+            warnings = self.known_verdict(active, stamp).1;
+            let observed = self.observed.lock().unwrap_or_else(PoisonError::into_inner);
+            if observed.0 == Some(active.commitment) {
+                warnings.extend(observed.1.warnings(&active.model));
+                shares =
+                    [observed.1.values(&active.model), observed.1.scores(&active.model)].concat();
+            }
+        }
+        self.exchange.metrics.model.set(&warnings, &shares);
+    }
+}
+
+fn since_training(model: &Arc<Loaded>) -> Question {
+    Question { models: vec![model.clone()], period: Period::default() }
+}
+
+/// The warnings of an outdated verdict hold until the next one.
+fn judged(model: &Loaded, Latest { outcome, is_current }: Latest) -> Judged {
+    let judgement = outcome.as_ref().and_then(|it| Some(&it.as_ref().ok()?.models[0].judgement));
+    let mut warnings = judgement.map_or_else(Vec::new, |it| it.warnings.clone());
+    if judgement.is_none_or(|it| it.verdict == Verdict::TooFewCases) {
+        warnings.extend(model.card.evaluation.as_ref().and_then(|it| it.weakness()));
+    }
+    let (verdict, summary) = match (&outcome, judgement) {
+        (Some(Err(error)), _) => {
+            let message =
+                format!("The node cannot test whether the model still works: {}.", error.message);
+            warnings.push(Warning::new("not-evaluated", message.clone()));
+            ("unknown", message)
+        }
+        (_, Some(it)) if is_current => (it.verdict.name(), it.summary.clone()),
+        _ => ("pending", "The node is testing the model on the newest control results.".into()),
+    };
+    let metrics = judgement.filter(|_| is_current).and_then(|it| it.recent.metrics.as_ref());
+    (ModelStanding { verdict, summary, auc: metrics.map(|it| it.auc.value.into()) }, warnings)
+}
