@@ -140,6 +140,12 @@ impl Find {
             let needed = Needed { record_type: kind, purpose: self.purpose, member };
             needed.wait(client, self.incomplete).await?;
         }
+        if self.changed_since.is_some() {
+            output::notice(format_args!(
+                "warning: These changes omit the end of an agreement or of a retention period. To keep a copy, \
+                 follow the feed (docs/integrating/FEED.md). [changes-only]"
+            ));
+        }
         let purpose = self.purpose.map(|it| it.to_string());
         let scope = RecordScope { purpose, changed_since: self.changed_since };
         let (query, withdrawn) = (Arc::new((filter, scope)), self.withdrawn.then_some(true));
