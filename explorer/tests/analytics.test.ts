@@ -33,19 +33,18 @@ async function saved(page: Page, button: string): Promise<Buffer> {
   return readFileSync(await download.path());
 }
 
-test("amounts are ranked only within one currency and basis", () => {
+test("amounts are ranked only within one currency", () => {
   const scored = [
-    ["9.50", "USD", "taxes", 0.1],
-    ["900000.00", "CLP", "taxes", 0.2],
-    ["5000.00", "USD", "value", 0.3],
-    ["10.00", "USD", "taxes", 0.05],
-  ].map(([amount, currency, basis, score]) => ({ score, at_stake: { amount, currency, basis } }) as Scored);
+    ["9.50", "USD", 0.1],
+    ["900000.00", "CLP", 0.2],
+    [undefined, undefined, 0.3],
+    ["10.00", "USD", 0.05],
+  ].map(([amount, currency, score]) => ({ score, at_stake: amount && { amount, currency } }) as Scored);
   const orders = ordersOf(scored).map((it) => [it.key, ...ranked(scored, it).map((row) => scored.indexOf(row))]);
   assert.deepEqual(orders, [
     ["overall", 2, 1, 0, 3],
-    ["USD taxes", 3, 0, 2, 1],
-    ["CLP taxes", 1, 2, 0, 3],
-    ["USD value", 2, 1, 0, 3],
+    ["USD", 3, 0, 2, 1],
+    ["CLP", 1, 2, 0, 3],
   ]);
 });
 
@@ -95,14 +94,35 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await analyst.getByText(/^The last training (has finished|failed)/).waitFor({ timeout: 600_000 });
     const { job } = await (await analyst.request.get("/v1/analytics/training")).json();
     assert.deepEqual([job.status, job.error], ["done", undefined]);
+    // An earlier model has not seen the newest cases, so no other model stands in for it.
+    const until = new Date(Date.now() - 120 * 86_400_000).toISOString().slice(0, 10);
+    await cli(
+      ...as("analyst"),
+      "model",
+      "train",
+      "--name",
+      `${family}-old`,
+      "--until",
+      until,
+      "--trees",
+      "3",
+      "--depth",
+      "2",
+      "--incomplete",
+    );
     await analyst.getByRole("link", { name: "Compare it with another model" }).click();
-    await analyst.getByLabel("Compared with").selectOption("demo/1");
+    await analyst.getByLabel("Compared with").selectOption(`${family}-old/1`);
+    await see(analyst, "The node tested both models on the same own controls");
+    await see(analyst, `${name} was trained on these cases`);
     await analyst.getByRole("group", { name: "On random controls" }).getByRole("columnheader", { name }).waitFor();
-    await see(analyst.getByRole("group", { name: /^Threats/ }), "Revenue");
+    await see(analyst.getByRole("group", { name: /^Threats/ }), "with a finding");
     assert.equal(await analyst.getByRole("button", { name: /Activate/ }).count(), 0);
     await inspect(analyst, "analytics-compare");
     await analyst.setViewportSize({ width: 360, height: 800 });
-    const second = await analyst.getByRole("columnheader", { name: "demo/1" }).first().boundingBox();
+    const second = await analyst
+      .getByRole("columnheader", { name: `${family}-old/1` })
+      .first()
+      .boundingBox();
     assert(second && second.x + second.width <= 360, "a phone shows both models");
     await analyst.setViewportSize({ width: 1280, height: 800 });
   });
@@ -113,7 +133,13 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await page.getByRole("link", { name: `Read the card of ${name}` }).click();
     await see(page, "In the top 5%, this model finds");
     const sections = await page.getByRole("heading", { level: 2 }).allTextContents();
-    assert.deepEqual(sections.slice(0, 4), ["On random controls", "On all own controls", "Calibration", "Threats"]);
+    await see(page.getByRole("region", { name: "Since training" }), "too few cases to tell");
+    assert.deepEqual(sections.slice(0, 4), [
+      "Since training",
+      "On random controls",
+      "On all own controls",
+      "Calibration",
+    ]);
     const { random, segments, cases, findings } = model.card.evaluation;
     await see(page, `The test period has ${random.cases} random controls, ${random.findings} with a finding.`);
     const origins = page.getByRole("region", { name: "Results by origin" });
@@ -146,6 +172,31 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await inspect(page, "analytics-card");
     await page.getByRole("link", { name: "Analytics" }).click();
     await see(page, `The active model is ${name}.`);
+    await see(page.getByRole("row", { name }), "Too few cases");
+  });
+
+  await step("the active model is tested on a chosen period", async () => {
+    const section = page.getByRole("region", { name: "Since training" });
+    let tested = { random: { months: {}, calibration: [] }, selected: { months: {}, calibration: [] } };
+    // The samples have so few findings that on some days no month has an AUC.
+    await alter(page, /analytics\/evaluation.*from=/, (it) => {
+      const [{ selected, evaluation }] = ([tested] = it.models);
+      selected.months[Object.keys(selected.months)[0]].auc ??= evaluation.methods[0].metrics.auc;
+      return it;
+    });
+    await section.getByLabel("Controls from").fill(model.card.evaluation.from);
+    await see(section, `${name} was trained on these cases`);
+    const { random, selected } = tested;
+    for (const [chart, rows] of [
+      ["the AUC on", Object.keys(random.months).length + Object.keys(selected.months).length],
+      ["a mean score of", random.calibration.length + selected.calibration.length],
+    ] as const) {
+      const figure = section.getByRole("figure").filter({ hasText: chart });
+      await figure.locator("circle").first().waitFor();
+      assert.equal(await figure.locator("tbody tr").count(), rows);
+    }
+    await section.getByText("All figures of this period").click();
+    await see(section, "In the top 5%, this model finds");
     await inspect(page, "analytics-models");
   });
 
@@ -155,14 +206,17 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await alter(other, /analytics\/training$/, ({ job }) => ({
       job: { ...job, status: "failed", model: undefined, error },
     }));
+    const weak = { code: "not-better-than-random", message: "It is like a coin." };
+    let requests = 0;
     await alter(other, /\/health$/, (it) => ({
       ...it,
-      warnings: [{ code: "new-members", message: "Peru has joined." }],
+      since_training: { verdict: requests++ === 0 ? "pending" : weak.code, summary: "" },
+      warnings: [weak, { code: "new-members", message: "Peru has joined." }],
     }));
     function age(it: { record?: typeof model.card }): object {
       if (it.record?.reference !== "demo/1") return it;
       const evaluation = { ...it.record.evaluation, from: "2020-01-01", random: undefined, money: undefined };
-      const absent = { threats: undefined, calibration: undefined, currency: undefined };
+      const absent = { threats: undefined, calibration: undefined, currency: undefined, warnings: [weak] };
       return { ...it, record: { ...it.record, ...absent, feature_version: 1, evaluation } };
     }
     await alter(other, /records\/model$/, (it) => ({ ...it, records: it.records.map(age) }));
@@ -171,13 +225,15 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await see(other, "Todos los controles tienen el mismo resultado");
     await see(other, "all results are clean; file findings [one-class]");
     await see(other.getByRole("row", { name: "demo/1" }), "nuevos socios");
+    for (const it of [name, "demo/1"]) await see(other.getByRole("row", { name: it }), "Sin ventaja clara");
     await other.getByRole("link", { name: "demo/1", exact: true }).click();
     await see(other, "La ficha de este modelo anterior no tiene cifras");
     await see(other, "Las tasas incluyen ahora administraciones");
     await other.getByRole("link", { name: "Comparar" }).click();
-    await see(other, "Las cifras no son comparables");
     await press(other, "Activar demo/1");
     await see(other.getByRole("dialog"), "Peru has joined.");
+    await see(other.getByRole("dialog"), "El nodo probó ambos modelos con los mismos controles");
+    assert.equal(await other.getByRole("dialog").getByText(weak.message).count(), 1);
     await inspect(other, "analytics-activate-es");
   });
 
@@ -196,7 +252,8 @@ story("a risk model is trained, compared, activated, used and retired", async ({
       .first()
       .waitFor();
     await see(page, /Not stated: .*(importer|exporter|net mass)/);
-    await see(page, /Money at stake: USD\s[\d.,]+ \(of customs value\)/);
+    await see(page, /Money at stake: USD\s[\d.,]+$/);
+    await see(page, "too few cases to tell whether the model still works");
     await inspect(page, "analytics-score");
   });
 
@@ -254,13 +311,19 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     const loading = { status: 503, json: { code: "rates-loading", detail: "", retryable: true } };
     // The node loads its rates, and then refuses a large batch, as it does for a large model.
     let refusal: object = loading;
-    await analyst.route(/v1\/analytics\/score/, (route) =>
-      route.request().postDataJSON().declarations.length > 600 ? route.fulfill(refusal) : route.continue(),
-    );
+    await analyst.route(/v1\/analytics\/score/, async (route) => {
+      const { declarations } = route.request().postDataJSON();
+      if (declarations.length > 600) return route.fulfill(refusal);
+      // Only the first batch has a warning.
+      if (declarations[0].reference !== "D1") return route.continue();
+      const warnings = [{ code: "unknown-values", message: "No importer is known." }];
+      return route.fulfill({ json: { ...(await (await route.fetch()).json()), warnings } });
+    });
     await press(analyst, "Score");
     await see(analyst, "Scoring continues automatically");
     refusal = { status: 413, json: { code: "too-many-items", detail: "" } };
     await see(analyst, "1,002 declarations were scored. 1 is not valid.");
+    await see(analyst, "No importer is known.");
     await see(analyst, "Columns that are not read: Lane.");
     await see(analyst, "Times without a zone are read in America/Montevideo.");
     await see(analyst.getByRole("row", { name: /^4 D2 Net weight/ }), "heavy");
@@ -282,8 +345,8 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await analyst.getByLabel("Sort by").selectOption({ label: "Revenue" });
     await see(analyst, "Reasons (Revenue)");
     assert(falls((await exported("Revenue: Score"))[0]));
-    await analyst.getByLabel("Sort by").selectOption("USD value");
-    await see(analyst, "10 declarations have no amount, or one of another currency or basis");
+    await analyst.getByLabel("Sort by").selectOption("USD");
+    await see(analyst, "10 declarations have no amount, or one of another currency,");
     const [amounts, currencies] = await exported("Money at stake", "Currency");
     assert(falls(amounts.slice(0, -10)));
     assert.deepEqual(currencies.slice(-11), ["USD", ...Array(10).fill("KWD")]);
@@ -324,8 +387,16 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     await inspect(page, "analytics-hit-rate");
   });
 
-  await step("a supervisor retires the model", async () => {
-    await page.goto(`/analytics/models/${model.id}`);
+  await step("an evaluation that never ends does not block an activation; a supervisor retires the model", async () => {
+    const running = { status: 503, json: { code: "evaluation-running", detail: "", retryable: true } };
+    await page.route(/analytics\/evaluation/, (route) => route.fulfill(running));
+    await page.goto("/analytics/compare?model=demo/1");
+    await press(page, "Activate demo/1");
+    await page.getByLabel("Reason for the activation").fill("A trial");
+    await see(page.getByRole("dialog"), "Loading…");
+    await press(page.getByRole("dialog"), "Activate");
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+    await page.getByRole("link", { name: "demo/1", exact: true }).click();
     await press(page, "Retire");
     await see(page, "No model will be active");
     await press(page.getByRole("dialog"), "Retire");

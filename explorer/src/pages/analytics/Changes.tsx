@@ -1,5 +1,6 @@
 /** The buttons with which a supervisor activates and retires a model. */
-import { type ReactElement, useState } from "react";
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, type ReactNode, useState } from "react";
 import { api, ApiError, committed, ok, queries, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { useText } from "../../text";
@@ -7,13 +8,14 @@ import { announce, Note } from "../../ui/feedback";
 import { Button, Input } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { useDraft } from "../../ui/state";
-import { type Model, MODELS } from "./card";
-import { HealthWarnings, Warnings } from "./Warnings";
+import { type Model, MODELS, type RiskCard, usable } from "./card";
+import { SameCases } from "./SameCases";
+import { CardWarnings, HealthWarnings, Standing } from "./Warnings";
 
 /** The node's limit. */
 const MAX_REASON = 500;
 
-export function Activate({ model, onDone }: { model: Model; onDone?: () => void }): ReactElement {
+export function Activate({ model, onDone }: { model: Model<RiskCard>; onDone?: () => void }): ReactElement {
   const [t, { can }, [open, setOpen]] = [useText("analytics", "common"), useSession(), useState(false)];
   const draft = useDraft(`activation:${model.id}`, { reason: "" });
   // An earlier module of the contract `models` stores no reason, and must still allow an activation.
@@ -46,7 +48,9 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
           onSubmit={submit}
           onClose={() => setOpen(false)}
         >
-          <Warnings of={model.card.warnings} />
+          <CardWarnings model={model} />
+          <Standing model={model} />
+          <AgainstActive model={model} />
           {/* The dialog scrolls to its field, so the gravest warnings come last. */}
           <HealthWarnings model={model} />
           <p>{t("confirm.activate")}</p>
@@ -66,6 +70,12 @@ export function Activate({ model, onDone }: { model: Model; onDone?: () => void 
       )}
     </>
   );
+}
+
+/** The form does not wait for this test, so a slow or failed one never blocks an activation. */
+function AgainstActive({ model }: { model: Model<RiskCard> }): ReactNode {
+  const active = usable(useQuery(MODELS).data ?? []).find((it) => it.status === "active" && it.id !== model.id);
+  return active && <SameCases pair={[model, active]} brief />;
 }
 
 export function Retire({ model: { id, status, card } }: { model: Model }): ReactElement {

@@ -26,15 +26,13 @@ const ROLES = ["importer", "exporter", "declarant"] as const;
 const REFERENCE = "[A-Za-z0-9.\\/_:\\-]{1,64}";
 
 const EMPTY = {
-  ...{ direction: "import", edition: "2022", taxes: "" },
+  ...{ direction: "import", edition: "2022" },
   ...{ reference: "", mode: "", office: "", hs: "", origin: "", departure: "", mass: "", value: "", currency: "USD" },
   ...{ importerScheme: "", importer: "", exporterScheme: "", exporter: "", declarantScheme: "", declarant: "" },
 };
 
 function declarationOf(form: typeof EMPTY): Json {
   const country = (code: string): string | undefined => code.toUpperCase() || undefined;
-  const money = (amount: string): object | undefined =>
-    amount ? { amount, currency: form.currency.toUpperCase() } : undefined;
   return {
     accepted: new Date().toISOString().replace(/\.\d+/, ""),
     direction: form.direction,
@@ -54,8 +52,7 @@ function declarationOf(form: typeof EMPTY): Json {
         hs: form.hs.replace(/\D/g, ""),
         origin: country(form.origin),
         net_mass: form.mass || undefined,
-        value: money(form.value),
-        taxes: money(form.taxes),
+        value: form.value ? { amount: form.value, currency: form.currency.toUpperCase() } : undefined,
       },
     ],
   } as Json;
@@ -89,10 +86,9 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
         <Input label={title("departure")} {...country} {...bind("departure")} />
         <Input label={title("lines/0/net_mass")} {...amount} {...bind("mass")} />
         <Input label={title("lines/0/value")} {...amount} {...bind("value")} />
-        <Input label={title("lines/0/taxes")} {...amount} {...bind("taxes")} />
         <Input
           label={t("currency")}
-          required={value.value !== "" || value.taxes !== ""}
+          required={value.value !== ""}
           pattern="[A-Za-z]{3}"
           maxLength={3}
           {...bind("currency")}

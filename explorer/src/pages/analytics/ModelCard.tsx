@@ -32,6 +32,7 @@ import { Recovered, Threats } from "./Heads";
 import { AgreementLink } from "./parts";
 import { Importance, Performance } from "./Performance";
 import { Segments } from "./Segments";
+import SinceTraining from "./SinceTraining";
 import { ModelWarnings } from "./Warnings";
 
 type Version = Schemas["RecordAnswer"] & Schemas["ActivationReason"];
@@ -92,7 +93,13 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                 {card && status !== "withdrawn" && <Tasks model={{ id, status, card }} />}
               </Stack>
               {card?.classifier && <ClassifierSections of={card.classifier} />}
-              {risk?.evaluation && <Performance of={risk.evaluation} card={risk} />}
+              {risk && status !== "withdrawn" && <SinceTraining card={risk} />}
+              {risk?.evaluation && (
+                <>
+                  <p className={css.result}>{t("cardFollows")}</p>
+                  <Performance of={risk.evaluation} card={risk} />
+                </>
+              )}
               {risk && (
                 <Section title={t("calibration")}>
                   <p>{risk.calibration ? t("calibrated", risk.calibration) : t("uncalibrated")}</p>
@@ -121,7 +128,7 @@ function Tasks({ model }: { model: Model }): ReactElement {
       <Actions>
         {!card.classifier && (
           <>
-            <Activate model={model} />
+            <Activate model={{ ...model, card }} />
             {status !== "active" && <LinkButton href={`/analytics/compare?${query}`}>{t("compare")}</LinkButton>}
             <LinkButton href={`/analytics/score?${query}`}>{t("tryModel")}</LinkButton>
             <LinkButton href={`/analytics/hit-rate?${query}`}>{t("hitRate")}</LinkButton>

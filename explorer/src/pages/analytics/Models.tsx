@@ -1,9 +1,9 @@
 /** The list of the member's risk models and image classifiers. */
 import { useQuery } from "@tanstack/react-query";
-import { type ReactElement, useState } from "react";
+import { lazy, type ReactElement, Suspense, useState } from "react";
 import { Link } from "wouter";
 import { useFormat, useText } from "../../text";
-import { Loaded } from "../../ui/feedback";
+import { Loaded, Loading } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Actions, Section, Stack } from "../../ui/layout";
 import { Status, Time, Verdict } from "../../ui/marks";
@@ -25,18 +25,27 @@ import {
   useFigures,
 } from "./card";
 import { Training } from "./Training";
-import { HealthWarnings, WarningsCell } from "./Warnings";
+import { HealthWarnings, VerdictCell, WarningsCell } from "./Warnings";
+
+// Only this section loads the plotting library.
+const SinceTraining = lazy(() => import("./SinceTraining"));
 
 export function Models(): ReactElement {
   const [t, query] = [useText("analytics"), useQuery(MODELS)];
+  const active = query.data?.filter(isRiskModel).find((it) => it.status === "active");
   return (
     <Loaded query={query}>
       {(models) => (
         <>
-          {models.some(isRiskModel) ? <ActiveModel models={models} /> : <HowToTrain />}
+          {models.some(isRiskModel) ? <ActiveModel active={active} /> : <HowToTrain />}
           {/* Training is outside the branches, so that its dialog stays open when a colleague's first model arrives. */}
           <Training models={models} />
           {models.some(isRiskModel) && <ModelTable models={models.filter(isRiskModel)} />}
+          {active && (
+            <Suspense fallback={<Loading />}>
+              <SinceTraining card={active.card} />
+            </Suspense>
+          )}
           <p>
             <Link href="/analytics/hit-rate">{t("seeHitRate")}</Link>
           </p>
@@ -72,8 +81,8 @@ function HowToTrain(): ReactElement {
   );
 }
 
-function ActiveModel({ models }: { models: Model[] }): ReactElement {
-  const [t, active] = [useText("analytics"), models.find((it) => it.status === "active")];
+function ActiveModel({ active }: { active?: Model }): ReactElement {
+  const t = useText("analytics");
   return (
     <>
       <Verdict tone={active ? "valid" : "neutral"}>
@@ -140,6 +149,7 @@ function ModelTable({ models }: { models: Model<RiskCard>[] }): ReactElement {
               percent(recallOf(evaluation, "pooled")) +
               (evaluation?.basis === "truth" ? ` (${t("sampleDeclarations")})` : ""),
           },
+          { title: t("sinceTraining"), cell: (it) => <VerdictCell model={it} /> },
           { title: t("warnings"), numeric: true, cell: (it) => <WarningsCell model={it} /> },
         ]}
       />

@@ -8,27 +8,27 @@ import { type Column, Table } from "../../ui/tables";
 import { atBudget, type Evaluation, recallOf, type RiskCard, useBudget, useFigures } from "./card";
 import { BudgetSelect, Interval } from "./parts";
 
-/** Random controls come first: only they stand for the declarations that arrive at a border. */
-export function Performance({ of, card }: { of: Evaluation; card: RiskCard }): ReactElement {
+/** Random controls come first: only they stand for the declarations at a border. A later test has no `card`. */
+export function Performance({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
   return (
     <>
       <Row>
         <BudgetSelect />
       </Row>
       {of.basis !== "truth" && <RandomControls of={of.random} card={card} />}
-      <Methods of={of} />
+      <Methods of={of} card={card} />
     </>
   );
 }
 
-function RandomControls({ of, card }: { of: Evaluation["random"]; card: RiskCard }): ReactElement {
+function RandomControls({ of, card }: { of: Evaluation["random"]; card?: RiskCard }): ReactElement {
   const [t, { percent, decimal, score }, { budget }] = [useText("analytics"), useFigures(), useBudget()];
   const { cases = 0, findings = 0, mean_score, metrics } = of ?? {};
   const at = atBudget(metrics, budget);
   return (
     <Section title={t("onRandom")}>
       <Stack>
-        {!of && card.feature_version === 1 ? (
+        {!of && card?.feature_version === 1 ? (
           <p>{t("noRandomFigures")}</p>
         ) : (
           <p>
@@ -50,7 +50,7 @@ function RandomControls({ of, card }: { of: Evaluation["random"]; card: RiskCard
   );
 }
 
-function Methods({ of }: { of: Evaluation }): ReactElement {
+function Methods({ of, card }: { of: Evaluation; card?: RiskCard }): ReactElement {
   const [t, format, { percent, decimal }, { budget }] = [useText("analytics"), useFormat(), useFigures(), useBudget()];
   const selected = of.basis !== "truth";
   return (
@@ -58,7 +58,7 @@ function Methods({ of }: { of: Evaluation }): ReactElement {
       <Stack>
         <p>
           {t("tested", { cases: of.cases, basis: of.basis, from: format.day(of.from), findings: of.findings })}{" "}
-          {selected && t("selectedHint")}
+          {card && t("sameSettings")} {selected && t("selectedHint")}
         </p>
         <GainCurves of={of} budget={budget} />
         <Table

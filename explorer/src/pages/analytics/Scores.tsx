@@ -9,19 +9,19 @@ import type { Cell } from "../../ui/files";
 import { Actions, Row, Section, Stack } from "../../ui/layout";
 import { Verdict } from "../../ui/marks";
 import css from "./analytics.module.css";
-import { type RiskCard, useFigures } from "./card";
-import { type Order, ordersOf, OVERALL, ranked, type Stake, threatOf, threatsOf } from "./ranking";
+import { type Model, type RiskCard, useFigures } from "./card";
+import { type Order, ordersOf, OVERALL, ranked, threatOf, threatsOf } from "./ranking";
 import { isRelative, Reasons, type Threat, useWording } from "./Reasons";
 import type { Entry, Outcome, Scored } from "./requests";
-import { Warnings } from "./Warnings";
+import { HealthWarnings, Standing } from "./Warnings";
 
 const MAX_PROBLEM_LENGTH = 1_000;
 
 const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: "start" });
 
-export function Scores({ of, card }: { of: Outcome; card: RiskCard }): ReactElement {
+export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): ReactElement {
   const [t, { score }] = [useText("analytics"), useFigures()];
-  const { scored, refused } = of;
+  const [{ scored, refused }, { card }] = [of, model];
   const only = scored.length === 1 && refused.length === 0 ? scored[0] : undefined;
   // Only a model of the first version of the features is not trained for missing fields.
   const incomplete =
@@ -47,7 +47,8 @@ export function Scores({ of, card }: { of: Outcome; card: RiskCard }): ReactElem
             {t("scoredMany", { count: scored.length })}
           </Verdict>
         )}
-        <Warnings of={of.warnings} />
+        <HealthWarnings model={model} also={of.warnings} />
+        <Standing model={model} />
         {incomplete && <Note tone="suspended">{t("incomplete")}</Note>}
         {(["someAbsent", "someUnchecked", "someLater"] as const).map(
           (name) =>
@@ -119,8 +120,8 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
   const [order, setOrder] = useState(OVERALL);
   const rows = useMemo(() => ranked(scored, order), [scored, order]);
   const unranked = rows.filter((it) => order.valueOf(it) === undefined).length;
-  const name = ({ stake, threat = "overall" }: Order): string =>
-    stake ? `${t("atStake")}: ${stake.currency}, ${t.code("stake", stake.basis)}` : t.code("threat", threat);
+  const name = ({ currency, threat = "overall" }: Order): string =>
+    currency ? `${t("atStake")}: ${currency}` : t.code("threat", threat);
   return (
     <Section title={t("scores")}>
       {orders.length > 1 && (
@@ -153,7 +154,7 @@ function Ranking({ of }: { of: Outcome }): ReactElement {
             },
             { title: t("score"), numeric: true, text: (it) => score(it.score) },
             threats.length > 0 && { title: t("threats"), cell: (it) => <ThreatScores of={it} sorted={order.threat} /> },
-            orders.some((it) => it.stake) && {
+            orders.some((it) => it.currency) && {
               title: t("atStake"),
               numeric: true,
               cell: (it) => (it.at_stake ? <Money of={it.at_stake} /> : "–"),
@@ -229,14 +230,8 @@ function Cautions({ of: { absent, unchecked, later_results } }: { of: Scored }):
   return cautions.length > 0 && <p className={css.cautions}>{cautions.join(". ")}.</p>;
 }
 
-function Money({ of: { amount, currency, basis } }: { of: Stake }): ReactElement {
-  const [t, format] = [useText("analytics"), useFormat()];
-  return (
-    <>
-      {format.number(Number(amount), { style: "currency", currency, currencyDisplay: "code" })}{" "}
-      <small>({t.code("stake", basis)})</small>
-    </>
-  );
+function Money({ of: { amount, currency } }: { of: NonNullable<Scored["at_stake"]> }): string {
+  return useFormat().number(Number(amount), { style: "currency", currency, currencyDisplay: "code" });
 }
 
 /** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
@@ -275,7 +270,6 @@ function ExportScores({ of: { model, refused }, rows }: { of: Outcome; rows: Sco
       columns.push(
         [t("atStake"), ({ at_stake }) => at_stake && Number(at_stake.amount)],
         [t("currency"), ({ at_stake }) => at_stake?.currency],
-        [t("stakeBasis"), ({ at_stake }) => at_stake && t.code("stake", at_stake.basis)],
       );
     }
     if (refused.length > 0) columns.push([t("problem"), () => undefined]);

@@ -14,6 +14,7 @@ import { NoModels } from "./Models";
 import { useModelOptions } from "./parts";
 import { type Advance, type Entry, type Outcome, scoreAll } from "./requests";
 import { Scores } from "./Scores";
+import { HealthWarnings, Standing } from "./Warnings";
 
 export function Scoring(): ReactElement {
   const [{ value }, query] = [useFilters("model"), useQuery(MODELS)];
@@ -25,16 +26,16 @@ export function Scoring(): ReactElement {
           models.find((it) => it.card.reference === value.model) ??
           models.find((it) => it.status === "active") ??
           models[0];
-        return chosen ? <Scorer models={models} card={chosen.card} /> : <NoModels />;
+        return chosen ? <Scorer models={models} model={chosen} /> : <NoModels />;
       }}
     </Loaded>
   );
 }
 
-function Scorer({ models, card }: { models: Model[]; card: RiskCard }): ReactElement {
+function Scorer({ models, model }: { models: Model[]; model: Model<RiskCard> }): ReactElement {
   const [t, c, optionsOf] = [useText("analytics"), useText("common"), useModelOptions()];
-  const filters = useFilters("model", "input");
-  const [scores, setScores] = useState<{ of: Outcome; card: RiskCard }>();
+  const [filters, { card }] = [useFilters("model", "input"), model];
+  const [scores, setScores] = useState<{ of: Outcome; model: Model<RiskCard> }>();
   const [advance, setAdvance] = useState<Advance>();
   const running = useRef<AbortController>(undefined);
   const input = filters.value.input === "file" ? "file" : "form";
@@ -53,7 +54,7 @@ function Scorer({ models, card }: { models: Model[]; card: RiskCard }): ReactEle
       const entries = await read();
       signal.throwIfAborted();
       const of = await scoreAll(card.reference, entries, signal, setAdvance);
-      if (!signal.aborted) setScores({ of, card });
+      if (!signal.aborted) setScores({ of, model });
     } catch (error) {
       if (!signal.aborted) throw error;
     } finally {
@@ -90,6 +91,12 @@ function Scorer({ models, card }: { models: Model[]; card: RiskCard }): ReactEle
               <Actions>
                 <Button onClick={reset}>{c("cancel")}</Button>
               </Actions>
+            </>
+          )}
+          {!scores && (
+            <>
+              <HealthWarnings model={model} />
+              <Standing model={model} />
             </>
           )}
           <small>{t("notStored")}</small>

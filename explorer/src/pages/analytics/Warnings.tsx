@@ -1,34 +1,41 @@
-/** The warnings of a card, which never change, and those about the data that the node has now. */
+/** The warnings of a card, which never change, and the node's present warnings and verdict on a model. */
 import { useQuery, type UseQueryResult } from "@tanstack/react-query";
-import type { ReactElement } from "react";
-import { api, ok } from "../../api/client";
-import { useLanguage, useText } from "../../text";
+import type { ReactElement, ReactNode } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { useFormat, useLanguage, useText } from "../../text";
 import { ErrorNote, Note } from "../../ui/feedback";
-import { isRiskModel, type Model, type Warning } from "./card";
+import { Status, type Tone } from "../../ui/marks";
+import { distinct, isRiskModel, type Model, type Warning } from "./card";
 import { whenLoaded } from "./requests";
+import { type Review, toneOf } from "./review";
 
 /** The node's own message is in English and has the figures. Other languages get a translation above it. */
-export function Warnings({ of }: { of: Warning[] }): ReactElement[] {
+function Message({ tone, name, message }: { tone: Tone; name: [string, string]; message: string }): ReactElement {
   const [t, language] = [useText("analytics"), useLanguage()];
-  return of.map(({ code, message }, at) => {
-    const translated = language.code !== "en" && t.has(`warning.${code}`);
-    return (
-      <Note key={at} tone="suspended">
-        {translated && <p>{t.code("warning", code)}</p>}
-        <p lang="en">{translated ? <small>{message}</small> : message}</p>
-      </Note>
-    );
-  });
+  const translated = language.code !== "en" && t.has(name.join("."));
+  return (
+    <Note tone={tone}>
+      {translated && <p>{t.code(...name)}</p>}
+      <p lang="en">{translated ? <small>{message}</small> : message}</p>
+    </Note>
+  );
 }
+
+export const Warnings = ({ of }: { of: Warning[] }): ReactElement[] =>
+  of.map(({ code, message }, at) => <Message key={at} tone="suspended" name={["warning", code]} message={message} />);
 
 const hasHealth = (model: Model): boolean => isRiskModel(model) && model.status !== "withdrawn";
 
-function useHealth(model: Model): UseQueryResult<Warning[]> {
+/** A pending verdict is requested again at this interval, at most this many times. */
+const PENDING = { ms: 3_000, requests: 200 };
+
+function useHealth(model: Model): UseQueryResult<Schemas["ModelHealth"]> {
   const params = { path: { id: model.id } };
   return useQuery({
     queryKey: ["model-health", model.id],
-    queryFn: async ({ signal }) =>
-      (await whenLoaded(() => ok(api.GET("/v1/records/model/{id}/health", { params, signal })), signal)).warnings,
+    queryFn: ({ signal }) => whenLoaded(() => ok(api.GET("/v1/records/model/{id}/health", { params, signal })), signal),
+    refetchInterval: ({ state: { data, error, dataUpdateCount } }) =>
+      data?.since_training?.verdict === "pending" && !error && dataUpdateCount < PENDING.requests && PENDING.ms,
     enabled: hasHealth(model),
     retry: false,
   });
@@ -38,13 +45,22 @@ export function ModelWarnings({ model }: { model: Model }): ReactElement {
   return (
     <>
       <HealthWarnings model={model} />
-      <Warnings of={model.card.warnings} />
+      <CardWarnings model={model} />
     </>
   );
 }
 
-/** The warnings about the present data. An unfinished or failed check is shown, so that it is never taken for a clean one. */
-export function HealthWarnings({ model }: { model: Model }): ReactElement {
+/** The warnings of the card that the model's health does not repeat. */
+export function CardWarnings({ model }: { model: Model }): ReactElement {
+  const present = useHealth(model).data?.warnings ?? [];
+  return <Warnings of={distinct(present, model.card.warnings).slice(present.length)} />;
+}
+
+/**
+ * The node's present warnings, after those of a response (`also`). An unfinished or failed check is shown, so that it
+ * is never taken for a clean one.
+ */
+export function HealthWarnings({ model, also = [] }: { model: Model; also?: Warning[] }): ReactElement {
   const [t, health] = [useText("analytics"), useHealth(model)];
   return (
     <>
@@ -55,18 +71,48 @@ export function HealthWarnings({ model }: { model: Model }): ReactElement {
           <ErrorNote error={health.error} retry={() => health.refetch()} />
         </>
       )}
-      <Warnings of={health.data ?? []} />
+      <Warnings of={distinct(also, health.data?.warnings ?? [])} />
     </>
   );
 }
 
-/** A cell with the number of a model's warnings, which names those about the present data. */
+/** The verdict since the training, unless a warning states it. */
+export function Standing({ model }: { model: Model }): ReactNode {
+  const { verdict = "", summary = "" } = useHealth(model).data?.since_training ?? {};
+  const tone = toneOf(verdict);
+  return tone !== "suspended" && <Message tone={tone} name={["standing", verdict]} message={summary} />;
+}
+
+/** The limits of a review: the models that stood in, and the warnings about its data that no card has. */
+export function ReviewNotes({ of, cards }: { of: Review; cards: Warning[] }): ReactElement {
+  const [t, format] = [useText("analytics"), useFormat()];
+  const names = of.models.flatMap((it) => (it?.holdout ? it.model : []));
+  return (
+    <>
+      {names.length > 0 && <Note>{t("holdout", { names: format.list(names), count: names.length })}</Note>}
+      <Warnings of={distinct(cards, of.warnings).slice(cards.length)} />
+    </>
+  );
+}
+
+export function VerdictMark({ of }: { of: string }): ReactElement {
+  return <Status tone={toneOf(of)}>{useText("analytics").code("health", of)}</Status>;
+}
+
+export function VerdictCell({ model }: { model: Model }): ReactNode {
+  const { data, isLoading } = useHealth(model);
+  return data?.since_training ? <VerdictMark of={data.since_training.verdict} /> : isLoading ? "…" : "–";
+}
+
+/** A cell with the number of a model's warnings, which names the grave ones that the verdict does not. */
 export function WarningsCell({ model }: { model: Model }): ReactElement {
-  const [t, { data = [], isLoading, error }] = [useText("analytics"), useHealth(model)];
-  const notes = error ? [t("healthUnknown")] : data.map((it) => t.code("health", it.code));
+  const [t, { data, isLoading, error }] = [useText("analytics"), useHealth(model)];
+  const codes = distinct(data?.warnings ?? [], model.card.warnings).map((it) => it.code);
+  const named = codes.filter((it) => it !== data?.since_training?.verdict && t.has(`health.${it}`));
+  const notes = error ? [t("healthUnknown")] : named.map((it) => t.code("health", it));
   return (
     <span data-loading={isLoading || undefined}>
-      {model.card.warnings.length + data.length}
+      {codes.length}
       {isLoading && " …"}
       {notes.length > 0 && <strong> ({notes.join("; ")})</strong>}
     </span>

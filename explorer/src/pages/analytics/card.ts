@@ -54,6 +54,12 @@ export interface Warning {
   message: string;
 }
 
+/** Returns `first`, and those of `more` whose codes it lacks. */
+export const distinct = (first: Warning[], more: Warning[]): Warning[] => [
+  ...first,
+  ...more.filter(({ code }) => !first.some((it) => it.code === code)),
+];
+
 interface CommonCard {
   reference: string;
   trained: string;
@@ -182,8 +188,11 @@ export function useBudget(): { budget: number; filters: Filters<"budget"> } {
 export const atBudget = (metrics: Metrics | undefined, percent: number): Metrics["budgets"][number] | undefined =>
   metrics?.budgets.find((it) => it.percent === percent);
 
+export const metricsOf = (evaluation: Evaluation | undefined, method = "pooled"): Metrics | undefined =>
+  evaluation?.methods.find((it) => it.method === method)?.metrics;
+
 export function recallOf(evaluation: Evaluation | undefined, method: string, percent = BUDGET): string | undefined {
-  return atBudget(evaluation?.methods.find((it) => it.method === method)?.metrics, percent)?.recall.value;
+  return atBudget(metricsOf(evaluation, method), percent)?.recall.value;
 }
 
 export interface Figures {

@@ -2,13 +2,11 @@
 import type { Threat } from "./Reasons";
 import type { Scored } from "./requests";
 
-export type Stake = NonNullable<Scored["at_stake"]>;
-
 export interface Order {
   key: string;
   threat?: string;
-  /** Amounts are ranked only within one currency and basis. */
-  stake?: Omit<Stake, "amount">;
+  /** Amounts are ranked only within one currency. */
+  currency?: string;
   /** The value by which a declaration is ranked; undefined if the declaration has no place in this order. */
   valueOf: (scored: Scored) => number | undefined;
 }
@@ -22,10 +20,8 @@ export const threatsOf = (scored: Scored[]): string[] => [
 
 export const OVERALL: Order = { key: "overall", valueOf: (it) => it.score };
 
-const keyOf = ({ currency, basis }: Stake): string => `${currency} ${basis}`;
-
 export function ordersOf(scored: Scored[]): Order[] {
-  const stakes = new Map(scored.flatMap(({ at_stake }) => (at_stake ? [[keyOf(at_stake), at_stake] as const] : [])));
+  const currencies = new Set(scored.flatMap((it) => it.at_stake?.currency ?? []));
   return [
     OVERALL,
     ...threatsOf(scored).map((threat): Order => ({
@@ -33,9 +29,9 @@ export function ordersOf(scored: Scored[]): Order[] {
       threat,
       valueOf: (it) => threatOf(it, threat)?.score,
     })),
-    ...[...stakes].map(([key, stake]): Order => ({
-      ...{ key, stake, threat: "revenue" },
-      valueOf: ({ at_stake }) => (at_stake && keyOf(at_stake) === key ? Number(at_stake.amount) : undefined),
+    ...[...currencies].map((currency): Order => ({
+      ...{ key: currency, currency, threat: "revenue" },
+      valueOf: ({ at_stake }) => (at_stake?.currency === currency ? Number(at_stake.amount) : undefined),
     })),
   ];
 }

@@ -2,18 +2,19 @@
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import type { ReadRow, RowError } from "../../import/reading";
 import { type Json, textAt } from "../../records/json";
-import type { Warning } from "./card";
+import { distinct, type Warning } from "./card";
 
 const RETRY_MS = 1_000;
 const MAX_WAIT_MS = 600_000;
+const WAITING = ["rates-loading", "evaluation-running"];
 
-/** Repeats a request while the node loads its rates, as it does after each start. */
+/** Repeats a request while the node loads its rates, as it does after each start, or tests a model. */
 export async function whenLoaded<T>(request: () => Promise<T>, signal: AbortSignal, onWait?: () => void): Promise<T> {
   for (const deadline = Date.now() + MAX_WAIT_MS; ;) {
     try {
       return await request();
     } catch (error) {
-      if (!(error instanceof ApiError && error.code === "rates-loading") || Date.now() > deadline) throw error;
+      if (!(error instanceof ApiError && WAITING.includes(error.code)) || Date.now() > deadline) throw error;
     }
     onWait?.();
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
@@ -90,7 +91,8 @@ export async function scoreAll(
       continue;
     }
     const { results, warnings = [], scores } = response;
-    Object.assign(outcome, { results, warnings });
+    // A warning about the input describes one batch, so a later batch must not drop it.
+    Object.assign(outcome, { results, warnings: distinct(outcome.warnings, warnings) });
     batch.forEach((entry, at) => {
       const answer = scores[at];
       if (typeof answer?.score === "number") outcome.scored.push({ ...entry, ...answer, score: answer.score });

@@ -1,0 +1,136 @@
+/** Two risk models on the same cases, which neither was trained on. */
+import type { ReactElement, ReactNode } from "react";
+import { useFormat, useText } from "../../text";
+import { Loaded } from "../../ui/feedback";
+import { Table } from "../../ui/tables";
+import css from "./analytics.module.css";
+import {
+  atBudget,
+  type Metrics,
+  metricsOf,
+  type Model,
+  MONEY_RANKINGS,
+  type RiskCard,
+  useBudget,
+  useFigures,
+} from "./card";
+import { Interval } from "./parts";
+import { type Review, type Reviewed, useReview } from "./review";
+import { ReviewNotes, VerdictMark } from "./Warnings";
+
+export type Pair = [Model<RiskCard>, Model<RiskCard>];
+export type Fact<T> = [label: string, cell: (of: T) => ReactNode];
+
+/** `brief` leaves only the figures of all own controls. */
+export function SameCases({ pair, brief }: { pair: Pair; brief?: boolean }): ReactElement {
+  const query = useReview({ model: pair[0].card.reference, against: pair[1].card.reference });
+  return <Loaded query={query}>{(review) => <Results {...{ review, pair, brief }} />}</Loaded>;
+}
+
+function Results({ review, pair, brief }: { review: Review; pair: Pair; brief?: boolean }): ReactElement {
+  const [t, format, { percent, decimal }, { budget }] = [useText("analytics"), useFormat(), useFigures(), useBudget()];
+  const { cases, findings, from, until, difference } = review;
+  const models = review.models.filter((it) => it !== undefined);
+  const counts = (of: { cases: number; findings: number }): string =>
+    t("casesAndFindings", { cases: of.cases, findings: of.findings });
+  function figures(metrics: (of: Reviewed) => Metrics | undefined): Fact<Reviewed>[] {
+    const [at, top] = [(it: Reviewed) => atBudget(metrics(it), budget), { budget: percent(budget / 100) }];
+    return [
+      ["AUC", (it) => metrics(it) && <Interval of={metrics(it)?.auc} show={decimal} />],
+      [t("recallAt", top), (it) => at(it) && <Interval of={at(it)?.recall} show={percent} />],
+      [t("precisionAt", top), (it) => at(it) && <Interval of={at(it)?.precision} show={percent} />],
+    ];
+  }
+  const sections: [title: string, facts: Fact<Reviewed>[]][] = [
+    [
+      t("onSelected"),
+      [
+        [t("judged"), (it) => cases > 0 && <VerdictMark of={it.verdict} />],
+        ...figures((it) => metricsOf(it.evaluation)),
+      ],
+    ],
+    [
+      t("onRandom"),
+      [
+        [
+          t("cases"),
+          ({ evaluation: { random } = {} }) =>
+            random && (
+              <>
+                {counts(random)} {!random.metrics && <b>({t("tooFew")})</b>}
+              </>
+            ),
+        ],
+        ...figures((it) => it.evaluation?.random?.metrics),
+      ],
+    ],
+    [
+      t("threatsFound", { budget: percent(budget / 100) }),
+      [...new Set(models.flatMap((it) => Object.keys(it.threats)))].map((name) => [
+        t.code("threat", name),
+        ({ threats: { [name]: head } }) =>
+          head ? (
+            <>
+              <Interval of={atBudget(head.metrics, budget)?.recall} show={percent} /> <small>{counts(head)}</small>
+            </>
+          ) : (
+            t("notTested")
+          ),
+      ]),
+    ],
+    [
+      t("recovered"),
+      MONEY_RANKINGS.map((ranking) => [
+        t(`rankedBy.${ranking}`),
+        ({ evaluation }) => {
+          const share = evaluation?.money?.budgets.find((it) => it.percent === budget)?.[ranking];
+          return share && percent(share);
+        },
+      ]),
+    ],
+  ];
+  const [first, second] = [pair[0].card.reference, pair[1].card.reference];
+  const [value = 0, low = 0, high = 0] = difference
+    ? [difference.auc.value, difference.auc.low, difference.auc.high].map(Number)
+    : [];
+  const lead = !difference ? "unknown" : low > 0 ? "first" : high < 0 ? "second" : "chance";
+  return (
+    <>
+      <p>
+        <b>{t(`lead.${lead}`, { first, second })}</b>{" "}
+        {until
+          ? t("sameCases", { cases, findings, from: format.day(from), until: format.day(until) })
+          : t("noLaterCases", { from: format.day(from) })}{" "}
+        {difference &&
+          t("difference", { first, second, value: decimal(value), low: decimal(low), high: decimal(high) })}
+      </p>
+      <ReviewNotes of={review} cards={pair[0].card.warnings} />
+      {sections.slice(0, brief ? 1 : undefined).map(([title, facts]) => (
+        <SideBySide key={title} title={title} facts={facts} of={models.map((it) => [it.model, it])} />
+      ))}
+      {!brief && cases > 0 && <small>{t("metricsHint")}</small>}
+    </>
+  );
+}
+
+/** A table of the facts that at least one of the named models has. */
+export function SideBySide<T>(props: { title: string; facts: Fact<T>[]; of: [name: string, T][] }): ReactNode {
+  const { title, facts, of } = props;
+  const rows = facts.filter(([, cell]) => of.some(([, it]) => cell(it)));
+  return (
+    rows.length > 0 && (
+      <div className={css.compared}>
+        <Table
+          grid
+          label={title}
+          rows={rows}
+          empty=""
+          columns={[
+            { title, text: ([label]) => label },
+            ...of.map(([name, it]) => ({ title: name, cell: ([, cell]: Fact<T>) => cell(it) || "–" })),
+          ]}
+        />
+      </div>
+    )
+  );
+}

@@ -1,0 +1,243 @@
+/** The node's test of a model on the controls since its training, or on a chosen period. */
+import * as Plot from "@observablehq/plot";
+import { type ReactElement, useState } from "react";
+import { useFormat, useText } from "../../text";
+import { Chart } from "../../ui/Chart";
+import { Loaded } from "../../ui/feedback";
+import { DayInput } from "../../ui/fields";
+import { Section, Stack } from "../../ui/layout";
+import { Verdict } from "../../ui/marks";
+import { useFilters } from "../../ui/state";
+import { type Column, Table } from "../../ui/tables";
+import css from "./analytics.module.css";
+import { atBudget, BUDGET, metricsOf, type RiskCard, useFigures } from "./card";
+import { Recovered, Threats } from "./Heads";
+import { Interval } from "./parts";
+import { Performance } from "./Performance";
+import { type Portion, type Review, type Reviewed, toneOf, useReview } from "./review";
+import { Segments } from "./Segments";
+import { ReviewNotes } from "./Warnings";
+
+export default function SinceTraining({ card }: { card: RiskCard }): ReactElement {
+  const [t, filters] = [useText("analytics"), useFilters("from", "until")];
+  const query = useReview({ model: card.reference, ...filters.value });
+  const period = (["from", "until"] as const).map((it) => (
+    <DayInput key={it} label={t(`period.${it}`)} {...filters.bind(it)} />
+  ));
+  return (
+    <Section title={t("sinceTraining")} actions={period}>
+      <Stack>
+        <Loaded query={query}>{(review) => <Results review={review} card={card} />}</Loaded>
+      </Stack>
+    </Section>
+  );
+}
+
+function Results({ review, card }: { review: Review; card: RiskCard }): ReactElement {
+  const [t, format, { percent, decimal }] = [useText("analytics"), useFormat(), useFigures()];
+  const [[of], [open, setOpen]] = [review.models, useState(false)];
+  const { verdict, evaluation, recent } = of;
+  const { cases, findings, random, metrics } = recent;
+  const heads = card.threats?.map((it) => ({ ...it, evaluation: of.threats[it.threat] }));
+  return (
+    <>
+      <Verdict tone={toneOf(verdict)}>{t.code("standing", verdict)}</Verdict>
+      <p>
+        {review.until
+          ? t("reviewed", {
+              ...{ cases: review.cases, findings: review.findings },
+              ...{ from: format.day(review.from), until: format.day(review.until) },
+            })
+          : t("noLaterCases", { from: format.day(review.from) })}{" "}
+        {cases > 0 && t("recent", { cases, findings, random, from: format.day(recent.from) })}{" "}
+        {metrics &&
+          t("recentFigures", {
+            ...{ auc: decimal(metrics.auc.value), chance: decimal(0.5) },
+            ...{ budget: percent(BUDGET / 100), recall: percent(atBudget(metrics, BUDGET)?.recall.value) },
+          })}
+      </p>
+      <ReviewNotes of={review} cards={card.warnings} />
+      {evaluation && (
+        <>
+          <Months of={of} card={card} />
+          <Calibration of={of} card={card} />
+          <details className={css.figures} open={open} onToggle={(it) => setOpen(it.currentTarget.open)}>
+            <summary>{t("allFigures")}</summary>
+            {open && (
+              <Stack>
+                <Performance of={evaluation} />
+                {heads?.some((it) => it.evaluation) ? <Threats of={heads} basis={evaluation.basis} /> : null}
+                {evaluation.money && <Recovered of={evaluation.money} />}
+                <Segments of={evaluation} />
+              </Stack>
+            )}
+          </details>
+        </>
+      )}
+    </>
+  );
+}
+
+/** The kinds of controls. Their dots are filled or hollow, so that colour is not the only difference. */
+const KINDS = {
+  random: { sign: "●", dx: -3, stroke: "var(--action)", fill: "var(--action)" },
+  selected: { sign: "○", dx: 3, stroke: "var(--suspended)", fill: "var(--paper)" },
+};
+type Kind = keyof typeof KINDS;
+type Point = Portion & { kind: Kind };
+
+const kindsOf = (points: Point[]): Kind[] => [...new Set(points.map((it) => it.kind))];
+const pointsOf = <T,>(of: (kind: Kind) => T[]): (T & { kind: Kind })[] =>
+  (["random", "selected"] as const).flatMap((kind) => of(kind).map((it) => ({ ...it, kind })));
+
+const FRAME = { height: 300, marginLeft: 48, marginTop: 52, marginBottom: 44 };
+const GUIDE = { stroke: "var(--secondary)", strokeDasharray: "3 4" };
+
+/** Returns the parts that both charts have: the legend, and the columns with the kind and the number of cases. */
+function useParts(points: Point[]): { legend: Plot.Markish[]; columns: Column<Point>[] } {
+  const [t, format] = [useText("analytics"), useFormat()];
+  return {
+    legend: kindsOf(points).map((kind, row) =>
+      Plot.text([`${KINDS[kind].sign} ${t(`controls.${kind}`)}`], {
+        ...{ frameAnchor: "top-right", dy: 18 * row - 48 },
+        ...{ fill: KINDS[kind].stroke, fontWeight: 600 },
+      }),
+    ),
+    columns: [
+      { title: t("selectedBy"), text: (it) => t(`controls.${it.kind}`) },
+      { title: t("cases"), numeric: true, text: (it) => format.number(it.cases) },
+      { title: t("irregular"), numeric: true, text: (it) => format.number(it.findings) },
+    ],
+  };
+}
+
+/** The most labels of months that fit on a phone. */
+const MONTH_LABELS = 3;
+
+function Months({ of, card }: { of: Reviewed; card: RiskCard }): ReactElement {
+  const [t, k, format, { decimal }] = [useText("analytics"), useText("resultCharts"), useFormat(), useFigures()];
+  const rows = pointsOf((kind) => Object.entries(of[kind].months).map(([month, it]) => ({ ...it, month })));
+  const points = rows.flatMap(({ auc, ...it }) =>
+    auc ? [{ ...it, y: Number(auc.value), y1: Number(auc.low), y2: Number(auc.high) }] : [],
+  );
+  const { legend, columns } = useParts(points);
+  const last = points.findLast((it) => it.kind === points[0]?.kind);
+  if (!last) return <p>{t("noMonths")}</p>;
+
+  const x = ({ month }: { month: string }): number => 12 * Number(month.slice(0, 4)) + Number(month.slice(5)) - 1;
+  const [first, end] = [Math.min(...rows.map(x)), Math.max(...rows.map(x)) + 1];
+  const step = Math.ceil((end - first) / MONTH_LABELS);
+  const onRandom = card.evaluation?.random?.metrics;
+  const onCard = (onRandom ?? metricsOf(card.evaluation))?.auc.value;
+  const guides = [
+    { y: 0.5, name: t("method.random"), style: GUIDE },
+    ...(onCard ? [{ y: Number(onCard), name: `${t("card")} ${decimal(onCard)}`, style: {} }] : []),
+  ].sort((a, b) => a.y - b.y);
+  return (
+    <Chart
+      title={t("lastAuc", { month: format.month(last.month), kind: last.kind, auc: decimal(last.y) })}
+      note={`${t("monthsHint")} ${onCard ? t("cardLine", { basis: onRandom ? "random" : (card.evaluation?.basis ?? "") }) : ""}`}
+      options={{
+        ...FRAME,
+        marginRight: 76,
+        marginBottom: 28,
+        x: {
+          domain: [first - 0.5, end - 0.5],
+          ticks: Array.from({ length: Math.ceil((end - first) / step) }, (_, at) => first + at * step),
+          tickFormat: (at: number) => format.month(new Date(Date.UTC(Math.floor(at / 12), at % 12)).toISOString()),
+          label: null,
+        },
+        y: {
+          domain: [Math.min(0.4, guides[0]?.y ?? 1, ...points.map((it) => it.y1)), 1],
+          ...{ label: "AUC", labelArrow: "none", ticks: 5, tickFormat: decimal, grid: true, nice: true },
+        },
+        marks: [
+          // The lower line has its name below it, so that two close lines stay readable.
+          guides.map(({ y, name, style }, at) => [
+            Plot.ruleY([y], style),
+            Plot.text([y], {
+              ...{ y: (it) => it, text: () => name, frameAnchor: "right", textAnchor: "start", dx: 6, lineWidth: 6 },
+              lineAnchor: at === 0 ? "top" : "bottom",
+            }),
+          ]),
+          kindsOf(points).map((kind) => {
+            const [own, { stroke, fill, dx }] = [points.filter((it) => it.kind === kind), KINDS[kind]];
+            return [
+              Plot.ruleX(own, { x, y1: "y1", y2: "y2", stroke, dx, strokeWidth: 1.5 }),
+              Plot.dot(own, { x, y: "y", r: 4, stroke, fill, dx }),
+            ];
+          }),
+          legend,
+        ],
+      }}
+      table={
+        <Table<(typeof rows)[number]>
+          label={t("monthlyAuc")}
+          rows={rows}
+          empty=""
+          columns={[
+            { title: k("month"), text: (it) => format.month(it.month) },
+            ...columns,
+            {
+              title: "AUC",
+              numeric: true,
+              cell: (it) => (it.auc ? <Interval of={it.auc} show={decimal} /> : t("tooFew")),
+            },
+          ]}
+        />
+      }
+    />
+  );
+}
+
+function Calibration({ of, card }: { of: Reviewed; card: RiskCard }): ReactElement | undefined {
+  const [t, format, { score }] = [useText("analytics"), useFormat(), useFigures()];
+  const points = pointsOf((kind) =>
+    of[kind].calibration.map((it) => ({ ...it, x: Number(it.mean_score), y: it.findings / it.cases })),
+  );
+  const { legend, columns } = useParts(points);
+  const last = points.findLast((it) => it.kind === points[0]?.kind);
+  const end = Math.min(1, 1.1 * Math.max(...points.flatMap((it) => [it.x, it.y])));
+  const axis = {
+    ...{ domain: [0, end], ticks: 5, grid: true },
+    tickFormat: (it: number) => format.number(it),
+    labelArrow: "none",
+  } as const;
+  return (
+    last && (
+      <Chart
+        title={t("topGroup", { kind: last.kind, score: score(last.x), rate: score(last.y) })}
+        note={`${t("calibrationHint")} ${card.calibration ? "" : t("uncalibrated")}`}
+        options={{
+          ...FRAME,
+          marginRight: 76,
+          x: { ...axis, label: t("groupScore"), labelAnchor: "center" },
+          y: { ...axis, label: t("hitRate") },
+          marks: [
+            Plot.line([0, end], { ...GUIDE, x: (it) => it, y: (it) => it }),
+            kindsOf(points).map((kind) => {
+              const [own, { stroke, fill }] = [points.filter((it) => it.kind === kind), KINDS[kind]];
+              return [
+                Plot.line(own, { x: "x", y: "y", stroke, strokeWidth: 1 }),
+                Plot.dot(own, { x: "x", y: "y", r: 4, stroke, fill }),
+              ];
+            }),
+            legend,
+          ],
+        }}
+        table={
+          <Table<(typeof points)[number]>
+            label={t("calibration")}
+            rows={points}
+            empty=""
+            columns={[
+              ...columns,
+              { title: t("groupScore"), numeric: true, text: (it) => score(it.x) },
+              { title: t("hitRate"), numeric: true, text: (it) => score(it.y) },
+            ]}
+          />
+        }
+      />
+    )
+  );
+}

@@ -1,0 +1,62 @@
+/** The node's test of one or two models on a period of the member's own controls (node/analytics/src/review.rs). */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import { api, ok } from "../../api/client";
+import type { Tone } from "../../ui/marks";
+import type { Estimate, Evaluation, Head, Metrics, Warning } from "./card";
+import { whenLoaded } from "./requests";
+
+export interface Portion {
+  cases: number;
+  findings: number;
+  mean_score: string;
+  auc?: Estimate;
+}
+
+export interface Controls {
+  months: Record<string, Portion>;
+  calibration: Portion[];
+}
+
+export interface Reviewed {
+  model: string;
+  /** Whether the model of the card's test stood in, because the model itself was trained on the cases. */
+  holdout: boolean;
+  verdict: string;
+  /** The newest cases, on which the verdict rests. */
+  recent: { from: string; random: boolean; cases: number; findings: number; metrics?: Metrics };
+  evaluation?: Evaluation;
+  threats: Record<string, Head["evaluation"]>;
+  random: Controls;
+  selected: Controls;
+}
+
+export interface Review {
+  from: string;
+  /** Absent without cases. */
+  until?: string;
+  cases: number;
+  findings: number;
+  models: [Reviewed, Reviewed?];
+  /** The first model minus the second; absent with too few findings. */
+  difference?: Metrics;
+  warnings: Warning[];
+}
+
+const TONES: Record<string, Tone> = { works: "valid", "too-few-cases": "neutral", pending: "neutral" };
+
+/** Returns the tone of a verdict. Those that have a warning have the warning's tone. */
+export const toneOf = (verdict: string): Tone => TONES[verdict] ?? "suspended";
+
+export function useReview(query: {
+  model: string;
+  against?: string;
+  from?: string;
+  until?: string;
+}): UseQueryResult<Review> {
+  return useQuery({
+    queryKey: ["evaluation", query],
+    queryFn: ({ signal }) =>
+      whenLoaded(() => ok(api.GET("/v1/analytics/evaluation", { params: { query }, signal })), signal),
+    retry: false,
+  }) as UseQueryResult<Review>;
+}
