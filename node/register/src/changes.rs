@@ -1,7 +1,7 @@
 //! Authorizations that lost or regained their validity, or are going to lose it.
 
 use precinto_protocol::{
-    aeo::{AsOf, Standing, StandingAuthorization},
+    aeo::{AsOf, BenefitReason, Standing, StandingAuthorization},
     proof::Removals,
 };
 
@@ -15,8 +15,8 @@ use crate::{
 pub enum Cause {
     /// Its validity.
     Status,
-    /// These benefits, while it stayed valid.
-    Eligibility(Benefits),
+    /// These benefits, while it stayed valid. A loss that left no benefit has the reason of that time.
+    Eligibility(Benefits, Option<BenefitReason>),
     /// Its validity from a time to come, when it gets this status.
     Scheduled(Standing, u64),
 }
@@ -29,7 +29,7 @@ impl Cause {
     pub fn name(&self) -> &'static str {
         Cause::NAMES[match self {
             Cause::Status => 0,
-            Cause::Eligibility(_) => 1,
+            Cause::Eligibility(..) => 1,
             Cause::Scheduled(..) => 2,
         }]
     }

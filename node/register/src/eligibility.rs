@@ -1,7 +1,7 @@
 //! The eligibility of every authorization at one member over time: the order of its changes for the feed, and the
 //! changes that officers are told of.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::{
     aeo::{
@@ -128,6 +128,14 @@ impl<'a> View<'a> {
         (status == Standing::Valid.name()).then(|| pairs.collect())
     }
 
+    /// Returns the reason why a change at a time left no benefit, under an arrangement that gave some until then.
+    fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<BenefitReason> {
+        let after = self.verdict(entry, then(time_ms)).filter(|it| !it.is_due())?;
+        let before = self.verdict(entry, then(time_ms - 1))?.arrangements;
+        let gave = before.iter().find(|it| it.answer.reason == BenefitReason::Due)?;
+        Some(after.arrangements.iter().find(|it| it.query.mra == gave.query.mra)?.answer.reason)
+    }
+
     /// Returns the losses and gains of benefits after `after_ms` that still hold, of authorizations that stayed valid.
     /// What an arrangement causes is listed only if it is the loss of a watched operator.
     pub fn eligibility_changes(&self, after_ms: u64, watched: &BTreeSet<Hash>) -> Vec<Change<'a>> {
@@ -139,29 +147,33 @@ impl<'a> View<'a> {
             }
             let Some(present) = self.benefits(entry, self.now) else { continue };
             let own = entry.turning_points();
-            let mut points = BTreeSet::from_iter(own.iter().copied());
-            points.extend(shared.iter().filter(|_| is_watched));
+            let mut points = BTreeSet::from_iter(own.iter().chain(&shared).copied());
             points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
-            let mut found = [(true, Benefits::new(), 0), (false, Benefits::new(), 0)];
+            // The announced changes that nothing has reversed: for each benefit, whether it was lost, and when.
+            let mut holding = BTreeMap::new();
             for time_ms in points {
-                let around = [time_ms - 1, time_ms].map(|it| self.benefits(entry, then(it)));
-                let [Some(before), Some(after)] = around else { continue };
-                let holding = [&(&before - &after) - &present, &(&after - &before) & &present];
-                for ((lost, all, changed_ms), benefits) in found.iter_mut().zip(holding) {
-                    if !benefits.is_empty() && (*lost || own.contains(&time_ms)) {
-                        all.extend(benefits);
-                        *changed_ms = time_ms;
+                let is_own = own.contains(&time_ms);
+                if !is_own && !is_watched && holding.is_empty() {
+                    continue;
+                }
+                let Some(after) = self.benefits(entry, then(time_ms)) else { continue };
+                holding.retain(|benefit, (lost, _)| *lost != after.contains(benefit));
+                let Some(before) = self.benefits(entry, then(time_ms - 1)) else { continue };
+                for benefit in before.symmetric_difference(&after) {
+                    let lost = before.contains(benefit);
+                    if is_own || (lost && is_watched) {
+                        holding.insert(*benefit, (lost, time_ms));
                     }
                 }
             }
-            changes.extend(found.into_iter().filter(|it| !it.1.is_empty()).map(
-                |(lost, benefits, changed_ms)| Change {
-                    authorization: &entry.present,
-                    lost,
-                    changed_ms,
-                    cause: Cause::Eligibility(benefits),
-                },
-            ));
+            holding.retain(|benefit, (lost, _)| *lost != present.contains(benefit));
+            for lost in [true, false] {
+                let found = holding.iter().filter(|it| it.1.0 == lost);
+                let Some(changed_ms) = found.clone().map(|it| it.1.1).max() else { continue };
+                let benefits = found.map(|it| *it.0).collect();
+                let cause = Cause::Eligibility(benefits, self.refusal(entry, changed_ms));
+                changes.push(Change { authorization: &entry.present, lost, changed_ms, cause });
+            }
         }
         changes
     }

@@ -3,7 +3,15 @@
 use std::collections::BTreeSet;
 
 use precinto_protocol::{
-    aeo::{AeoStatus::*, AeoType, Scheme::Duns, Standing, SupplyChainRole::*, mra::Departure},
+    aeo::{
+        AeoStatus::*,
+        AeoType,
+        BenefitReason::{self, MraEnded, NoConsent},
+        Scheme::Duns,
+        Standing,
+        SupplyChainRole::{self, *},
+        mra::Departure,
+    },
     governance::FormerMember,
     proof::Removals,
     registry::Member,
@@ -79,6 +87,10 @@ fn exporters() -> World {
     world
 }
 
+fn cause(role: SupplyChainRole, reason: Option<BenefitReason>) -> Cause {
+    Cause::Eligibility([(AeoType::S, role)].into(), reason)
+}
+
 #[test]
 fn a_valid_authorization_loses_benefits_by_consent_role_or_arrangement() {
     let (mut world, watched) = (exporters(), BTreeSet::from([tag(Duns, "150000013")]));
@@ -88,28 +100,47 @@ fn a_valid_authorization_loses_benefits_by_consent_role_or_arrangement() {
             all.map(|it| (it.authorization.authorization.number.clone(), it.lost, it.cause)),
         )
     };
-    let of = |number: &str, lost, role| {
-        (number.into(), lost, Cause::Eligibility([(AeoType::S, role)].into()))
-    };
+    let of = |number: &str, lost, role, reason| (number.into(), lost, cause(role, reason));
     world.amend(UY, "1", |it| it.consent = false);
     world.amend(UY, "2", |it| it.roles = vec![Importer]);
     world.set(UY, "4", Suspended, None);
     assert_eq!(
         changes(&world, 0),
-        [of("1", true, Exporter), of("2", true, Exporter), of("2", false, Importer)]
+        [
+            of("1", true, Exporter, Some(NoConsent)),
+            of("2", true, Exporter, None),
+            of("2", false, Importer, None)
+        ]
     );
     let seen_ms = world.now_ms;
     world.amend(UY, "1", |it| it.consent = true);
-    assert_eq!(changes(&world, 0)[0], of("1", false, Exporter));
+    assert_eq!(changes(&world, 0)[0], of("1", false, Exporter, None));
     assert_eq!(view(&world).arrangement_changes(0), []);
 
     world.pass_to(day(121));
-    assert_eq!(changes(&world, seen_ms), [of("3", true, Exporter)]);
+    assert_eq!(changes(&world, seen_ms), [of("3", true, Exporter, Some(MraEnded))]);
     let [ended] = &view(&world).arrangement_changes(seen_ms)[..] else { panic!("not one notice") };
     assert_eq!(
         (&*ended.partner, ended.lost, ended.changed_ms, ended.authorizations),
         (UY, true, day(120), 3)
     );
+}
+
+#[test]
+fn the_end_of_an_arrangement_neither_rewrites_nor_revives_an_earlier_loss() {
+    let (mut world, watched) = (exporters(), BTreeSet::from([tag(Duns, "150000011")]));
+    world.amend(UY, "1", |it| it.consent = false);
+    world.amend(UY, "2", |it| it.roles = vec![Importer]);
+    for consent in [false, true] {
+        world.amend(UY, "3", |it| it.consent = consent);
+    }
+    let expected =
+        [(day(100) + 1, cause(Exporter, Some(NoConsent))), (day(100) + 2, cause(Exporter, None))];
+    for today in [119, 121] {
+        world.pass_to(day(today));
+        let losses = view(&world).eligibility_changes(0, &watched).into_iter().filter(|it| it.lost);
+        assert_eq!(Vec::from_iter(losses.map(|it| (it.changed_ms, it.cause))), expected);
+    }
 }
 
 #[test]

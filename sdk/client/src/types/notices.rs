@@ -47,6 +47,9 @@ pub struct StatusChange {
     /// With the cause `eligibility`: the benefits that were lost or gained.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub benefits: Vec<TypeAndRole>,
+    /// With a loss of benefits that left none: the reason at `changed_ms`, such as `no-consent`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
     /// With the cause `scheduled`: the status to come.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scheduled: Option<ScheduledStatus>,
@@ -138,6 +141,9 @@ pub struct NamedOperator {
     pub role: String,
     /// The authorization with its present status.
     pub authorization: AuthorizationRow,
+    /// The present eligibility.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub decision: Option<MraDecision>,
     /// Whether the operator is on the account's watch list.
     pub watched: bool,
 }

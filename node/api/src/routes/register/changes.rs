@@ -1,7 +1,10 @@
 //! Announcements of what authorizations lost or gained, and of findings on their holders, until the caller dismisses them.
 
 use axum::{Json, extract::State};
-use precinto_protocol::aeo::{DAY_MS, Standing, StandingAuthorization, verdict::Inquiry};
+use precinto_protocol::aeo::{
+    DAY_MS, Standing, StandingAuthorization,
+    verdict::{Inquiry, Verdict},
+};
 use precinto_register::{ArrangementChange, Cause, Change, Named, View};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -84,6 +87,10 @@ struct StatusChange {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     benefits: Vec<TypeAndRole>,
+    /// With a loss of `benefits` that left none: the reason code of `/v1/aeo/benefit` at `changed_ms`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(example = "no-consent")]
+    reason: Option<&'static str>,
     /// The status to come.
     #[serde(skip_serializing_if = "Option::is_none")]
     scheduled: Option<ScheduledStatus>,
@@ -149,6 +156,9 @@ struct NamedHolder {
     role: String,
     /// The authorization with its present status.
     authorization: AuthorizationRow,
+    /// The present eligibility at this node's member, with its reason.
+    #[schema(required = false)]
+    decision: DecisionAnswer,
     /// Whether the operator is on the caller's watch list.
     watched: bool,
 }
@@ -190,22 +200,23 @@ pub(crate) async fn list(
     let arrangements = open_arrangements(&view, &watch).into_iter().map(Into::into).collect();
     let (total, watched) =
         (open.len(), open.iter().filter(|it| is_watched(it.authorization)).count());
+    let verdict = |of: &StandingAuthorization| {
+        Inquiry::new(own.clone(), now).verdict(
+            std::slice::from_ref(of),
+            register.mras(),
+            view.removals,
+        )
+    };
     let decide = |Change { authorization, lost, changed_ms, cause }| {
         let all = register.reach(authorization.authorization.operator, &own, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
         let instead = all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
-        let (inquiry, of) = (Inquiry::new(own.clone(), now), std::slice::from_ref(authorization));
-        Some((
-            inquiry.verdict(of, register.mras(), view.removals)?,
-            instead,
-            lost,
-            changed_ms,
-            cause,
-        ))
+        Some((verdict(authorization)?, instead, lost, changed_ms, cause))
     };
     let open: Vec<_> = open.into_iter().take(limit).filter_map(decide).collect();
-    let standing =
-        |it: Named| Some((register.authorization(&it.member, &it.number, now)?, it.role));
+    let standing = |it: Named| {
+        Some((verdict(&register.authorization(&it.member, &it.number, now)?)?, it.role))
+    };
     let findings = findings.into_iter().flatten().take(limit);
     let findings: Vec<(_, Vec<_>)> =
         findings.map(|it| (it.0, it.1.into_iter().filter_map(standing).collect())).collect();
@@ -213,8 +224,8 @@ pub(crate) async fn list(
     let lacks_names = reader.names.is_none() && super::reads_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
     let shown = open.iter().flat_map(|it| it.1.iter().chain([&it.0.authorization]));
-    let (names, removals) =
-        reader.finish(shown.chain(findings.iter().flat_map(|it| &it.1).map(|it| &it.0)));
+    let (names, removals) = reader
+        .finish(shown.chain(findings.iter().flat_map(|it| &it.1).map(|it| &it.0.authorization)));
     let asked =
         json!({ "findings": Vec::from_iter(findings.iter().map(|it| it.0.key.1.to_string())) });
     reading.record(names.audited(asked), height, open.len() + findings.len())?;
@@ -224,13 +235,14 @@ pub(crate) async fn list(
     let changes = open.into_iter().map(|(verdict, instead, lost, changed_ms, cause)| {
         let (watched, (authorization, decision)) =
             (is_watched(&verdict.authorization), rows.verdict(verdict));
-        let (cause, benefits, scheduled) = describe(cause);
+        let (cause, benefits, reason, scheduled) = describe(cause);
         let valid_instead = instead.map(|it| rows.authorization(it));
         StatusChange {
             authorization,
             lost,
             cause,
             benefits,
+            reason,
             scheduled,
             decision,
             changed_ms,
@@ -238,10 +250,10 @@ pub(crate) async fn list(
             valid_instead,
         }
     });
-    let operator = |(standing, role)| NamedHolder {
-        role,
-        watched: is_watched(&standing),
-        authorization: rows.authorization(standing),
+    let operator = |(verdict, role): (Verdict, _)| {
+        let (watched, (authorization, decision)) =
+            (is_watched(&verdict.authorization), rows.verdict(verdict));
+        NamedHolder { role, authorization, decision, watched }
     };
     let findings = findings.into_iter().map(|(finding, named)| FindingNotice {
         result: (&*finding).into(),
@@ -261,18 +273,23 @@ pub(crate) async fn list(
     }))
 }
 
-fn describe(cause: Cause) -> (&'static str, Vec<TypeAndRole>, Option<ScheduledStatus>) {
+fn describe(
+    cause: Cause,
+) -> (&'static str, Vec<TypeAndRole>, Option<&'static str>, Option<ScheduledStatus>) {
     let name = cause.name();
     match cause {
-        Cause::Status => (name, Vec::new(), None),
-        Cause::Eligibility(benefits) => {
+        Cause::Status => (name, Vec::new(), None, None),
+        Cause::Eligibility(benefits, reason) => {
             let pairs =
                 benefits.iter().map(|it| TypeAndRole { aeo_type: it.0.name(), role: it.1.name() });
-            (name, pairs.collect(), None)
+            (name, pairs.collect(), reason.map(|it| it.name()), None)
         }
-        Cause::Scheduled(standing, effective_ms) => {
-            (name, Vec::new(), Some(ScheduledStatus { standing: standing.name(), effective_ms }))
-        }
+        Cause::Scheduled(standing, effective_ms) => (
+            name,
+            Vec::new(),
+            None,
+            Some(ScheduledStatus { standing: standing.name(), effective_ms }),
+        ),
     }
 }
 

@@ -62,7 +62,7 @@ fn describe(change: &StatusChange) -> String {
     }
     if !change.benefits.is_empty() {
         let pairs = change.benefits.iter().map(|it| format!("{} as {}", it.aeo_type, it.role));
-        return match refusal {
+        return match &change.reason {
             Some(reason) => format!("eligibility lost: {reason}"),
             None => format!("eligibility {word}: {}", Vec::from_iter(pairs).join(", ")),
         };
@@ -71,7 +71,7 @@ fn describe(change: &StatusChange) -> String {
     match (&change.valid_instead, refusal) {
         (Some(other), _) => format!("lost; {} is valid", other.number),
         _ if change.lost => word.into(),
-        (_, Some(reason)) => format!("regained; not eligible: {reason}"),
+        (_, Some(reason)) => format!("regained; not eligible now: {reason}"),
         _ => "regained".into(),
     }
 }
