@@ -194,7 +194,9 @@ fn visit_lines(
             let (encoding, encoding_guessed) = encoding::choose(&mut input, marked, options)?;
             let mut source = Source { input: &mut input, encoding };
             if json::begins(&mut source)? {
-                return Err(unsupported("a JSON document", "save the list as text, CSV or XLSX"));
+                let remedy = "save the list as text, CSV or XLSX, or check declarations with \
+                              `precinto aeo check --declarations FILE`";
+                return Err(unsupported("a JSON document", remedy));
             }
             let format = delimited::read_lines(&mut source, options, line)?;
             Ok(Head {
