@@ -18,9 +18,7 @@ from precinto.feed import Gone, RecordItem, Reset, Synced
 from precinto.records import TableError, read_table
 
 LOOK_EVERY = 5.0
-"""Seconds between two looks, at least."""
-REST = 10
-"""Times as long as a look took is the pause after it, so that many records do not keep a node busy."""
+"""Seconds between two passes. A long load of `out` is interrupted this often, to file what is in `in`."""
 
 READERS = (".csv", ".json", ".jsonl")
 UNFINISHED = (".part", ".tmp")
@@ -40,23 +38,28 @@ def main() -> int:
     asked = parser.parse_args()
     for name in ("in", "filed", "refused", "out"):
         (asked.folder / name).mkdir(parents=True, exist_ok=True)
-    outbox = Outbox(asked.folder / "out")
-    reported: set[Path] = set()
     with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
-        while True:
-            began = time.monotonic()
-            outbox.remove_expired()
-            try:
-                take_in(client, asked.folder, reported)
-                outbox.update(client)
-            except PrecintoError as error:
-                # The node may be back at the next look.
-                print(error, file=sys.stderr)
-                if asked.once:
-                    return 1
-            if asked.once:
-                return 0
-            time.sleep(max(LOOK_EVERY, REST * (time.monotonic() - began)))
+        return run(client, asked.folder, once=asked.once)
+
+
+def run(client: Client, folder: Path, *, once: bool) -> int:
+    """Exchanges files in both directions. With `once`, returns the exit status when `out` is current."""
+    outbox = Outbox(folder / "out")
+    reported: set[Path] = set()
+    while True:
+        outbox.remove_expired()
+        try:
+            take_in(client, folder, reported)
+            if not outbox.update(client):
+                continue
+        except PrecintoError as error:
+            # The node may be back at the next pass.
+            print(error, file=sys.stderr)
+            if once:
+                return 1
+        if once:
+            return 0
+        time.sleep(LOOK_EVERY)
 
 
 def take_in(client: Client, folder: Path, reported: set[Path]) -> None:
@@ -179,10 +182,11 @@ class Outbox:
         for name in [name for name, it in self.heads.items() if is_expired(it)]:
             self.remove(name)
 
-    def update(self, client: Client) -> None:
-        """Applies the feed's items since the last call."""
+    def update(self, client: Client) -> bool:
+        """Applies the feed's items since the last call; returns `False` if it interrupts a long load."""
+        until = time.monotonic() + LOOK_EVERY
         own, there = client.status().member, {file.name for file in self.folder.glob("*.json")}
-        if there != self.heads.keys():
+        if there != self.heads.keys() | self.unlisted:
             # Somebody added or removed a file, which only a complete listing corrects.
             self.cursor, self.heads = None, {name: it for name, it in self.heads.items() if name in there}
         for page in client.feed(after=self.cursor, types=["control-result"]):
@@ -198,6 +202,9 @@ class Outbox:
                         for name in list(self.unlisted):
                             self.remove(name)
             self.cursor = page.next
+            if page.more and time.monotonic() >= until:
+                return False
+        return True
 
     def store(self, client: Client, item: RecordItem) -> None:
         """Writes a record's file, unless the file is current."""

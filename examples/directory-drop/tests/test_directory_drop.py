@@ -7,13 +7,18 @@ import os
 import subprocess
 import sys
 import time
+from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
+import directory_drop
+import pytest
 from directory_drop import Outbox
 
 from network import ROOT, Network, eventually
+from precinto.feed import Reset, Synced
 
 PROGRAM = Path(__file__).resolve().parents[1] / "directory_drop.py"
 RICE = ROOT / "schemas/records/control-result/examples/good/rice-as-declared.json"
@@ -108,6 +113,31 @@ def test_a_retention_period_ends_without_the_node(tmp_path: Path) -> None:
         (tmp_path / f"{name}.json").write_text(json.dumps(content))
     Outbox(tmp_path).remove_expired()
     assert [it.name for it in tmp_path.iterdir()] == ["unlimited.json"]
+
+
+def test_a_long_load_delays_neither_filings_nor_the_next_pass(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "out").mkdir()
+    (tmp_path / "out/damaged.json").write_text("{")
+    clock, filings = Mock(), []
+    clock.monotonic.return_value = 0
+    clock.sleep.side_effect = InterruptedError
+    monkeypatch.setattr(directory_drop, "time", clock)
+    monkeypatch.setattr(directory_drop, "take_in", lambda *_: filings.append(clock.monotonic()))
+    pages: list[list[object]] = [[Mock(spec=Reset)], [], [Mock(spec=Synced)]]
+
+    def feed(after: str | None, **_: object) -> Iterator[Mock]:
+        for at in range(int(after or 0), len(pages)):
+            clock.monotonic.return_value += 60
+            assert clock.monotonic() <= 180, "the listing started again"
+            yield Mock(items=pages[at], next=str(at + 1), more=at + 1 < len(pages))
+
+    with pytest.raises(InterruptedError):
+        directory_drop.run(Mock(feed=feed), tmp_path, once=False)
+    assert filings == [0, 60, 120]
+    assert list((tmp_path / "out").iterdir()) == []
+    clock.sleep.assert_called_once_with(5)
 
 
 def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: Path) -> None:
