@@ -153,6 +153,20 @@ story("a control result is entered, found at a partner, corrected, proven and wi
     assert.doesNotMatch(await first.innerText(), code, "a partner’s goods are shown only as a reported read");
     await partners.getByLabel("Show partners’ operators").check();
     await first.getByText(code).waitFor();
+    await alter(partners, "**/v1/agreements/*", (it) => ({
+      ...it,
+      terms: { shares: [{ type: "control-result", withheld: ["/operators"] }] },
+    }));
+    await alter(partners, /records\/control-result\?/, (it) => ({
+      ...it,
+      records: (it.records as { member: string; subject?: object }[]).map((it) =>
+        it.member === "uy-dna" ? { ...it, subject: it.subject && { ...it.subject, operators: [] } } : it,
+      ),
+    }));
+    await partners.goto("/controls?subjects=true");
+    await partners.getByRole("cell", { name: "Not shared" }).first().waitFor();
+    const table = partners.getByRole("group").filter({ has: partners.getByRole("table") });
+    assert(await table.evaluate((it) => it.scrollWidth <= it.clientWidth), "the last column is cut");
     await inspect(partners, "controls-subjects");
     const arrived = `/v1/records/control-result?outline=true&reference=${reference}`;
     await until(async () => (await (await brazil.request.get(arrived)).json()).records.length > 0);

@@ -10,7 +10,6 @@ import { factsOf, pathOf, type Result, toneOf, type } from "./results";
 import { useWithdrawn } from "./State";
 import { useSubjectColumns } from "./subjectColumns";
 import { Uncovered } from "./Uncovered";
-import { useWords } from "./words";
 
 const PAGE = 50;
 /** The largest page of outlines. */
@@ -23,10 +22,10 @@ export function ResultList({
 }: {
   query: { identifier?: string; limit?: number; subjects?: boolean };
   empty: string;
-  /** Whether the list has no room for the operators, the goods and the title of a chapter. */
+  /** Whether the list has no room for the goods, the origin and the operators. */
   narrow?: boolean;
 }): ReactElement {
-  const [t, c, words] = [useText("controls", "resultFields", "codes"), useText("common"), useWords()];
+  const [t, c] = [useText("controls", "resultFields", "codes"), useText("common")];
   const [members, withdrawn, subject] = [useMembers(), useWithdrawn(), useSubjectColumns()];
   const finding = (it: Result): string =>
     it.withdrawn ? withdrawn(it.withdrawn) : t.code("finding", factsOf(it).finding);
@@ -81,7 +80,9 @@ export function ResultList({
           cell: (it) => (
             <>
               <Member id={it.member} />
-              <Uncovered sharing={it.sharing} />
+              <div className={css.wrapping}>
+                <Uncovered sharing={it.sharing} />
+              </div>
             </>
           ),
         },
@@ -90,7 +91,7 @@ export function ResultList({
           sort: "finding",
           text: finding,
           cell: (it) => (
-            <div className={it.withdrawn ? css.marks : undefined}>
+            <div className={css.marks}>
               <Status tone={toneOf(it)}>{finding(it)}</Status>
             </div>
           ),
@@ -100,13 +101,6 @@ export function ResultList({
           title: t("hsChapter"),
           sort: "chapter",
           text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
-          cell: (it) =>
-            factsOf(it).chapter > 0 &&
-            (narrow || it.subject ? (
-              factsOf(it).chapter
-            ) : (
-              <span className={css.clipped}>{words.chapter(factsOf(it).chapter)}</span>
-            )),
         },
         ...(narrow ? [] : subject),
       ]}

@@ -1,14 +1,23 @@
 /** The columns of a list of control results that come from the documents: goods, origin and operators. */
+import type { ReactElement } from "react";
 import { useFormat, useText } from "../text";
+import { Withheld } from "../ui/marks";
 import type { Column } from "../ui/tables";
 import css from "./records.module.css";
-import type { Result } from "./results";
+import { factsOf, type Result } from "./results";
+import { covers, useWithheld } from "./withheld";
 import { useWords } from "./words";
 
 /** The HS codes, origins and operators that a cell shows. An export has all. */
 const SHOWN = 2;
 
 type Operator = NonNullable<Result["subject"]>["operators"][number];
+
+/** Marks an empty cell whose field the owner withholds. */
+function Absent({ of, pointer }: { of: Result; pointer: string }): ReactElement | false {
+  const isWithheld = useWithheld(of).some((it) => covers(it, pointer));
+  return isWithheld && <Withheld />;
+}
 
 export function useSubjectColumns(): Column<Result>[] {
   const [t, l, words, format] = [useText("resultFields"), useText("resultLinks"), useWords(), useFormat()];
@@ -18,9 +27,21 @@ export function useSubjectColumns(): Column<Result>[] {
     {
       title: l("goods"),
       text: ({ subject }) => subject && [subject.hs.join(", "), subject.description].filter(Boolean).join(": "),
-      cell: ({ subject }) =>
-        subject && (
+      cell(result) {
+        const [{ subject }, { chapter }] = [result, factsOf(result)];
+        if (!subject) {
+          const title = words.chapterTitle(chapter);
+          return (
+            title && (
+              <small className={`${css.goods} ${css.clipped}`} title={title}>
+                {title}
+              </small>
+            )
+          );
+        }
+        return (
           <div className={css.goods}>
+            {subject.hs.length === 0 && <Absent of={result} pointer="/lines/0/hs" />}
             {subject.hs
               .slice(0, SHOWN)
               .map((it) => words.value("/lines/0/hs", it))
@@ -30,13 +51,15 @@ export function useSubjectColumns(): Column<Result>[] {
               {subject.description}
             </small>
           </div>
-        ),
+        );
+      },
     },
     {
       title: t("field.origin"),
       text: ({ subject }) => subject?.origins.join(", "),
-      cell: ({ subject }) => {
-        const names = subject?.origins.map((it) => format.country(it)) ?? [];
+      cell(result) {
+        const names = result.subject?.origins.map((it) => format.country(it)) ?? [];
+        if (result.subject && names.length === 0) return <Absent of={result} pointer="/lines/0/origin" />;
         return [...names.slice(0, SHOWN), ...(names.length > SHOWN ? ["…"] : [])].join(", ");
       },
     },
@@ -44,13 +67,16 @@ export function useSubjectColumns(): Column<Result>[] {
       title: t("field.operators"),
       text: ({ subject }) =>
         subject?.operators.map((it) => [role(it), identifier(it)].filter(Boolean).join(": ")).join(", "),
-      cell: ({ subject }) =>
-        subject?.operators.slice(0, SHOWN).map((it, at) => (
+      cell(result) {
+        const { subject } = result;
+        if (subject?.operators.length === 0) return <Absent of={result} pointer="/operators/0/value" />;
+        return subject?.operators.slice(0, SHOWN).map((it, at) => (
           <small key={at} className={css.operator} title={role(it)}>
             {identifier(it)}
-            {at === SHOWN - 1 && subject.operators.length > SHOWN && " …"}
+            {at === SHOWN - 1 && subject.operators.length > SHOWN && ` (+${subject.operators.length - SHOWN})`}
           </small>
-        )),
+        ));
+      },
     },
   ];
 }

@@ -15,6 +15,8 @@ export interface Words {
   options: (pointer: string) => Options | undefined;
   /** A chapter of the Harmonized System. */
   chapter: (number: number) => string;
+  /** The short title of a chapter. The titles exist only in English. */
+  chapterTitle: (number: number) => string | undefined;
 }
 
 export function useWords(): Words {
@@ -86,12 +88,15 @@ export function useWords(): Words {
     return all && all.length > 12 ? all.toSorted((a, b) => a[1].localeCompare(b[1], language.locale)) : all;
   }
 
+  function chapterTitle(number: number): string | undefined {
+    if (language.code !== "en") return undefined;
+    return chapters.codes.find((it) => Number(it.code) === number)?.text.split(/[;,]/)[0];
+  }
+
   function chapter(number: number): string {
-    const code = String(number).padStart(2, "0");
-    // The titles of the chapters exist only in English.
-    const title = language.code === "en" && chapters.codes.find((it) => it.code === code)?.text.split(/[;,]/)[0];
+    const [code, title] = [String(number).padStart(2, "0"), chapterTitle(number)];
     return title ? `${code} ${title}` : t("chapter", { number: code });
   }
 
-  return { label, path, value, options, chapter };
+  return { label, path, value, options, chapter, chapterTitle };
 }

@@ -1,7 +1,8 @@
 /** The content of a control result, in words. */
 import type { ReactElement, ReactNode } from "react";
-import { get, type JsonObject, listAt, steps } from "../../records/json";
+import { get, type JsonObject, listAt } from "../../records/json";
 import { fieldsOf } from "../../records/schema";
+import { covers } from "../../records/withheld";
 import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Facts, Section } from "../../ui/layout";
@@ -33,12 +34,6 @@ export function useGroups(document: JsonObject): { title: string; fields: string
     group("/selection"),
     group("/author"),
   ];
-}
-
-/** Whether an agreement's pattern covers a field. In a pattern, `*` stands for every entry of a list. */
-function covers(pattern: string, pointer: string): boolean {
-  const field = steps(pointer);
-  return steps(pattern).every((step, at) => at < field.length && (step === "*" || step === field[at]));
 }
 
 /** `withheld` has the patterns of the fields that the owner does not share. */

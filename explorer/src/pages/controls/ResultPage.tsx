@@ -1,7 +1,5 @@
 /** One control result: what did the administration find? */
-import { useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
-import { api, ok } from "../../api/client";
 import { useSession } from "../../api/session";
 import { Changes } from "../../records/Changes";
 import { EraseCopy } from "../../records/Erase";
@@ -13,6 +11,7 @@ import { documentOf } from "../../records/record";
 import { factsOf, type Id, reload, type Result, RESULTS, toneOf, type, useResult } from "../../records/results";
 import { SameConsignment } from "../../records/SameConsignment";
 import { fieldsOf, isRequired } from "../../records/schema";
+import { useWithheld } from "../../records/withheld";
 import { useWords } from "../../records/words";
 import { useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
@@ -85,20 +84,9 @@ function Answer({ result }: { result: Result }): ReactElement {
   );
 }
 
-/** The content with its withheld fields. A record does not name those, but the agreement that covers it does. */
+/** The content with its withheld fields. */
 function Shared({ document, result }: { document: JsonObject; result: Result }): ReactElement {
-  const ids = (result.partial && result.sharing?.agreements) || [];
-  const { data = [] } = useQuery({
-    queryKey: ["agreements", "withheld", ids],
-    async queryFn() {
-      const agreements = await Promise.all(
-        ids.map((id) => ok(api.GET("/v1/agreements/{id}", { params: { path: { id } } }))),
-      );
-      const lists = agreements.map(({ terms }) => terms.shares.find((it) => it.type === type)?.withheld ?? []);
-      // The agreement that withholds the fewest fields applies.
-      return lists.toSorted((a, b) => a.length - b.length)[0] ?? [];
-    },
-  });
+  const withheld = useWithheld(result);
   const absent = fieldsOf("").filter((it) => isRequired(it) && !(it.slice(1) in document));
-  return <Content document={document} withheld={result.partial ? [...data, ...absent] : []} />;
+  return <Content document={document} withheld={result.partial ? [...withheld, ...absent] : []} />;
 }
