@@ -51,6 +51,10 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
       valid_until: new Date(Date.now() + 10 * DAY_MS).toISOString().slice(0, 10),
     });
     await officer.reload();
+    await officer.getByRole("button", { name: /^Dismiss all/ }).waitFor();
+    await officer.locator("[data-loading]").first().waitFor({ state: "detached" });
+    assert.equal(await officer.getByText("Nothing awaits").count(), 0, "a change may need a decision");
+    await press(officer, /^Dismiss all/);
     await see(officer, "Nothing awaits your decision.");
     await see(officer.getByRole("region", { name: "expire within 30 days" }), number);
     await see(officer.getByRole("region", { name: "Latest changes" }), `Peru certifies ${number}`);

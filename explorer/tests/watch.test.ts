@@ -211,6 +211,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     // The finding arrives after its event, on the open page.
     await post(uruguay, FILE, { records: [seizure(1, "carrier")] });
     await see(changes, "In the consignment: Carrier");
+    assert.equal(await changes.getByRole("columnheader", { name: "Status now" }).count(), 2);
     await brazil.reload();
     await see(brazil.getByRole("row", { name: "Uruguay suspends" }), `with effect from 15 Jun ${year}`);
     await counter(5).waitFor();

@@ -35,7 +35,8 @@ const APPROVAL_PAGES: Record<string, string> = {
   "reference-data": "/images/approvals",
 };
 
-export function Awaiting(): ReactElement {
+/** A change or a finding may need a decision too, so with `hasNotices` the page does not say that nothing awaits one. */
+export function Awaiting({ hasNotices }: { hasNotices: boolean }): ReactElement {
   const [t, c, words, format] = [useText("today"), useText("common"), useText("ledger"), useFormat()];
   const [{ account, member, can }, members, person] = [useSession(), useMembers(), usePerson()];
   const [open, setOpen] = useState<{ title: string; proposal: RecordProposal }>();
@@ -110,7 +111,7 @@ export function Awaiting(): ReactElement {
       {error ? (
         <ErrorNote error={error} retry={() => sources.forEach((it) => it.error && void it.refetch())} />
       ) : (
-        <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
+        (count > 0 || !hasNotices) && <Verdict tone={count > 0 ? "neutral" : "valid"}>{t("awaits", { count })}</Verdict>
       )}
       {matters.length > 0 && (
         <ul className={css.matters}>

@@ -7,16 +7,10 @@ import { Button } from "../../ui/fields";
 import { Issuer, Time } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder } from "./Holder";
-import type { Dismiss } from "./notices";
+import { type Dismiss, isRefused } from "./notices";
 import css from "./today.module.css";
 
 type Change = Schemas["StatusChange"];
-
-/** With these reasons, the question of benefits does not arise. */
-const WITHOUT_BENEFITS = ["own-authorization", "no-arrangement"];
-
-const isRefused = ({ decision }: Change): boolean =>
-  Boolean(decision && !decision.eligible && !WITHOUT_BENEFITS.includes(decision.reason));
 
 /** Returns a function that words a change, and its reason or extent. */
 function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
@@ -34,7 +28,7 @@ function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
     }
     if (cause === "eligibility") {
       if (!lost) return [t("gained"), t("gainedFor", { benefits: named(benefits) })];
-      if (!decision?.eligible) return [t("ineligible"), reason];
+      if (change.reason) return [t("ineligible"), o.code("reason", change.reason)];
       return [t("partlyLost"), t("lostFor", { benefits: named(benefits) })];
     }
     if (!lost) return isRefused(change) ? [t("regainedOnly"), reason] : [t("regained")];

@@ -10,7 +10,7 @@ import { Button } from "../../ui/fields";
 import { Day, Member, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Holder } from "./Holder";
-import type { Dismiss } from "./notices";
+import { type Dismiss, isRefused } from "./notices";
 import css from "./today.module.css";
 
 type Finding = Schemas["FindingNotice"];
@@ -26,24 +26,30 @@ function holders({ operators }: Finding): [Named, ...Named[]][] {
   return [...groups.values()];
 }
 
-function NamedHolder({ of }: { of: [Named, ...Named[]] }): ReactElement {
-  const [t, fields, { member, can }] = [useText("watch"), useText("resultFields"), useSession()];
-  const { authorization: it } = of[0];
+/** A finding with one of the operators that it names. */
+type Row = Finding & { holder: [Named, ...Named[]] };
+
+function NamedHolder({ of }: { of: Row["holder"] }): ReactElement {
+  const [t, fields] = [useText("watch"), useText("resultFields")];
   const roles = of.flatMap(({ role }) => (role ? fields.code("role", role) : []));
   return (
-    <div className={css.holder}>
-      <div>
-        <Holder {...of[0]} />
-        {roles.length > 0 && <small className={css.detail}>{t("inConsignment", { role: roles.join(", ") })}</small>}
-      </div>
-      <div>
-        <Standing standing={it.standing} />
-        {it.member === member && it.standing === "valid" && can("officer") && (
-          <Link href={`${operatorPath(it)}?do=suspend`} aria-label={`${t("suspend")} ${it.name ?? it.number}`}>
-            {t("suspend")}
-          </Link>
-        )}
-      </div>
+    <>
+      <Holder {...of[0]} />
+      {roles.length > 0 && <small className={css.detail}>{t("inConsignment", { role: roles.join(", ") })}</small>}
+    </>
+  );
+}
+
+function HolderStatus({ of }: { of: Named }): ReactElement {
+  const [t, { member, can }, it] = [useText("watch"), useSession(), of.authorization];
+  return (
+    <div className={css.status}>
+      <Standing standing={it.standing} isRefused={isRefused(of)} />
+      {it.member === member && it.standing === "valid" && can("officer") && (
+        <Link href={`${operatorPath(it)}?do=suspend`} aria-label={`${t("suspend")} ${it.name ?? it.number}`}>
+          {t("suspend")}
+        </Link>
+      )}
     </div>
   );
 }
@@ -60,8 +66,8 @@ export function FindingTable({ rows, dismiss }: { rows: Finding[]; dismiss: Dism
       </div>
       <Table
         label={t("findings")}
-        rows={rows}
-        rowKey={pathOf}
+        rows={rows.flatMap((it) => holders(it).map((holder): Row => ({ ...it, holder })))}
+        rowKey={(it) => pathOf(it) + operatorPath(it.holder[0].authorization)}
         empty=""
         columns={[
           {
@@ -79,19 +85,17 @@ export function FindingTable({ rows, dismiss }: { rows: Finding[]; dismiss: Dism
           },
           { title: t("foundBy"), cell: (it) => <Member id={it.member} /> },
           { title: links("controlled"), cell: (it) => <Day at={it.controlled_ms} /> },
-          {
-            title: t("operator"),
-            cell: (it) => holders(it).map((of) => <NamedHolder key={operatorPath(of[0].authorization)} of={of} />),
-          },
+          { title: t("operator"), cell: (it) => <NamedHolder of={it.holder} /> },
+          { title: t("statusNow"), cell: (it) => <HolderStatus of={it.holder[0]} /> },
           {
             title: t("actions"),
             numeric: true,
             cell(finding) {
-              const { member, id, recorded_ms, operators } = finding;
-              const first = operators[0]?.authorization;
+              const { member, id, recorded_ms, holder } = finding;
+              const { name, number } = holder[0].authorization;
               return (
                 <Button
-                  aria-label={`${t("dismiss")}: ${found(finding)}, ${first?.name ?? first?.number ?? id}`}
+                  aria-label={`${t("dismiss")}: ${found(finding)}, ${name ?? number}`}
                   {...dismiss({ findings: [{ member, id, recorded_ms }] })}
                 >
                   {t("dismiss")}

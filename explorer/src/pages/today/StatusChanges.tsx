@@ -18,7 +18,7 @@ import css from "./today.module.css";
 const LIMITS = [10, 100, 1000];
 
 /** Changes precede `children`, so that nothing above them reads as "all clear". An empty list follows `children`. */
-export function StatusChanges({ children }: { children: ReactNode }): ReactElement {
+export function StatusChanges({ children }: { children: (hasNotices: boolean) => ReactNode }): ReactElement {
   const [t, { can }, top] = [useText("watch", "common"), useSession(), useRef<HTMLDivElement>(null)];
   const [limit, setLimit] = useState(LIMITS[0] ?? 0);
   const query = useNotices(limit);
@@ -57,7 +57,8 @@ export function StatusChanges({ children }: { children: ReactNode }): ReactEleme
   }
   // The section stays first after the last dismissal, because moving it would drop the focus.
   const [isFirst, setIsFirst] = useState(false);
-  if (!isFirst && query.data && countOf(query.data) > 0) setIsFirst(true);
+  const hasNotices = Boolean(query.data && countOf(query.data) > 0);
+  if (!isFirst && hasNotices) setIsFirst(true);
   const section = (
     <div ref={top} className={css.changes} tabIndex={-1}>
       <Section title={t("changes")} actions={<Link href="/operators/watched">{t("title")}</Link>}>
@@ -69,7 +70,7 @@ export function StatusChanges({ children }: { children: ReactNode }): ReactEleme
   return (
     <>
       {isFirst && section}
-      {children}
+      {children(hasNotices)}
       {!isFirst && section}
     </>
   );

@@ -21,9 +21,7 @@ export default function Today(): ReactElement {
       lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
       actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}
     >
-      <StatusChanges>
-        <Awaiting />
-      </StatusChanges>
+      <StatusChanges>{(hasNotices) => <Awaiting hasNotices={hasNotices} />}</StatusChanges>
       <OutstandingErasures />
       <FirstSteps />
       {can("officer", "supervisor") && (

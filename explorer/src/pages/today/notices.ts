@@ -26,6 +26,13 @@ export function useNotices(limit: number): UseQueryResult<Notices> {
   return query;
 }
 
+/** With these reasons, the question of benefits does not arise. */
+const WITHOUT_BENEFITS = ["own-authorization", "no-arrangement"];
+
+/** Whether a partner's operator gets no benefits now. */
+export const isRefused = ({ decision }: { decision?: Schemas["DecisionAnswer"] }): boolean =>
+  Boolean(decision && !decision.eligible && !WITHOUT_BENEFITS.includes(decision.reason));
+
 export type Dismissal = Schemas["DismissForm"];
 
 /** Returns the properties of a button that dismisses something. */
