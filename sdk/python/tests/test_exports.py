@@ -190,6 +190,7 @@ def test_since_is_the_day_of_the_control_and_changed_since_that_of_recording(
     ):
         done = export(PERU, "t.csv", "--member", "pe-sunat", "--reference", "N-1", option, day)
         assert done[:2] == (0, f"t.csv: {rows} rows\n")
+        assert ("use --state. [changes-only]" in done[2]) == (option == "--changed-since")
     assert cells("t.csv", "controlled_day") == {(pd.Timestamp("2026-01-01"),)}
 
 

@@ -44,6 +44,8 @@ def test_the_quick_start(
     code = "\n".join(re.findall(r"^```python\n(.*?)^```", README.read_text(), re.DOTALL | re.MULTILINE))
     code = code.replace("127.0.0.1", network.address)
     code = code.replace('"network/', f'"{network.directory}/').replace('"schemas/', f'"{ROOT}/schemas/')
+    # The page has no example of this call.
+    code += 'assert uruguay.control_results.frame(changed_since=training.attrs["resume"]).empty\n'
     names: dict[str, object] = {}
     exec(code, names)  # noqa: S102, it is ours
     for client in (it for it in names.values() if isinstance(it, Client)):
@@ -59,7 +61,7 @@ def test_the_quick_start(
         "NaN            1",
         "0  080390      right            NaN  19440.5",
         "4 results; 0 not shared for this purpose",
-        "3  1760013210001  PA  serious  reefer-unit\n0 changes",
+        "3  1760013210001  PA  serious  reefer-unit",
     ):
         assert part in shown
 

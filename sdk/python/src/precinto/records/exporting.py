@@ -26,6 +26,11 @@ from precinto.records.whole import records_frame
 if TYPE_CHECKING:
     import pandas as pd
 
+CHANGES_ONLY = (
+    "warning: These changes omit the end of an agreement or of a retention period."
+    " To keep a copy, use --state. [changes-only]"
+)
+
 
 def export(client: Client, asked: Namespace) -> int:
     """Writes the table and its proofs, then the state file. A failure before that changes none of them."""
@@ -33,6 +38,8 @@ def export(client: Client, asked: Namespace) -> int:
     results = client.control_results
     question = {name: value for name in FILTERS if (value := getattr(asked, name)) is not None}
     notes: list[str] = []
+    if asked.changed_since is not None:
+        notes.append(CHANGES_ONLY)
     if asked.records:
         # An import would file a partner's result as the member's own.
         question["member"] = client.status().member
