@@ -89,8 +89,19 @@ impl Results {
         cases.filter(|(record, case)| **record == case[0]).map(|(_, case)| self.joined(case))
     }
 
+    /// Returns the cases to uncount (-1) and then to count (1) as a record comes, or with the `sign` -1 as it goes.
+    pub(crate) fn changes(
+        &self,
+        record: Fingerprint,
+        sign: i64,
+    ) -> impl Iterator<Item = (Arc<ControlResult>, i64)> + use<> {
+        let [without, with] = self.cases_around(record);
+        let (gone, new) = if sign > 0 { (without, with) } else { (with, without) };
+        gone.into_iter().map(|it| (it, -1)).chain(new.into_iter().map(|it| (it, 1)))
+    }
+
     /// Returns the cases that exist only without a record, and those that exist only with it.
-    pub(crate) fn cases_around(&self, record: Fingerprint) -> [Vec<Arc<ControlResult>>; 2] {
+    fn cases_around(&self, record: Fingerprint) -> [Vec<Arc<ControlResult>>; 2] {
         let (result, mut near) = (&self.by_record[&record], BTreeSet::new());
         for identifier in identifiers(result) {
             let others = self.uses(identifier.key, Some(record));

@@ -209,6 +209,9 @@ pub(crate) const HS_ORIGIN: usize = 10;
 /// Index of the feature `log_value`.
 pub(crate) const VALUE: usize = 16;
 
+/// Index of the feature `mass_vs_median`.
+pub(crate) const MASS_VS_MEDIAN: usize = 18;
+
 /// Index of the feature `value_per_kg_vs_median`.
 pub(crate) const VALUE_VS_MEDIAN: usize = 19;
 

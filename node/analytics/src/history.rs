@@ -64,10 +64,9 @@ impl History {
         if result.label().is_some() {
             self.labelled = self.labelled.saturating_add_signed(sign);
         }
-        let [without, with] = self.results.cases_around(record);
-        let (gone, new) = if sign > 0 { (without, with) } else { (with, without) };
-        gone.iter().for_each(|it| self.counts.count(it, &self.references, -1));
-        new.iter().for_each(|it| self.counts.count(it, &self.references, 1));
+        for (case, sign) in self.results.changes(record, sign) {
+            self.counts.count(&case, &self.references, sign);
+        }
         if let Some(counts) = self.version2.get_mut() {
             counts.count(result, &self.references, sign);
         }

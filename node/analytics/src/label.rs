@@ -24,9 +24,11 @@ const CONSIDERED_SATISFACTORY: &str = "A2";
 /// Days between a control and its entry beyond which the entry may be the import of a history.
 pub(crate) const LATE_DAYS: u64 = 30;
 
-/// The late entries of one day are an import from this number on, if they are also [`IMPORTED_SHARE`] of the member's results.
+/// The late entries of one day are an import from this number on, if they are also [`IMPORTED_SHARE`] of the member's results
+/// and their controls span [`IMPORTED_DAYS`]. A laboratory's monthly batch spans fewer.
 const IMPORTED_RESULTS: usize = 20;
 const IMPORTED_SHARE: f64 = 0.05;
+const IMPORTED_DAYS: u64 = 45;
 
 /// A control result, reduced to what training and scoring need.
 #[derive(Clone, Debug, Encode, Decode)]
@@ -219,7 +221,7 @@ impl ControlResult {
 /// One result cannot show whether it was imported or came late from a laboratory, so `results` are all that the member may use.
 pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut Arc<ControlResult>>) {
     let mut all: HashMap<Arc<str>, usize> = HashMap::new();
-    let mut late: HashMap<_, Vec<_>> = HashMap::new();
+    let mut late: HashMap<_, Vec<&mut Arc<ControlResult>>> = HashMap::new();
     for it in results {
         *all.entry(it.member.clone()).or_default() += 1;
         if it.known_ms - it.controlled_ms > LATE_DAYS * DAY_MS {
@@ -227,7 +229,11 @@ pub fn date_imported<'a>(results: impl Iterator<Item = &'a mut Arc<ControlResult
         }
     }
     late.retain(|(member, _), batch| {
-        batch.len() >= IMPORTED_RESULTS && batch.len() as f64 >= IMPORTED_SHARE * all[member] as f64
+        let times = batch.iter().map(|it| it.controlled_ms);
+        let span_ms = times.clone().max().zip(times.min()).map_or(0, |(last, first)| last - first);
+        span_ms >= IMPORTED_DAYS * DAY_MS
+            && batch.len() >= IMPORTED_RESULTS
+            && batch.len() as f64 >= IMPORTED_SHARE * all[member] as f64
     });
     for result in late.into_values().flatten().map(Arc::make_mut) {
         (result.known_ms, result.is_entry_assumed) = (result.controlled_ms, true);

@@ -1,10 +1,11 @@
 //! Hit rates of the controls that models selected, beside those of random controls.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::Arc};
 
+use precinto_protocol::records::RecordId;
 use serde::Serialize;
 
-use crate::{ControlResult, label::Selection};
+use crate::{ControlResult, Fingerprint, cases::Results, label::Selection};
 
 /// The controls that one method selected in one month.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
@@ -21,76 +22,86 @@ pub struct HitRate {
     pub unlabelled: u64,
 }
 
-/// The part that one control result has in the hit rates.
+/// A control result that a model or chance selected.
 #[derive(Clone, Debug)]
-pub struct Hit {
-    month: String,
-    model: Option<String>,
-    found: Option<bool>,
-}
+pub struct Hit(Fingerprint, Arc<ControlResult>);
 
 impl Hit {
-    /// Returns [`Hit::of`] a document that [`ControlResult::read`] takes. Most results have no hit, and are not read.
-    pub fn read(document: &serde_json::Value, member: &str, recorded_ms: u64) -> Option<Hit> {
-        match Selection::read(document) {
-            Selection::Campaign | Selection::Other => None,
-            _ => Hit::of(&ControlResult::read(document, member, recorded_ms)),
-        }
-    }
-
-    /// Returns `None` for a control that was selected neither by a model nor at random.
-    pub fn of(result: &ControlResult) -> Option<Hit> {
-        let model = match &result.selection {
-            Selection::Model(name) => Some(name.clone()),
-            Selection::Random => None,
-            Selection::Campaign | Selection::Other => return None,
-        };
-        let (year, month, _) = result.consignment.day.civil();
-        Some(Hit { month: format!("{year:04}-{month:02}"), model, found: result.label() })
+    /// Reads a member's record as [`ControlResult::read`] does. Most results are no hit, and are not read.
+    pub fn read(
+        document: &serde_json::Value,
+        (member, id): (&str, RecordId),
+        recorded_ms: u64,
+    ) -> Option<Hit> {
+        let read = || Arc::new(ControlResult::read(document, member, recorded_ms));
+        selector(&Selection::read(document)).map(|_| Hit(Fingerprint::new(member, id), read()))
     }
 }
 
-/// Hit rates that are updated one result at a time.
-#[derive(Default, Debug)]
-pub struct HitRates(BTreeMap<(String, Option<String>), HitRate>);
+/// Returns [`HitRate::model`]; `None` for a control that was selected neither by a model nor at random.
+fn selector(selection: &Selection) -> Option<Option<String>> {
+    match selection {
+        Selection::Model(name) => Some(Some(name.clone())),
+        Selection::Random => Some(None),
+        Selection::Campaign | Selection::Other => None,
+    }
+}
+
+/// Hit rates that are updated one result at a time. The hits about one consignment count once.
+#[derive(Default)]
+pub struct HitRates {
+    hits: Results,
+    rates: BTreeMap<(String, Option<String>), HitRate>,
+}
 
 impl HitRates {
     /// Counts a result.
     pub fn add(&mut self, hit: &Hit) {
-        self.change(hit, 1);
+        self.remove(hit);
+        self.hits.insert(hit.0, hit.1.clone());
+        self.count(hit.0, 1);
     }
 
     /// Takes out a result that was added.
     pub fn remove(&mut self, hit: &Hit) {
-        self.change(hit, -1);
+        if self.hits.get(hit.0).is_some() {
+            self.count(hit.0, -1);
+            self.hits.remove(hit.0);
+        }
     }
 
-    fn change(&mut self, Hit { month, model, found }: &Hit, by: i64) {
-        let key = (month.clone(), model.clone());
-        let mut rate = self.0.remove(&key).unwrap_or_else(|| HitRate {
-            month: month.clone(),
-            model: model.clone(),
+    fn count(&mut self, record: Fingerprint, sign: i64) {
+        self.hits.changes(record, sign).for_each(|(case, by)| self.change(&case, by));
+    }
+
+    fn change(&mut self, case: &ControlResult, by: i64) {
+        let ((year, month, _), found) = (case.consignment.day.civil(), case.label());
+        let key = (format!("{year:04}-{month:02}"), selector(&case.selection).flatten());
+        let mut rate = self.rates.remove(&key).unwrap_or_else(|| HitRate {
+            month: key.0.clone(),
+            model: key.1.clone(),
             ..HitRate::default()
         });
         let count = if found.is_some() { &mut rate.controls } else { &mut rate.unlabelled };
         *count = count.saturating_add_signed(by);
-        if *found == Some(true) {
+        if found == Some(true) {
             rate.findings = rate.findings.saturating_add_signed(by);
         }
         if rate.controls + rate.unlabelled > 0 {
-            self.0.insert(key, rate);
+            self.rates.insert(key, rate);
         }
     }
 
     /// Returns the rates by month and model. Within a month, the random controls come first.
     pub fn rates(&self) -> impl Iterator<Item = &HitRate> {
-        self.0.values()
+        self.rates.values()
     }
 }
 
 /// Counts results by month and selecting model, in the order of [`HitRates::rates`].
 pub fn monitor<'a>(results: impl Iterator<Item = &'a ControlResult>) -> Vec<HitRate> {
     let mut rates = HitRates::default();
-    results.filter_map(Hit::of).for_each(|hit| rates.add(&hit));
-    rates.0.into_values().collect()
+    let hits = (0..).zip(results.filter(|it| selector(&it.selection).is_some()));
+    hits.for_each(|(at, it)| rates.add(&Hit(Fingerprint(at), Arc::new(it.clone()))));
+    rates.rates.into_values().collect()
 }

@@ -7,7 +7,12 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Model, Score, card::Warning, features::Group, fields::Field};
+use crate::{
+    Model, Score,
+    card::Warning,
+    features::{Group, MASS_VS_MEDIAN, VALUE, VALUE_VS_MEDIAN},
+    fields::Field,
+};
 
 /// The fields whose values are looked up, each with its group.
 pub(crate) const COMPARED: [(Field, Group); 7] = [
@@ -20,8 +25,62 @@ pub(crate) const COMPARED: [(Field, Group); 7] = [
     (Field::Origin, Group::Origin),
 ];
 
-/// The names of the bands of scores, and the share of the test cases below each.
-const BANDS: [(&str, f64); 2] = [("upper-half", 0.5), ("top-tenth", 0.9)];
+/// The features whose amounts are compared.
+pub(crate) const AMOUNTS: [usize; 3] = [VALUE, MASS_VS_MEDIAN, VALUE_VS_MEDIAN];
+
+/// The declarations whose score or amount is above, or below, a quantile of the test period.
+struct Band {
+    name: &'static str,
+    /// What these declarations do, in a warning.
+    words: &'static str,
+    /// Index in [`AMOUNTS`]; `None` for the score.
+    amount: Option<usize>,
+    quantile: f64,
+    is_above: bool,
+}
+
+const fn half(name: &'static str, words: &'static str, amount: usize, is_above: bool) -> Band {
+    Band { name, words, amount: Some(amount), quantile: 0.5, is_above }
+}
+
+const BANDS: [Band; 8] = [
+    Band {
+        name: "upper-half",
+        words: "score in its upper half",
+        amount: None,
+        quantile: 0.5,
+        is_above: true,
+    },
+    Band {
+        name: "top-tenth",
+        words: "score in its top tenth",
+        amount: None,
+        quantile: 0.9,
+        is_above: true,
+    },
+    half("high-value", "have a value above its median", 0, true),
+    half("low-value", "have a value below its median", 0, false),
+    half("heavy", "are heavy for their goods", 1, true),
+    half("light", "are light for their goods", 1, false),
+    half("dear", "have a high price for their goods", 2, true),
+    half("cheap", "have a low price for their goods", 2, false),
+];
+
+impl Band {
+    fn measure(&self, known: &Known, score: f64) -> Option<f64> {
+        self.amount.map_or(Some(score), |at| known.amounts[at].map(f64::from))
+    }
+
+    /// The model's file has single precision, so a score differs a little from that of the test.
+    fn has(&self, measure: f64, end: f64) -> bool {
+        (if self.is_above { measure - end } else { end - measure }) > 1e-4 * end.abs()
+    }
+
+    /// Whether selected controls resemble all declarations in this band. They have higher scores, and often higher values.
+    fn survives_selection(&self) -> bool {
+        self.amount.is_some_and(|at| AMOUNTS[at] != VALUE)
+    }
+}
 
 /// Fewest test cases from which a share is expected.
 pub(crate) const MIN_CASES: usize = 30;
@@ -34,19 +93,24 @@ const MIN_KNOWN: f64 = 8.0;
 const MIN_IN_BAND: f64 = 20.0;
 
 /// Declarations beyond which [`Observed::fade`] halves the counts.
-const REMEMBERED: u64 = 1000;
+const REMEMBERED: u64 = 300;
 
-/// For each compared field, whether an earlier control had a declaration's value; `None` if the declaration has none.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct Known(pub(crate) [Option<bool>; COMPARED.len()]);
+/// The input of one declaration, as far as it is compared.
+#[derive(Clone, Copy, PartialEq, Debug, Default)]
+pub struct Known {
+    /// For each compared field, whether an earlier control had the value; `None` if the declaration has none.
+    pub(crate) values: [Option<bool>; COMPARED.len()],
+    /// Those of the first line that has each.
+    pub(crate) amounts: [Option<f32>; AMOUNTS.len()],
+}
 
 /// The input and the scores of a model in its test period.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Profile {
     /// By field: the share of the stated values that were known.
     known: BTreeMap<String, f64>,
-    /// For each band: its lower end, and the share of the scores above that.
-    bands: [(f64, f64); BANDS.len()],
+    /// By band: its end, and the share of the cases in it.
+    bands: BTreeMap<String, (f64, f64)>,
     /// Whether the cases resemble all declarations. Selected controls score higher.
     is_unbiased: bool,
 }
@@ -54,21 +118,25 @@ pub(crate) struct Profile {
 impl Profile {
     /// Describes test cases; `None` if they are too few.
     pub(crate) fn new(cases: &[(Known, f64)], is_unbiased: bool) -> Option<Profile> {
-        let mut scores: Vec<f64> = cases.iter().map(|it| it.1).collect();
-        scores.sort_by(f64::total_cmp);
-        let band = |(_, below): (&str, f64)| {
-            // The model's file has single precision, so its scores differ a little from these.
-            let end = scores[(scores.len() as f64 * below) as usize] * (1.0 + 1e-4);
-            (end, scores.iter().filter(|it| **it > end).count() as f64 / scores.len() as f64)
-        };
+        let bands = BANDS.iter().filter_map(|band| {
+            let mut all: Vec<f64> =
+                cases.iter().filter_map(|it| band.measure(&it.0, it.1)).collect();
+            all.sort_by(f64::total_cmp);
+            let end = *all
+                .get((all.len() as f64 * band.quantile) as usize)
+                .filter(|_| all.len() >= MIN_CASES)?;
+            let share =
+                all.iter().filter(|it| band.has(**it, end)).count() as f64 / all.len() as f64;
+            Some((band.name.into(), (end, share)))
+        });
         let known = COMPARED.iter().enumerate().filter_map(|(at, (field, _))| {
-            let stated: Vec<bool> = cases.iter().filter_map(|it| it.0.0[at]).collect();
+            let stated: Vec<bool> = cases.iter().filter_map(|it| it.0.values[at]).collect();
             let share = stated.iter().filter(|it| **it).count() as f64 / stated.len() as f64;
             (stated.len() >= MIN_CASES).then(|| (field.name().into(), share))
         });
         (cases.len() >= MIN_CASES).then(|| Profile {
             known: known.collect(),
-            bands: BANDS.map(band),
+            bands: bands.collect(),
             is_unbiased,
         })
     }
@@ -80,13 +148,14 @@ pub struct Observed {
     declarations: u64,
     stated: [u64; COMPARED.len()],
     known: [u64; COMPARED.len()],
+    measured: [u64; BANDS.len()],
     in_band: [u64; BANDS.len()],
 }
 
 /// One share among the scored declarations, beside that of the test period.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub struct Comparison {
-    /// A field, for the share of its known values, or a band of scores.
+    /// A field, for the share of its known values, or a band of scores or amounts.
     pub name: &'static str,
     /// Declarations that count towards the share.
     pub count: u64,
@@ -102,20 +171,28 @@ impl Observed {
     /// Counts a score of the model.
     pub fn add(&mut self, model: &Model, score: &Score) {
         self.declarations += 1;
-        for (at, known) in score.known.0.into_iter().enumerate() {
+        for (at, known) in score.known.values.into_iter().enumerate() {
             self.stated[at] += u64::from(known.is_some());
             self.known[at] += u64::from(known == Some(true));
         }
-        let bands = model.profile.iter().flat_map(|it| it.bands);
-        for (count, (end, _)) in self.in_band.iter_mut().zip(bands) {
-            *count += u64::from(score.score > end);
+        for (at, band) in BANDS.iter().enumerate() {
+            let end = model.profile.as_ref().and_then(|it| it.bands.get(band.name));
+            if let Some((measure, (end, _))) = band.measure(&score.known, score.score).zip(end) {
+                self.measured[at] += 1;
+                self.in_band[at] += u64::from(band.has(measure, *end));
+            }
         }
     }
 
     /// Lets the earlier declarations of an endless stream count less.
     pub fn fade(&mut self) {
         if self.declarations > REMEMBERED {
-            let counts = self.stated.iter_mut().chain(&mut self.known).chain(&mut self.in_band);
+            let counts = self
+                .stated
+                .iter_mut()
+                .chain(&mut self.known)
+                .chain(&mut self.measured)
+                .chain(&mut self.in_band);
             counts.chain([&mut self.declarations]).for_each(|it| *it /= 2);
         }
     }
@@ -132,18 +209,20 @@ impl Observed {
         COMPARED.iter().enumerate().filter_map(compare).collect()
     }
 
-    /// Compares the distribution of the scores.
+    /// Compares the distributions of the scores and of the amounts.
     pub fn scores(&self, model: &Model) -> Vec<Comparison> {
-        let (Some(profile), of) = (&model.profile, self.declarations) else { return Vec::new() };
-        let compare = |at: usize| {
-            let (count, (_, expected)) = (self.in_band[at], profile.bands[at]);
-            let is_low =
-                profile.is_unbiased && is_far_below(count, expected * of as f64, MIN_IN_BAND);
-            let is_high = of as f64 >= 2.0 * MIN_IN_BAND
+        let compare = |(at, band): (usize, &Band)| {
+            let profile = model.profile.as_ref()?;
+            let (count, of, (_, expected)) =
+                (self.in_band[at], self.measured[at], *profile.bands.get(band.name)?);
+            let is_low = (profile.is_unbiased || band.survives_selection())
+                && is_far_below(count, expected * of as f64, MIN_IN_BAND);
+            let is_high = band.amount.is_none()
+                && of as f64 >= 2.0 * MIN_IN_BAND
                 && count as f64 > f64::max(expected / FAR_BELOW, 0.5) * of as f64;
-            Comparison { name: BANDS[at].0, count, of, expected, is_unusual: is_low || is_high }
+            Some(Comparison { name: band.name, count, of, expected, is_unusual: is_low || is_high })
         };
-        (0..BANDS.len()).map(compare).collect()
+        BANDS.iter().enumerate().filter_map(compare).collect()
     }
 
     /// Returns the warnings `unknown-values` and `unusual-scores`, where they apply.
@@ -162,17 +241,18 @@ impl Observed {
         let values = unusual(self.values(model), |field| format!("have a known {field}"));
         let values = values.map(|it| {
             let message = format!(
-                "Far fewer values occur in control results than in the model's test period: {it}. An unknown \
+                "Far fewer values occur in control results than in the model's test period. In one batch, {it}. An unknown \
                  value counts as average, so these scores can be far too low. Check leading zeros, schemes \
                  and the direction."
             );
             Warning::new("unknown-values", message)
         });
-        let scores =
-            unusual(self.scores(model), |band| format!("score in its {}", band.replace('-', " ")));
+        let scores = unusual(self.scores(model), |name| {
+            BANDS.iter().filter(|it| it.name == name).map(|it| it.words).collect()
+        });
         let scores = scores.map(|it| {
             let message = format!(
-                "The scores are unlike those of the model's test period: {it}. Unless these declarations were \
+                "The scores or amounts are unlike those of the model's test period. In one batch, {it}. Unless these declarations were \
                  preselected, check their units, currencies and codes."
             );
             Warning::new("unusual-scores", message)

@@ -23,6 +23,9 @@ use crate::{
 /// Findings, and clean results, below which a month has no AUC.
 const FEW_IN_A_MONTH: u64 = 5;
 
+/// Days by which the training data of two holdout models may differ in a comparison.
+const SAME_AGE_DAYS: u32 = 14;
+
 /// Most points of a calibration plot, and fewest cases in each.
 const MAX_BINS: usize = 10;
 const MIN_BIN: usize = 30;
@@ -65,7 +68,7 @@ pub struct Review {
 pub struct Reviewed {
     /// Name of the model; empty for a file without a card.
     pub model: String,
-    /// Whether the holdout model stood in, because the model was trained on these cases.
+    /// Whether the holdout model stood in, because the model was trained on controls of these days.
     pub holdout: bool,
     /// Whether the model works.
     #[serde(flatten)]
@@ -147,7 +150,7 @@ pub fn review(
         Reviewed {
             model: card.map_or_else(String::new, |it| it.reference.clone()),
             holdout: !std::ptr::eq(model, models[at]),
-            judgement: Judgement::new(&scored, card.and_then(|it| it.evaluation.as_ref())),
+            judgement: Judgement::new(&scored, card),
             evaluation,
             threats: threats.unwrap_or_default(),
             random: Controls::new(scored.iter().filter(|it| it.0.is_random())),
@@ -180,15 +183,25 @@ fn fair_start<'a>(
     candidates: &[Candidate<'a>],
     period: Period,
 ) -> (Date, Vec<&'a Model>) {
-    let latest = |start: fn(&Candidate<'a>) -> Date| {
+    let latest = |start: &dyn Fn(&Candidate<'a>) -> Date| {
         candidates.iter().map(start).chain(period.from).max().unwrap_or(Date(0))
     };
-    let mut from = latest(|it| unseen_from(it.1));
+    let mut from = latest(&|it| unseen_from(it.1));
     let findings = own.iter().filter(|it| it.consignment.day >= from && it.has_finding(OVERALL));
     if (findings.count() as u64) < FEW_TEST_FINDINGS && allows_holdouts(candidates.len(), period) {
-        from = latest(|(model, card)| {
+        let earliest = |(model, card): &Candidate<'a>| {
             model.holdout.as_ref().map_or(unseen_from(*card), |it| it.1.min(unseen_from(*card)))
+        };
+        let newest = candidates.iter().map(earliest).max().unwrap_or(from);
+        // The holdout model of an older model would lose for its age alone.
+        let start = latest(&|it| {
+            if earliest(it).0 + SAME_AGE_DAYS >= newest.0 {
+                earliest(it)
+            } else {
+                unseen_from(it.1)
+            }
         });
+        from = if own.last().is_some_and(|it| it.consignment.day >= start) { start } else { from };
     }
     let fair = |(model, card): &Candidate<'a>| {
         model.holdout.as_ref().filter(|_| from < unseen_from(*card)).map_or(*model, |it| &*it.0)

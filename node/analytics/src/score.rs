@@ -8,7 +8,7 @@ use crate::{
     consignment::Line,
     features::{Evidence, Kind, VALUE, VALUE_VS_MEDIAN},
     fields::{Field, Fields},
-    profile::{COMPARED, Known},
+    profile::{AMOUNTS, COMPARED, Known},
     rates::Rates,
     references::Money,
     threat::{HEADS, OVERALL},
@@ -35,7 +35,7 @@ pub struct Score {
     pub unchecked: Vec<&'static str>,
     /// Whether the rates include controls of a later day than the declaration.
     pub later_results: bool,
-    /// The values that earlier controls had, for [`Observed`](crate::Observed).
+    /// The input that is compared with the test period, for [`Observed`](crate::Observed).
     #[serde(skip)]
     pub known: Known,
 }
@@ -85,7 +85,7 @@ pub(crate) struct Measured<'a> {
     pub(crate) features: [Features; HEADS],
     /// The share of the value that a revenue finding would recover.
     recovered: f64,
-    known: Known,
+    known: [Option<bool>; COMPARED.len()],
 }
 
 impl History {
@@ -131,7 +131,7 @@ impl Scorer<'_> {
         let measure = |line| match &self.counts {
             Counts::Version1(counts) => {
                 let features = [counts.features(of, line, self.member); HEADS];
-                Measured { line, features, recovered: 1.0, known: Known::default() }
+                Measured { line, features, recovered: 1.0, known: Default::default() }
             }
             Counts::Later(rates) => {
                 let subject = rates.subject(of, line, self.member);
@@ -139,7 +139,7 @@ impl Scorer<'_> {
                     line,
                     features: rates.features(&subject, self.currency),
                     recovered: rates.recovered_share(&subject),
-                    known: Known(COMPARED.map(|(_, group)| rates.knows(&subject, group))),
+                    known: COMPARED.map(|(_, group)| rates.knows(&subject, group)),
                 }
             }
         };
@@ -282,7 +282,11 @@ pub(crate) fn predict(lines: &[Measured<'_>], at: usize, head: &Head) -> Vec<f64
     lines.iter().map(|line| head.predict(&line.features[at])).collect()
 }
 
-/// Returns for each field whether earlier controls had the value of some line.
+/// Returns the compared input of a declaration. A field is known if it is known for some line.
 pub(crate) fn known(lines: &[Measured<'_>]) -> Known {
-    Known(std::array::from_fn(|at| lines.iter().filter_map(|it| it.known.0[at]).max()))
+    Known {
+        values: std::array::from_fn(|at| lines.iter().filter_map(|it| it.known[at]).max()),
+        amounts: AMOUNTS
+            .map(|at| lines.iter().map(|it| it.features[OVERALL][at]).find(|it| !it.is_nan())),
+    }
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    card::{Estimate, Evaluation, Method, Metrics, Warning},
+    card::{Card, Estimate, Evaluation, Method, Metrics, Warning},
     evaluation::{Case, FEW_TEST_FINDINGS},
     label::Selection,
     metrics::{Ranking, estimate},
@@ -15,6 +15,12 @@ use crate::{
 /// The newest cases are those of this many days, and as many earlier ones as give [`RECENT_FINDINGS`].
 const RECENT_DAYS: u32 = 90;
 const RECENT_FINDINGS: u64 = 100;
+
+/// Age beyond which a case says nothing about the present, in days before the newest case.
+const MAX_AGE_DAYS: u32 = 365;
+
+/// Findings that random choice would have had among a model's selections, from which these are judged.
+const EXPECTED_FINDINGS: f64 = 10.0;
 
 /// The share of the cases, in percent, at which a model must find more than random choice.
 const BUDGET: u8 = 5;
@@ -54,6 +60,8 @@ impl Verdict {
 pub struct Recent {
     /// Day of the first of them.
     pub from: String,
+    /// Day of the last.
+    pub until: String,
     /// Whether they are random controls. Otherwise they are all controls that no model selected.
     pub random: bool,
     /// Their number.
@@ -86,12 +94,12 @@ impl Recent {
             true => case.is_random(),
             false => case.result.is_none_or(|it| !matches!(it.selection, Selection::Model(_))),
         };
-        let (mut taken, mut findings) = (Vec::<&(&Case<'_>, f64)>::new(), 0);
-        for it in cases.iter().rev().filter(|it| is_fair(it.0)) {
-            let age = taken
-                .first()
-                .map_or(0, |newest| newest.0.consignment.day.0 - it.0.consignment.day.0);
-            if findings >= RECENT_FINDINGS && age >= RECENT_DAYS {
+        let age = |case: &Case<'_>| age(case, cases);
+        let fair = cases.iter().rev().filter(|it| is_fair(it.0) && age(it.0) < MAX_AGE_DAYS);
+        let is_current = fair.clone().next().is_some_and(|it| age(it.0) < RECENT_DAYS);
+        let (mut taken, mut findings) = (Vec::new(), 0);
+        for it in fair.filter(|_| is_current) {
+            if findings >= RECENT_FINDINGS && age(it.0) >= RECENT_DAYS {
                 break;
             }
             findings += u64::from(it.0.labels[OVERALL]);
@@ -102,6 +110,7 @@ impl Recent {
             Ranking::new(taken.iter().map(|(case, score)| (*score, case.labels[OVERALL])));
         Recent {
             from: taken.first().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
+            until: taken.last().map_or_else(String::new, |it| it.0.consignment.day.to_string()),
             random,
             cases: taken.len() as u64,
             findings,
@@ -115,15 +124,28 @@ impl fmt::Display for Recent {
         let kind = if self.random { "random controls" } else { "controls that no model selected" };
         write!(
             f,
-            "{} {kind} from {} on, {} of them irregular",
-            self.cases, self.from, self.findings
+            "{} {kind} from {} to {}, {} of them irregular",
+            self.cases, self.from, self.until, self.findings
         )
     }
 }
 
 impl Judgement {
-    /// Judges a model's scores of `cases`, which are sorted by day. `card` is the evaluation on its card.
-    pub(crate) fn new(cases: &[(&Case<'_>, f64)], card: Option<&Evaluation>) -> Judgement {
+    /// Judges a model's scores of `cases`, which are sorted by day.
+    pub(crate) fn new(cases: &[(&Case<'_>, f64)], card: Option<&Card>) -> Judgement {
+        let mut judgement =
+            Judgement::of_ranking(cases, card.and_then(|it| it.evaluation.as_ref()));
+        if judgement.verdict != Verdict::NotBetterThanRandom
+            && let Some(warning) = card.and_then(|it| failed_selections(cases, it))
+        {
+            (judgement.verdict, judgement.summary) =
+                (Verdict::NotBetterThanRandom, warning.message.clone());
+            judgement.warnings.insert(0, warning);
+        }
+        judgement
+    }
+
+    fn of_ranking(cases: &[(&Case<'_>, f64)], card: Option<&Evaluation>) -> Judgement {
         let [random, all] = [true, false].map(|random| Recent::new(cases, random));
         // Selected controls differ from random ones, so each kind is compared with its like on the card.
         let loss = [&random, &all].into_iter().find_map(|recent| {
@@ -140,7 +162,7 @@ impl Judgement {
         let Some(metrics) = &recent.metrics else {
             let summary = format!(
                 "There are too few cases to tell whether the model still works. That needs {FEW_TEST_FINDINGS} findings \
-                 among later controls that no model selected, and some clean results. So far, {} of {} had a finding.",
+                 among recent controls that no model selected, and some clean results. So far, {} of {} had a finding.",
                 recent.findings, recent.cases
             );
             return Judgement {
@@ -179,6 +201,34 @@ impl Judgement {
     }
 }
 
+/// Returns the days from a case to the newest of `cases`.
+fn age(case: &Case<'_>, cases: &[(&Case<'_>, f64)]) -> u32 {
+    cases.last().map_or(0, |newest| newest.0.consignment.day.0 - case.consignment.day.0)
+}
+
+/// Returns a warning if the model's own recent selections found no more than the random controls since its card's test.
+fn failed_selections(cases: &[(&Case<'_>, f64)], card: &Card) -> Option<Warning> {
+    let count = |is_in: &dyn Fn(&Case<'_>) -> bool| {
+        let taken = cases.iter().map(|it| it.0).filter(|it| is_in(it));
+        taken.fold((0, 0), |(all, found), it| (all + 1, found + u64::from(it.labels[OVERALL])))
+    };
+    let own = Selection::Model(card.reference.clone());
+    let (selected, hits) = count(&|it| {
+        age(it, cases) < RECENT_DAYS && it.result.is_some_and(|it| it.selection == own)
+    });
+    let tested = card.evaluation.as_ref().and_then(|it| it.random.as_ref());
+    let random = [count(&|it| it.is_random() && age(it, cases) < MAX_AGE_DAYS)].into_iter();
+    let mut random = random.chain(tested.map(|it| (it.cases, it.findings)));
+    let (controls, findings) = random.find(|it| it.1 as f64 >= EXPECTED_FINDINGS)?;
+    let expected = selected as f64 * findings as f64 / controls as f64;
+    let message = format!(
+        "The model is not better than random choice. Its {selected} selections of the newest {RECENT_DAYS} days had \
+         {hits} findings, where as many random controls would have about {expected:.0}. Train a new model."
+    );
+    (expected >= EXPECTED_FINDINGS && hits as f64 <= expected)
+        .then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
+}
+
 impl Evaluation {
     /// Returns the model's metrics on cases that resemble all declarations, or else on the member's controls.
     fn metrics(&self, random: bool) -> Option<&Metrics> {
@@ -205,12 +255,16 @@ fn tested(metrics: &Metrics) -> impl Iterator<Item = (Estimate, f64)> {
 
 fn weakness(metrics: &Metrics, cases: &str) -> Option<Warning> {
     let recall = metrics.at(BUDGET)?.recall;
-    let message = format!(
-        "The model is not clearly better than random choice. {cases}, its AUC is {} against 0.50, and its recall at \
-         {BUDGET} % is {recall} against {:.2}.",
-        metrics.auc,
-        f64::from(BUDGET) / 100.0
-    );
+    let (auc, chance) = (metrics.auc, f64::from(BUDGET) / 100.0);
+    let message = match auc.low.0 > 0.5 {
+        true => format!(
+            "The model's highest scores are not clearly better than random choice. {cases}, its recall at {BUDGET} % is \
+             {recall} against {chance:.2}, although its AUC is {auc}."
+        ),
+        false => format!(
+            "The model is not clearly better than random choice. {cases}, its AUC is {auc} against 0.50."
+        ),
+    };
     let is_weak = tested(metrics).any(|(it, chance)| it.low.0 <= chance);
     is_weak.then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }

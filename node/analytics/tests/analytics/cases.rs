@@ -1,6 +1,6 @@
 //! Several results about one consignment, and results that arrive late.
 
-use precinto_analytics::{Consignment, History, Input, card::Method};
+use precinto_analytics::{Consignment, History, Input, card::Method, monitor};
 use serde_json::{Value, json};
 
 use crate::{OWN, chance, history_of, input, result, set_of, train, warnings};
@@ -104,8 +104,12 @@ fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
         late["entered"] = result(0, day + 45, 0, false)["entered"].take();
         late
     });
-    for (results, rows) in [(follow_ups, 1_000), (late.collect(), 900)] {
-        let set = set_of(own(&results)).unwrap();
+    for (mut results, rows) in [(follow_ups, 1_000), (late.collect(), 900)] {
+        results.iter_mut().for_each(|it| it["selection"] = json!({"reason": "random"}));
+        let (inputs, set) = (own(&results), set_of(own(&results)).unwrap());
+        let monitored: u64 =
+            monitor(inputs.iter().map(|it| &*it.result)).iter().map(|it| it.controls).sum();
+        assert_eq!(monitored, rows as u64);
         assert_eq!((set.rows().len(), set.records().len()), (rows, results.len()));
         let trained = train(&set);
         let auc = trained.evaluation.as_ref().unwrap().of(Method::Pooled).unwrap().metrics.auc;
@@ -115,4 +119,17 @@ fn chance_outcomes_with_follow_ups_and_late_entries_give_an_auc_of_one_half() {
         assert!(warnings.contains(&doubt.into()), "{warnings:?}");
         assert!(!warnings.contains(&"assumed-entry".into()), "{warnings:?}");
     }
+}
+
+#[test]
+fn only_a_long_history_that_is_entered_at_once_counts_as_known_earlier() {
+    let assumed = |entered: fn(u32) -> u32| {
+        let result = |day| {
+            let mut late = result(day, day, 0, day % 5 == 0);
+            late["entered"] = result(0, entered(day), 0, false)["entered"].take();
+            late
+        };
+        set_of(own(&Vec::from_iter((0..120).map(result)))).unwrap().data().assumed_known
+    };
+    assert_eq!([assumed(|_| 200), assumed(|day| day / 30 * 30 + 75)], [120, 0]);
 }

@@ -397,3 +397,21 @@ fn declarations_unlike_the_test_period_have_a_warning() {
     assert!(unknown.code == "unknown-values" && unknown.message.contains(expected), "{unknown:?}");
     assert_eq!(crate::codes(warnings(60, |_| 2)), ["unusual-scores"]);
 }
+
+#[test]
+fn amounts_in_another_unit_have_a_warning() {
+    let priced = |number: u32, factor: f64| {
+        let amount = (5_000.0 + 50_000.0 * chance("value", number)) * factor;
+        with(declaration(CIGARETTES), "/lines/0/value/amount", format!("{amount:.2}"))
+    };
+    let border = Border::of(&year(400, |it| (priced(it, 1.0), chance("value", it))));
+    let model = Model::read(&border.trained.file).unwrap();
+    let warnings = [1.0, 40.0, 0.001].map(|factor| {
+        let (scorer, mut observed) = (border.history.scorer(&model, OWN), Observed::default());
+        for it in (1_000..1_100).map(|it| Consignment::of_declaration(&priced(it, factor), OWN)) {
+            observed.add(&model, &scorer.score(&model, &it, 0));
+        }
+        observed.warnings(&model).iter().any(|it| it.message.contains("price for their goods"))
+    });
+    assert_eq!(warnings, [false, true, true]);
+}

@@ -100,6 +100,19 @@ fn the_verdict_follows_the_newest_controls_that_no_model_selected() {
         .iter_mut()
         .for_each(|it| it["selection"] = json!({"reason": "model", "model": "risk/1"}));
     assert_eq!(verdict(&selected), Verdict::TooFewCases);
+    let worked = year(0, 1, |mass| f64::from(mass > 1_400));
+    for (hit_rate, expected) in [
+        ((|_| 0.7) as fn(u32) -> f64, Verdict::TooFewCases),
+        (|_| 0.04, Verdict::NotBetterThanRandom),
+    ] {
+        let mut later = year(0, 2, hit_rate);
+        later.iter_mut().for_each(|it| it["selection"] = selected[0]["selection"].clone());
+        assert_eq!(
+            verdict(&[&worked[..], &later].concat()),
+            expected,
+            "random controls ended a year ago"
+        );
+    }
 }
 
 #[test]
@@ -115,6 +128,15 @@ fn two_models_are_compared_on_cases_that_neither_has_seen() {
         .map(|it| it.of(Method::Pooled).unwrap().metrics.auc.value.0);
     assert!((on_card - now).abs() < 1e-3, "{on_card} {now}");
     assert!(compared.difference.unwrap().auc.low.0 > 0.0);
+
+    let recent = trained("risk/3", &all[..800]);
+    let compared = review(&all, &[&new, &recent], Period::default());
+    assert_eq!(Vec::from_iter(compared.models.iter().map(|it| it.holdout)), [true, false]);
+    assert!(
+        compared.from > recent.1.data.until && compared.difference.is_some(),
+        "{}",
+        compared.from
+    );
 
     let [from, until] = ["2025-01-01", "2026-02-28"].map(Date::parse);
     let period = review(&[all, year(0, 2, light)].concat(), &[&old], Period { from, until });

@@ -41,7 +41,12 @@ impl Evaluate {
         let review: Review = serde_json::from_value(review)?;
         match &review.models[..] {
             [model] => print_details(&review, model),
-            _ => summary(&review).iter().for_each(|it| output::line(format_args!("{it}"))),
+            models => {
+                summary(&review).iter().for_each(|it| output::line(format_args!("{it}")));
+                for Reviewed { model, judgement, .. } in models {
+                    output::line(format_args!("\n{model}: {}", judgement.summary));
+                }
+            }
         }
         card::print_warnings(&review.warnings);
         Ok(())
@@ -78,7 +83,7 @@ fn cases(review: &Review) -> String {
             "Tested on {cases} own controls from {from} to {until}, {findings} of them irregular (95 % intervals)."
         ),
         None => format!(
-            "There is nothing to test: the period has no own controls from {from} on, which is after the training data."
+            "There is nothing to test: a fair test can begin on {from}, and the period has no own controls from then on."
         ),
     }
 }
@@ -87,7 +92,7 @@ fn stand_in(model: &Reviewed) -> Option<String> {
     let name = &model.model;
     model.holdout.then(|| {
         format!(
-            "{name} was trained on these cases, so the model of its card's test stands in for it."
+            "{name} was trained on controls of these days, so the model of its card's test stands in for it."
         )
     })
 }

@@ -8,7 +8,7 @@ use std::{
 use anyhow::Context;
 use clap::{Args, builder::RangedU64ValueParser};
 use precinto_analytics::{
-    Consignment, MAX_DEPTH, MAX_TREES, Parameters, Trained, TrainingError, card::Warning,
+    Consignment, Input, MAX_DEPTH, MAX_TREES, Parameters, Trained, TrainingError, card::Warning,
 };
 use precinto_client::{Client, types::ResultsQuery};
 use precinto_protocol::{aeo::Date, proof::trace::Manifest};
@@ -105,7 +105,10 @@ impl Train {
         let truth = self.truth.as_deref().map(|it| read_truth(it, &member)).transpose()?;
         let coverage = NEEDED.wait(client, self.incomplete).await?;
         let mut inputs = data::read(client, ResultsQuery::default(), Some(&coverage), json).await?;
-        inputs.retain(|it| self.until.is_none_or(|day| Date::of_ms(it.result.known_ms()) <= day));
+        // East of Greenwich, a control of the next day can be entered on this day in UTC.
+        let last =
+            |it: &Input| Date::of_ms(it.result.known_ms()).max(it.result.consignment().day());
+        inputs.retain(|it| self.until.is_none_or(|day| last(it) <= day));
         // The agreements at the start too: one that ended during the read left its results incomplete.
         let before = coverage.sources.iter().map(|it| (it.member.clone(), it.agreement.clone()));
         let read = inputs.iter().map(|it| (it.record.owner.clone(), it.agreement.clone()));

@@ -117,6 +117,7 @@ impl ScoreArgs {
             warnings,
             standing: health.and_then(|it| it.since_training),
             notices,
+            more_hindsight: 0,
         })
     }
 

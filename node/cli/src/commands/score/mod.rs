@@ -82,6 +82,8 @@ struct Scored {
     standing: Option<ModelStanding>,
     /// The figures of a backtest.
     notices: Vec<String>,
+    /// Declarations that were scored with hindsight, and are not among the outcomes.
+    more_hindsight: usize,
 }
 
 impl Scored {
@@ -130,7 +132,8 @@ impl ScoreArgs {
                 });
             }
         }
-        let Scored { mut outcomes, warnings, standing, notices } = scored;
+        let Scored { mut outcomes, warnings, standing, notices, more_hindsight } = scored;
+        let hindsight = more_hindsight + with_hindsight(&outcomes);
         outcomes.extend(bad_rows);
         outcomes.sort_by_key(Outcome::place);
         if let Some(top) = self.top {
@@ -145,12 +148,11 @@ impl ScoreArgs {
         notices.iter().for_each(|it| output::notice(format_args!("{it}")));
         health::warn(&warnings);
         health::doubt(standing.as_ref());
-        self.report_hindsight(&outcomes);
+        self.report_hindsight(hindsight);
         conclude(outcomes.iter().filter(|it| it.is_refused()).count())
     }
 
-    fn report_hindsight(&self, outcomes: &[Outcome]) {
-        let count = outcomes.iter().filter(|it| it.score.later_results).count();
+    fn report_hindsight(&self, count: usize) {
         let advice = match self.backtest {
             true => {
                 "The model was trained on controls of their day or later. For a fair test, train one with `precinto model train --until DAY`."
@@ -176,11 +178,17 @@ impl ScoreArgs {
     ) -> anyhow::Result<Scored> {
         let Scored { mut outcomes, warnings, .. } =
             self.at_node(client, &documents, 0, json).await?;
+        let hindsight = with_hindsight(&outcomes);
         outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
+        let more_hindsight = hindsight - with_hindsight(&outcomes);
         outcomes.sort_by_key(Outcome::place);
         documents.retain(|it| outcomes.binary_search_by_key(&it.place, Outcome::place).is_ok());
         // Only the warnings about the whole file count: its highest scores are unusual by design.
-        Ok(Scored { warnings, ..self.at_node(client, &documents, self.reasons, json).await? })
+        Ok(Scored {
+            warnings,
+            more_hindsight,
+            ..self.at_node(client, &documents, self.reasons, json).await?
+        })
     }
 
     async fn at_node(
@@ -260,6 +268,10 @@ async fn send(
         (scored.warnings, scored.standing) = (answer.warnings, answer.since_training);
     }
     Ok(scored)
+}
+
+fn with_hindsight(outcomes: &[Outcome]) -> usize {
+    outcomes.iter().filter(|it| it.score.later_results).count()
 }
 
 fn conclude(refused: usize) -> anyhow::Result<()> {

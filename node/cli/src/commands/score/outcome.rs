@@ -122,10 +122,7 @@ impl Outcome {
             print_list("  Codes that controls found under the declared one", found_codes);
         }
         if let Some(it) = &score.at_stake {
-            output::line(format_args!(
-                "  At stake: {} {} of the declared {}",
-                it.amount, it.currency, it.basis
-            ));
+            output::line(format_args!("  At stake: {} {}", it.amount, it.currency));
         }
     }
 }

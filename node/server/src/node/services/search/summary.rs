@@ -52,7 +52,8 @@ impl Projection for Counters {
     type Item = (Box<[Key]>, bool, Option<Box<Hit>>);
 
     fn read(version: &Version<Facts>, document: &Value) -> Self::Item {
-        let hit = Hit::read(document, &version.member, version.recorded_ms).map(Box::new);
+        let hit =
+            Hit::read(document, (&version.member, version.id), version.recorded_ms).map(Box::new);
         let Facts::Control(facts) = &version.facts else { return (Box::default(), false, hit) };
         let is_irregular = matches!(facts.finding, Finding::Minor | Finding::Discrepancy);
         (keys(facts, document).into_iter().collect(), is_irregular, hit)
