@@ -226,7 +226,8 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
     await see(supervisor, /awaits? your decision/);
     assert.equal(await supervisor.locator(`a[href$="${id}"]`, { hasText: "Review" }).count(), 0);
     await supervisor.goto("/analytics/score");
-    await see(supervisor, "Your administration has no risk model yet.");
+    await supervisor.getByRole("option", { name: "demo/1" }).waitFor({ state: "attached" });
+    assert.equal(await supervisor.getByRole("option", { name: card.reference }).count(), 0);
   });
 });
 

@@ -107,9 +107,10 @@ pub async fn load(genesis: &Genesis, nodes: &[Node], dir: &Path) -> anyhow::Resu
         duplicates.filter_map(|(member, id)| Some(records::withdraw(member, id.as_ref()?))),
     )
     .await?;
-    if let Some(member) = members.first().filter(|_| has("models") && has("control-results")) {
+    if has("models") && has("control-results") {
         same_height(clients).await?;
-        model::train(member).await.context("failed to train the sample model")?;
+        let training = members.iter().take(model::MEMBERS).map(model::train);
+        try_join_all(training).await.context("failed to train the sample models")?;
     }
     try_join_all(members.iter().map(|it| it.staff.log_out())).await?;
     same_height(clients).await?;
