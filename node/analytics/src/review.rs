@@ -45,7 +45,7 @@ pub type Candidate<'a> = (&'a Model, Option<&'a Card>);
 /// The test of one or two models on the same cases.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Review {
-    /// The first day on which a case may lie.
+    /// Day of the first case; without cases, the first day on which one could lie.
     pub from: String,
     /// Day of the last case; `None` without cases.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -128,6 +128,7 @@ pub fn review(
     let (from, models) = fair_start(&own, candidates, period);
     own.retain(|it| it.consignment.day >= from);
 
+    let from = own.first().map_or(from, |it| it.consignment.day);
     let from_ms = own.iter().map(|it| it.consignment.day_ms).min().unwrap_or(0);
     let lookup = Lookup::new(all.iter().map(|it| &*it.1).filter(|it| it.known_ms < from_ms));
     let cases = own.iter().map(|it| Case::controlled(it, &presence)).collect();

@@ -162,8 +162,8 @@ impl Judgement {
         let Some(metrics) = &recent.metrics else {
             let summary = format!(
                 "There are too few cases to tell whether the model still works. That needs {FEW_TEST_FINDINGS} findings \
-                 among recent controls that no model selected, and some clean results. So far, {} of {} had a finding.",
-                recent.findings, recent.cases
+                 among recent controls that no model selected, and some clean results. Findings so far: {}.",
+                recent.findings
             );
             return Judgement {
                 verdict: Verdict::TooFewCases,

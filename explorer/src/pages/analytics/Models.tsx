@@ -85,7 +85,7 @@ function ActiveModel({ active }: { active?: Model }): ReactElement {
   const t = useText("analytics");
   return (
     <>
-      <Verdict tone={active ? "valid" : "neutral"}>
+      <Verdict tone="neutral">
         {active ? t("activeModel", { name: active.card.reference }) : t("noActiveModel")}
       </Verdict>
       {active && <HealthWarnings model={active} />}
