@@ -1,9 +1,10 @@
-/** Builds the pages into `dist`, or into the directory of the first argument. The node's binary embeds `dist`. */
+/** Builds the pages and the manual into `dist`, which the binary embeds, or into the directory of the first argument. */
 import { createHash } from "node:crypto";
 import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { build } from "esbuild";
+import { buildManual } from "./manual/build";
 import type { Language } from "./src/text/language";
 
 const out = process.argv[2] ?? "dist";
@@ -28,12 +29,14 @@ function writeLocale(code: string): Language {
 const codes = readdirSync("locales").flatMap((name) => (name.endsWith(".json") ? basename(name, ".json") : []));
 const languages = [...new Set(["en", ...codes.sort()])].map(writeLocale);
 
+const manual = await buildManual(join(out, "manual"));
+
 const { metafile } = await build({
   entryPoints: [ENTRY],
   outdir: join(out, "assets"),
   publicPath: "/assets",
   entryNames: "[name]-[hash]",
-  define: { LOCALES: JSON.stringify(languages) },
+  define: { LOCALES: JSON.stringify(languages), MANUAL: JSON.stringify(manual) },
   bundle: true,
   splitting: true,
   minify: true,
@@ -58,11 +61,11 @@ copyFileSync("../sdk/typescript/dist/verify.html", join(out, "verify.html"));
 const gzipped = new Map<string, number>();
 for (const name of readdirSync(out, { recursive: true, encoding: "utf8" })) {
   // The entry's style sheet includes those of all pages.
-  if (name.endsWith(".css") && basename(name) !== basename(cssBundle)) rmSync(join(out, name));
+  if (/^assets.*\.css$/.test(name) && basename(name) !== basename(cssBundle)) rmSync(join(out, name));
   else if (/\.(html|js|json|css|svg)$/.test(name)) {
     const bytes = gzipSync(readFileSync(join(out, name)), { level: 9 });
     writeFileSync(join(out, `${name}.gz`), bytes);
-    gzipped.set(basename(name), bytes.length);
+    if (name.startsWith("assets")) gzipped.set(basename(name), bytes.length);
   }
 }
 

@@ -14,10 +14,11 @@ use std::{
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 /// Sources of the contracts and of the explorer.
-const SOURCES: [&str; 11] = [
+const SOURCES: [&str; 12] = [
     "contracts",
     "explorer/build.ts",
     "explorer/locales",
+    "explorer/manual",
     "explorer/package-lock.json",
     "explorer/public",
     "explorer/src",
@@ -70,6 +71,8 @@ fn run() -> Result<()> {
         names.iter().for_each(|name| watch(&built.join(name)));
     } else {
         SOURCES.iter().for_each(|source| watch(&root.join(source)));
+        let manual = fs::read_to_string(root.join("explorer/manual/sources.txt"))?;
+        manual.lines().for_each(|source| watch(&root.join(source)));
         build_all(&root, &out.join("target"), &contracts)?;
         set_commit(&root);
     }

@@ -9,7 +9,7 @@ WORKDIR /precinto
 # What the build needs is listed once, in scripts/setup.sh; it installs what is missing.
 COPY scripts scripts
 RUN scripts/setup.sh package
-COPY Cargo.toml Cargo.lock rustfmt.toml clippy.toml README.md CHANGELOG.md LICENSE ./
+COPY Cargo.toml Cargo.lock rustfmt.toml clippy.toml README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md LICENSE ./
 COPY .cargo .cargo
 COPY sdk sdk
 COPY node node
@@ -18,6 +18,7 @@ COPY explorer explorer
 COPY tests tests
 COPY benches benches
 COPY docs docs
+COPY examples examples
 COPY ops ops
 COPY schemas schemas
 COPY network-configs network-configs
@@ -38,7 +39,7 @@ RUN apt-get update \
 COPY --from=build /dist/precinto-*.tar.gz /tmp/
 RUN tar -xzf /tmp/precinto-*.tar.gz -C /usr/local --strip-components=1 --no-overwrite-dir \
  && rm /tmp/precinto-*.tar.gz \
- && precinto contract export --to /usr/local/share/precinto/contracts
+ && precinto contract export --output /usr/local/share/precinto/contracts
 USER 10001:10001
 WORKDIR /network
 # The port must match `api` in node.toml. The check is for liveness: a restart cannot repair a lost quorum.

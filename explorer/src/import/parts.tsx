@@ -7,6 +7,7 @@ import { Button, Field } from "../ui/fields";
 import { FileDrop } from "../ui/FileDrop";
 import type { Cell } from "../ui/files";
 import { Actions, Facts } from "../ui/layout";
+import { Hint } from "../ui/manual";
 import { type Column, type Span, Table } from "../ui/tables";
 import { useCause, useOptionLabel } from "./causes";
 import css from "./import.module.css";
@@ -133,7 +134,9 @@ export function Errors({ lines, errors }: { lines: number[]; errors: RowError[] 
           {lines.length > 1 && `${t(position ? "position" : "line")} ${position ?? line}: `}
           {field && <strong>{field} </strong>}
           {value && <q>{value}</q>} {cause ?? <span lang="en">{reason}</span>}
-          <small lang="en">{[cause && reason, hint].filter(Boolean).join("; ")}</small>
+          <small lang="en">
+            <Hint>{[cause && reason, hint].filter(Boolean).join("; ")}</Hint>
+          </small>
         </li>
       ))}
       {errors.length > MAX_ERRORS_SHOWN && <li>{t("moreErrors", { count: errors.length - MAX_ERRORS_SHOWN })}</li>}

@@ -11,6 +11,7 @@ import { ErrorNote, Loading } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { isReturning } from "../ui/history";
 import { NotFound, Page } from "../ui/layout";
+import { ManualLink } from "../ui/manual";
 import { useMembers } from "../ui/marks";
 import { Outdated } from "../ui/Outdated";
 import { Account } from "./Account";
@@ -18,6 +19,7 @@ import { SectionPage } from "./SectionPage";
 import { SEARCH, type Section, SECTIONS } from "./sections";
 import css from "./shell.module.css";
 import { type PendingSeal, StuckSeal } from "./StuckSeal";
+import { topicOf } from "./topics";
 import { WatchCount } from "./WatchCount";
 
 const POLL_MS = 5_000;
@@ -77,6 +79,9 @@ export function Frame(): ReactElement {
         <WatchCount />
         <span className={css.connection} data-state={connection}>
           {t(`state.${connection}`)}
+        </span>
+        <span className={css.help}>
+          <ManualLink source={topicOf(path)}>{t("help")}</ManualLink>
         </span>
         <button aria-haspopup="dialog" onClick={() => setOpen("account")}>
           {account.name}

@@ -8,8 +8,10 @@ import { ErrorNote, Loading, Note } from "../ui/feedback";
 import { Input } from "../ui/fields";
 import { Form } from "../ui/forms";
 import { Row } from "../ui/layout";
+import { ManualLink } from "../ui/manual";
 import { Preferences } from "./Preferences";
 import css from "./shell.module.css";
+import { topicOf } from "./topics";
 
 /** The page around the login form. */
 export function Entrance({ children }: { children: ReactNode }): ReactElement {
@@ -38,6 +40,7 @@ export function Entrance({ children }: { children: ReactNode }): ReactElement {
             <Preferences />
           </Row>
           <a href="/verify.html">{t("offlineVerifier")}</a>
+          <ManualLink source={topicOf("/")}>{t("help")}</ManualLink>
         </footer>
       </main>
     </div>

@@ -2,6 +2,7 @@
 import { type ReactElement, type ReactNode, useEffect, useState } from "react";
 import { ApiError } from "../api/client";
 import { type Key, useText } from "../text";
+import { Hint } from "./manual";
 import type { Tone } from "./marks";
 import css from "./ui.module.css";
 
@@ -50,11 +51,11 @@ export function ErrorNote({ error, retry }: { error: Error; retry?: () => unknow
   const detail = error instanceof ApiError && error.mistake.cause === "irregular-rfc" ? "" : error.message;
   return (
     <div className={css.note} data-tone="ended" role="alert">
-      <p>{mistake ?? (known ? t.code("error", code) : error.message)}</p>
+      <p>{mistake ?? (known ? t.code("error", code) : <Hint>{error.message}</Hint>)}</p>
       {code && (
         <p lang="en">
           <small>
-            {known || mistake ? detail : hint} <code>[{code}]</code>
+            <Hint>{known || mistake ? detail : hint}</Hint> <code>[{code}]</code>
           </small>
         </p>
       )}

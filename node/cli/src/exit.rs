@@ -125,8 +125,18 @@ pub fn report(error: &anyhow::Error, json: bool) -> ExitCode {
         if !told.hint.is_empty() {
             output::notice(format_args!("hint: {}", told.hint));
         }
+        if let Some(path) = served_page(&told.hint).or_else(|| served_page(&told.detail)) {
+            output::notice(format_args!("manual: every node serves that page at {path}"));
+        }
     }
     ExitCode::from(told.exit)
+}
+
+/// Returns the URL path of the first page of the manual that the text names.
+fn served_page(text: &str) -> Option<String> {
+    let words = text.split(|c: char| c.is_whitespace() || c == '(');
+    let page = words.filter_map(|it| it.strip_prefix("docs/")?.split_once(".md")).next()?.0;
+    Some(format!("/manual/{page}.html"))
 }
 
 fn is_closed_pipe(error: &(dyn std::error::Error + 'static)) -> bool {
@@ -221,5 +231,12 @@ mod tests {
         let io: Result<(), _> = Err(io::Error::other("gone"));
         let told = tell(&io.context("cannot read list.csv").unwrap_err());
         assert_eq!(told.detail, "cannot read list.csv: gone");
+    }
+
+    #[test]
+    fn a_page_in_a_hint_gets_its_served_path() {
+        let path = served_page("upgrade the contract (docs/operating/UPGRADING.md).");
+        assert_eq!(path.as_deref(), Some("/manual/operating/UPGRADING.html"));
+        assert_eq!(served_page("cannot read my/docs/list.csv"), None);
     }
 }

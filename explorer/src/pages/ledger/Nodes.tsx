@@ -6,6 +6,7 @@ import { BlockLink } from "../../shared/ledger";
 import { useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Facts } from "../../ui/layout";
+import { Hint } from "../../ui/manual";
 import { Member, Status, Time, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 
@@ -82,8 +83,9 @@ function Answer({ nodes, status, problems }: Network): ReactElement {
             <strong>{t.code("problem", code)}</strong> {channel && t("problemChannel", { channel })}
           </p>
           <p lang="en">
-            {detail.charAt(0).toUpperCase() + detail.slice(1)}.{" "}
-            {action.split("`").map((it, at) => (at % 2 ? <code key={at}>{it}</code> : it))}. <small>[{code}]</small>
+            <Hint>{detail.charAt(0).toUpperCase() + detail.slice(1)}</Hint>.{" "}
+            {action.split("`").map((it, at) => (at % 2 ? <code key={at}>{it}</code> : <Hint key={at}>{it}</Hint>))}.{" "}
+            <small>[{code}]</small>
           </p>
           {commands.map((it) => (
             <p key={it}>

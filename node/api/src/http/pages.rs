@@ -1,4 +1,4 @@
-//! The explorer's static files, served in front of the API.
+//! The static files of the explorer and of the manual, served in front of the API.
 
 use std::borrow::Cow;
 
@@ -8,7 +8,7 @@ use axum::{
     extract::{Request, State},
     http::{HeaderMap, HeaderValue, Method, header},
     middleware::{Next, from_fn_with_state},
-    response::Response,
+    response::{IntoResponse, Redirect, Response},
 };
 
 use crate::access::sso::CALLBACK;
@@ -26,7 +26,8 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self' 'u
     frame-ancestors 'none'";
 
 /// First path segments that are never deep links into the explorer.
-const RESERVED: [&str; 7] = ["v1", "channels", "tlog", "assets", "metrics", "livez", "readyz"];
+const RESERVED: [&str; 8] =
+    ["v1", "channels", "tlog", "assets", "manual", "metrics", "livez", "readyz"];
 
 const WITHOUT_PAGES: &str = "This node serves the Precinto API below /v1. Its binary was built \
     without the explorer. To add the pages, run `make build` and restart the node.\n";
@@ -58,7 +59,12 @@ fn page(pages: Pages, path: &str, headers: &HeaderMap) -> Option<Response> {
         let notice = || respond("notice.txt", WITHOUT_PAGES.as_bytes().into());
         return Some(file(pages, INDEX, headers).unwrap_or_else(notice));
     }
-    file(pages, path, headers).or_else(|| {
+    if pages(&format!("{path}/{INDEX}")).is_some() {
+        // The relative links of a directory's index need the slash.
+        return Some(Redirect::temporary(&format!("/{path}/")).into_response());
+    }
+    let index = if path.ends_with('/') { INDEX } else { "" };
+    file(pages, &format!("{path}{index}"), headers).or_else(|| {
         let is_reserved = path.split('/').next().is_some_and(|first| RESERVED.contains(&first));
         let is_deep_link = !is_reserved && accepts(headers, header::ACCEPT, "text/html");
         is_deep_link.then(|| file(pages, INDEX, headers))?
@@ -87,7 +93,7 @@ fn accepts(headers: &HeaderMap, name: header::HeaderName, wanted: &str) -> bool 
 }
 
 fn respond(name: &str, content: Cow<'static, [u8]>) -> Response {
-    let is_hashed = name.starts_with("assets/");
+    let is_hashed = name.starts_with("assets/") || name.starts_with("manual/assets/");
     let caching = if is_hashed { "public, max-age=31536000, immutable" } else { "no-cache" };
     let policy = if name == VERIFIER { "frame-ancestors 'none'" } else { POLICY };
     let mut response = Response::new(Body::from(content));
@@ -113,6 +119,7 @@ fn media_type(name: &str) -> &'static str {
         "json" | "map" => "application/json",
         "svg" => "image/svg+xml",
         "png" => "image/png",
+        "webp" => "image/webp",
         "woff2" => "font/woff2",
         "woff" => "font/woff",
         _ => "application/octet-stream",

@@ -29,7 +29,9 @@ async fn send(api: &Api, route: &str, headers: &[(&str, &str)]) -> Answer {
 /// Files whose content is their name.
 fn pages(name: &str) -> Option<Cow<'static, [u8]>> {
     let files = ["index.html", "verify.html", "assets/a1.js", "assets/a1.js.gz"];
-    files.into_iter().find(|it| *it == name).map(|it| it.as_bytes().into())
+    let manual =
+        ["manual/index.html", "manual/using/AEO.html", "manual/assets/m1.js", "manual/a.webp"];
+    files.into_iter().chain(manual).find(|it| *it == name).map(|it| it.as_bytes().into())
 }
 
 #[tokio::test]
@@ -67,6 +69,29 @@ async fn pages_are_served_without_hiding_the_api() {
     api.router = with_pages(bare, |_| None);
     assert!(String::from_utf8(send(&api, "GET /", &[]).await.body).unwrap().contains("make build"));
     send(&api, "GET /operators", &[HTML]).await.problem(404, "unknown-path");
+}
+
+#[tokio::test]
+async fn the_manual_needs_no_login_and_a_missing_page_is_not_the_explorer() {
+    let mut api = api();
+    api.router = with_pages(api.router.clone(), pages);
+    for (path, file, media_type) in [
+        ("/manual/", "manual/index.html", "text/html"),
+        ("/manual/using/AEO.html", "manual/using/AEO.html", "text/html"),
+        ("/manual/assets/m1.js", "manual/assets/m1.js", "text/javascript"),
+        ("/manual/a.webp", "manual/a.webp", "image/webp"),
+    ] {
+        let answer = send(&api, &format!("GET {path}"), &[HTML]).await;
+        assert_eq!(answer.body, file.as_bytes(), "{path}");
+        let text = |name: &str| answer.headers[name].to_str().unwrap();
+        assert!(text("content-type").starts_with(media_type), "{path}");
+        assert_eq!(text("cache-control").contains("immutable"), file.contains("assets/"));
+        assert!(text("content-security-policy").starts_with("default-src 'none'; script-src"));
+    }
+    assert_eq!(send(&api, "GET /manual", &[HTML]).await.headers["location"], "/manual/");
+    for route in ["GET /manual/using/GONE.html", "GET /manual/using/", "POST /manual/"] {
+        send(&api, route, &[HTML]).await.problem(404, "unknown-path");
+    }
 }
 
 #[tokio::test]

@@ -1,0 +1,33 @@
+/** The page of the manual that helps with each path of the explorer, without `docs/` and `.md`. */
+const TOPICS: Record<string, string> = {
+  "/operators": "guides/check-operator",
+  "/operators/check": "guides/check-list",
+  "/operators/import": "guides/import-list",
+  "/operators/approvals": "guides/change-status",
+  "/operators/arrangements": "guides/conclude-arrangement",
+  "/controls": "guides/enter-results",
+  "/analytics": "guides/train-model",
+  "/analytics/score": "guides/score-spreadsheet",
+  "/analytics/models": "guides/check-model",
+  "/analytics/hit-rate": "guides/check-model",
+  "/images": "guides/annotate-scans",
+  "/sharing": "guides/share-records",
+  "/documents": "using/RECORDS",
+  "/tables": "using/TABLES",
+  "/ledger": "CONCEPTS",
+  "/ledger/nodes": "operating/OPERATIONS",
+  "/governance": "operating/GOVERNANCE",
+  "/audit": "guides/verify-proof",
+  "/audit/reads": "guides/find-readers",
+  "/audit/request": "guides/answer-request",
+  "/admin": "guides/connect-system",
+  "/search": "guides/check-operator",
+};
+
+export const PATHS_WITH_HELP = ["/", ...Object.keys(TOPICS)];
+
+/** Returns the source of the most specific page for a path, or else of the index of guides. */
+export function topicOf(path: string): string {
+  const [, section, part] = path.split("/");
+  return `docs/${TOPICS[`/${section}/${part}`] ?? TOPICS[`/${section}`] ?? "guides/README"}.md`;
+}
