@@ -347,7 +347,8 @@ story("a risk model is trained, compared, activated, used and retired", async ({
     assert(falls((await exported("Revenue: Score"))[0]));
     await analyst.getByLabel("Sort by").selectOption("USD");
     await see(analyst, "10 declarations have no amount, or one of another currency,");
-    const [amounts, currencies] = await exported("Money at stake", "Currency");
+    const [amounts, currencies, bases] = await exported("Money at stake", "Currency", "Basis of the amount");
+    assert.equal(bases[0], "of customs value");
     assert(falls(amounts.slice(0, -10)));
     assert.deepEqual(currencies.slice(-11), ["USD", ...Array(10).fill("KWD")]);
     const sheet = unzipSync(await saved(analyst, "Export all 1,002 scores (XLSX)"))["xl/worksheets/sheet1.xml"];

@@ -270,6 +270,8 @@ function ExportScores({ of: { model, refused }, rows }: { of: Outcome; rows: Sco
       columns.push(
         [t("atStake"), ({ at_stake }) => at_stake && Number(at_stake.amount)],
         [t("currency"), ({ at_stake }) => at_stake?.currency],
+        // The basis never varies, but programs that read the file expect the column.
+        [t("stakeBasis"), ({ at_stake }) => at_stake && t("stake.value")],
       );
     }
     if (refused.length > 0) columns.push([t("problem"), () => undefined]);
