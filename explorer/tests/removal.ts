@@ -41,6 +41,7 @@ story("pages and proofs follow the removal of a member", async ({ open, step }) 
     const trust = readTrust(readFileSync(await file.path()));
     assert.equal(trust.seals?.length, 1);
     assert.deepEqual(trust, readTrust(await get("/v1/trust?seals=true")));
+    await page.getByRole("dialog").getByText("Technical details").click();
     await see(page, trustFingerprint(trust));
     await inspect(page, "removal-proof");
   });

@@ -138,6 +138,7 @@ story("members share under an agreement, check documents and read tables", async
     );
     await peru.getByLabel("File", { exact: true }).dispatchEvent("drop", { dataTransfer });
     await see(peru, "Not on record");
+    await peru.getByText("Technical details").click();
     await see(peru, digest);
     await see(peru, VERIFIED);
 
@@ -187,7 +188,8 @@ story("members share under an agreement, check documents and read tables", async
     );
     await follow(officer, "Check another document");
     await officer.getByLabel("Status").selectOption({ label: "Revoked" });
-    await see(officer.getByRole("row", { name: digest.slice(0, 8) }), "Revoked");
+    await see(officer.locator(`tr:has(a[href$="${digest}"])`), "Revoked");
+    assert(readFileSync(await saved(officer, "Export all matching rows (CSV)"), "utf8").includes(digest));
     await inspect(officer, "documents");
     await officer.getByLabel("Or enter its SHA-256 digest").fill(digest.toUpperCase());
     await press(officer, "Check");

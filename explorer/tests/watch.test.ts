@@ -89,7 +89,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     await brazil.getByLabel("Column to check").selectOption("#2");
     await press(brazil, "Check");
     await see(results, "Eligible for MRA benefits: 2 of 64 entries.");
-    await see(row("217770250015"), "The check digit is wrong for UY RUT.");
+    await see(row("217770250015"), "The check digit is wrong for RUT (Uruguay).");
     await see(row("Lanaz"), "Unconfirmed");
     assert.equal(await brazil.locator("main img").count(), 0);
     await press(results, "Next");
@@ -268,7 +268,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     await see(brazil.getByRole("region", { name: "Similar names" }), names[0] ?? "");
     await see(brazil, "may still be an AEO");
     await brazil.goto("/search?q=217770250015");
-    await see(brazil, "The check digit is wrong for UY RUT.");
+    await see(brazil, "The check digit is wrong for RUT (Uruguay).");
   });
 
   await step("a correction keeps a colleague's change, and a renewal keeps the record", async () => {

@@ -11,6 +11,7 @@ import { Dialog, Form } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
 import { Day, Status, type Tone, Verdict } from "../ui/marks";
 import { errorsOf } from "./causes";
+import { useIdentifier } from "./fields";
 import css from "./import.module.css";
 import { Missing } from "./Missing";
 import { DownloadErrors, Errors, Notices, Rows } from "./parts";
@@ -258,6 +259,7 @@ function useAuthorizationColumns(): Understood[] {
       .join(", ");
   }
   const text = (row: ReadRow, field: string): string => row.understood?.[field] ?? "";
+  const identifier = useIdentifier();
   const day = (row: ReadRow, field: string): ReactNode => text(row, field) && <Day at={text(row, field)} />;
   const answer = (field: "consent" | "publish"): Understood => ({
     title: t(`short.${field}`),
@@ -270,7 +272,7 @@ function useAuthorizationColumns(): Understood[] {
       cell: (row) => (
         <>
           {text(row, "name")}
-          <code>{text(row, "identifier")}</code>
+          <code>{identifier(row)}</code>
           {row.amendment && <small>{t.code("amendment", row.amendment)}</small>}
           {row.differences?.map(({ field, from, to }) => (
             <small key={field}>

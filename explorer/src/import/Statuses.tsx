@@ -6,6 +6,7 @@ import { Note } from "../ui/feedback";
 import { Check, Select } from "../ui/fields";
 import { Row, Section } from "../ui/layout";
 import { Status, type Tone } from "../ui/marks";
+import { useIdentifier } from "./fields";
 import { Rows } from "./parts";
 import type { ReadRow } from "./reading";
 import type { Task } from "./writing";
@@ -57,7 +58,7 @@ export function StatusOption({ kind, value, onChange, isRefused }: OptionProps):
 /** The suspensions, reinstatements and proposed revocations of a preview. */
 export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: string }): ReactElement {
   const [t, c, i, o] = [useText("importStatuses"), useText("common"), useText("import"), useText("operators")];
-  const format = useFormat();
+  const [format, identifier] = [useFormat(), useIdentifier()];
   const changes = rows.flatMap((row) => (row.status_change?.request ? [{ ...row, ...row.status_change }] : []));
   changes.sort((a, b) => CHANGE_CODES.indexOf(a.code) - CHANGE_CODES.indexOf(b.code));
   if (changes.length === 0) return <Note>{t("none")}</Note>;
@@ -72,7 +73,7 @@ export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: strin
         rows={changes}
         columns={[
           { title: c("change"), cell: ({ code }) => <Status tone={statusTone(code)}>{i.code("row", code)}</Status> },
-          { title: c("operator"), text: (it) => it.understood?.name || it.understood?.identifier },
+          { title: c("operator"), text: (it) => it.understood?.name || identifier(it) },
           { title: i("field.number"), cell: (it) => <code>{it.understood?.number}</code> },
           { title: o("effective"), text: (it) => (it.effective_ms ? format.day(it.effective_ms) : t("now")) },
           changes.some((it) => it.undoes) && {

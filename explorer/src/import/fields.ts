@@ -1,11 +1,11 @@
 /** The titles and the usual values of the fields that an import fills. */
 import { ruleAt } from "../records/schema";
 import { useWords } from "../records/words";
-import { SCHEME_OPTIONS } from "../shared/operators";
-import { useCountries, useText } from "../text";
+import { useSchemeOptions } from "../shared/operators";
+import { useCountries, useFormat, useText } from "../text";
 import type { Options } from "../ui/fields";
 import { useDeclarationWords } from "./declarations";
-import type { MappedKind } from "./reading";
+import type { MappedKind, ReadRow } from "./reading";
 
 export interface FieldWords {
   title: (field: string) => string;
@@ -13,10 +13,16 @@ export interface FieldWords {
   choices: (field: string, allowed?: string[]) => Options;
 }
 
+/** Returns a row's identifier, which the node writes after the code of its kind, with the kind's name. */
+export function useIdentifier(): (row: Pick<ReadRow, "understood">) => string {
+  const format = useFormat();
+  return ({ understood }) => (understood?.identifier ?? "").replace(/^\S+(?= )/, format.scheme);
+}
+
 export function useFieldWords(kind: MappedKind): FieldWords {
   const [t, c, o, words] = [useText("import"), useText("common"), useText("operators"), useWords()];
   const declared = useDeclarationWords();
-  const countries = useCountries();
+  const [countries, schemes] = [useCountries(), useSchemeOptions()];
   const results = useText("resultFields");
   if (kind === "declarations") return declared;
   if (kind === "control-result") {
@@ -32,7 +38,7 @@ export function useFieldWords(kind: MappedKind): FieldWords {
     ["no", c("no")],
   ];
   const choices = new Map<string, Options>([
-    ["scheme", SCHEME_OPTIONS],
+    ["scheme", schemes],
     ["country", countries],
     ["types", o.options("type")],
     ["roles", o.options("role")],

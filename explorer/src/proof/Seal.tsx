@@ -9,7 +9,7 @@ import { ErrorNote, Note } from "../ui/feedback";
 import { Button } from "../ui/fields";
 import { download } from "../ui/files";
 import { Dialog } from "../ui/forms";
-import { Actions, Facts } from "../ui/layout";
+import { Actions, Facts, TechnicalDetails } from "../ui/layout";
 import { Member, Status } from "../ui/marks";
 import { Extract, QrCodes } from "./Extract";
 import css from "./proof.module.css";
@@ -86,77 +86,80 @@ export function Seal(props: SealProps): ReactElement {
     ? t("signed", { count: data.proven.signedBy.length, total: members.length })
     : t(error ? "notVerified" : "verifying");
   return (
-    <div>
-      <button
-        className={css.seal}
-        data-tone={data ? "valid" : error ? "ended" : "neutral"}
-        data-loading={query.isPending || undefined}
-        aria-haspopup="dialog"
-        onClick={() => setOpen(true)}
-      >
-        <Ring arcs={signed} size={56} />
-        <span>
-          <strong>{summary}</strong>
-          {!query.isPending && <small>{t(data ? "verified" : "why")}</small>}
-        </span>
-      </button>
+    <>
+      <div>
+        <button
+          className={css.seal}
+          data-tone={data ? "valid" : error ? "ended" : "neutral"}
+          data-loading={query.isPending || undefined}
+          aria-haspopup="dialog"
+          onClick={() => setOpen(true)}
+        >
+          <Ring arcs={signed} size={56} />
+          <span>
+            <strong>{summary}</strong>
+            {!query.isPending && <small>{t(data ? "verified" : "why")}</small>}
+          </span>
+        </button>
+        {data && pinned && (
+          <Extract
+            {...data}
+            {...{ covers, limits, aboutMs, file }}
+            trust={pinned.trust}
+            checkedMs={query.dataUpdatedAt}
+          />
+        )}
+        {open && (
+          <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setOpen(false)}>
+            {error && <Refusal error={error} retry={query.refetch} />}
+            {data && (
+              <>
+                <p>{t("checks", { time: format.time(Number(data.proven.timeMs)) })}</p>
+                {data.proven.epoch > 0n && <Note>{t("recovered", { epoch: Number(data.proven.epoch) })}</Note>}
+                <ul>
+                  {members.map(({ id }, at) => (
+                    <li key={id}>
+                      <Member id={id} />:{" "}
+                      <Status tone={signed[at] ? "valid" : "neutral"}>
+                        {t(signed[at] ? "signature" : "noSignature")}
+                      </Status>
+                    </li>
+                  ))}
+                </ul>
+              </>
+            )}
+            <Facts items={[[t("notProven"), data && `${limits ?? ""} ${t("limits")}`]]} />
+            {pinned && <TechnicalDetails items={fingerprints} />}
+            {data && (
+              <details>
+                <summary>{t("qr")}</summary>
+                <QrCodes proof={data.bytes} />
+              </details>
+            )}
+            <Actions>
+              {pinned && <DownloadTrust />}·
+              <a href="/verify.html" download>
+                {t("downloadVerifier")}
+              </a>
+            </Actions>
+            {data && save.error && <Refusal error={save.error} retry={() => save.mutate(data)} />}
+            <Actions>
+              {data && (
+                <Button kind="primary" disabled={save.isPending} onClick={() => save.mutate(data)}>
+                  {c("downloadProof")}
+                </Button>
+              )}
+              <Button onClick={() => setOpen(false)}>{c("close")}</Button>
+            </Actions>
+          </Dialog>
+        )}
+      </div>
       {data && limits && (
         <p className={css.remark}>
           <strong>{t("uncovered")}</strong> {limits}
         </p>
       )}
-      {data && pinned && (
-        <Extract
-          {...data}
-          {...{ covers, limits, aboutMs, file }}
-          trust={pinned.trust}
-          checkedMs={query.dataUpdatedAt}
-        />
-      )}
-      {open && (
-        <Dialog title={`${t("proof")}: ${summary}`} onClose={() => setOpen(false)}>
-          {error && <Refusal error={error} retry={query.refetch} />}
-          {data && (
-            <>
-              <p>{t("checks", { time: format.time(Number(data.proven.timeMs)) })}</p>
-              {data.proven.epoch > 0n && <Note>{t("recovered", { epoch: Number(data.proven.epoch) })}</Note>}
-              <ul>
-                {members.map(({ id }, at) => (
-                  <li key={id}>
-                    <Member id={id} />:{" "}
-                    <Status tone={signed[at] ? "valid" : "neutral"}>
-                      {t(signed[at] ? "signature" : "noSignature")}
-                    </Status>
-                  </li>
-                ))}
-              </ul>
-            </>
-          )}
-          <Facts items={[[t("notProven"), data && `${limits ?? ""} ${t("limits")}`], ...fingerprints]} />
-          {data && (
-            <details>
-              <summary>{t("qr")}</summary>
-              <QrCodes proof={data.bytes} />
-            </details>
-          )}
-          <Actions>
-            {pinned && <DownloadTrust />}·
-            <a href="/verify.html" download>
-              {t("downloadVerifier")}
-            </a>
-          </Actions>
-          {data && save.error && <Refusal error={save.error} retry={() => save.mutate(data)} />}
-          <Actions>
-            {data && (
-              <Button kind="primary" disabled={save.isPending} onClick={() => save.mutate(data)}>
-                {c("downloadProof")}
-              </Button>
-            )}
-            <Button onClick={() => setOpen(false)}>{c("close")}</Button>
-          </Actions>
-        </Dialog>
-      )}
-    </div>
+    </>
   );
 }
 

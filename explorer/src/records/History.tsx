@@ -7,7 +7,7 @@ import { usePerson, useSession } from "../api/session";
 import { useText } from "../text";
 import { Loaded } from "../ui/feedback";
 import { Section } from "../ui/layout";
-import { Day, Member, Time, TransactionId } from "../ui/marks";
+import { Day, Member, Recorded } from "../ui/marks";
 import { allPages, Table } from "../ui/tables";
 import { EraseReplaced } from "./Erase";
 import { type Json, textAt } from "./json";
@@ -83,12 +83,11 @@ export function Versions({ subject, record, change }: Props): ReactElement {
                 title: c("recorded"),
                 cell: (it) => (
                   <>
-                    <Time at={it.recorded_ms} />
+                    <Recorded {...it} />
                     <p>{author(it)}</p>
                   </>
                 ),
               },
-              { title: c("transaction"), cell: (it) => <TransactionId id={it.transaction} /> },
             ]}
           />
         )}

@@ -1,4 +1,4 @@
-/** The notes around a page's verdict: an earlier version, an ended agreement, and missing content. */
+/** The notes below a page's verdict: an earlier version, an ended agreement, and missing content. */
 import type { ReactElement, ReactNode } from "react";
 import { Link, useLocation } from "wouter";
 import { useText } from "../text";
@@ -17,12 +17,12 @@ export function Notices({
   const isFinal = isGone(record) || record.state === "replaced";
   return (
     <>
+      {children}
       {version && (
         <Note tone="suspended">
           {t("earlier", { version })} <Link href={path}>{t("showCurrent")}</Link>
         </Note>
       )}
-      {children}
       {record.sharing?.agreements.length === 0 && <Note tone="suspended">{t("uncovered")}</Note>}
       {record.partial && <p>{t("partial")}</p>}
       {!record.record && (

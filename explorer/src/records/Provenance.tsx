@@ -6,7 +6,7 @@ import { api, ok } from "../api/client";
 import { usePerson } from "../api/session";
 import { Seal } from "../proof/Seal";
 import { useText } from "../text";
-import { Facts } from "../ui/layout";
+import { Facts, TechnicalDetails } from "../ui/layout";
 import { Day, Member, Time, TransactionId } from "../ui/marks";
 import type { Shown } from "./record";
 
@@ -61,12 +61,12 @@ export function Provenance({
           [c("version"), record.version],
           [c("recorded"), <Time at={record.recorded_ms} />],
           [c("approvedBy"), person(record.public.approved_by)],
-          [c("transaction"), <TransactionId id={record.transaction} />],
           [c("agreement"), agreements?.length ? agreements : undefined],
           [t("purposes"), sharing?.purposes.map((it) => t.code("purpose", it)).join(", ")],
           [t("keepUntil"), sharing?.keep_until_ms && <Day at={sharing.keep_until_ms} />],
         ]}
       />
+      <TechnicalDetails items={[[c("transaction"), <TransactionId id={record.transaction} />]]} />
     </>
   );
 }

@@ -22,7 +22,7 @@ function Absent({ of, pointer }: { of: Result; pointer: string }): ReactElement 
 export function useSubjectColumns(): Column<Result>[] {
   const [t, l, words, format] = [useText("resultFields"), useText("resultLinks"), useWords(), useFormat()];
   const role = (it: Operator): string => words.value("/operators/0/role", it.role);
-  const identifier = (it: Operator): string => [it.scheme, it.value].filter(Boolean).join(" ");
+  const coded = (it: Operator): string => [it.scheme, it.value].filter(Boolean).join(" ");
   return [
     {
       title: l("goods"),
@@ -66,13 +66,13 @@ export function useSubjectColumns(): Column<Result>[] {
     {
       title: t("field.operators"),
       text: ({ subject }) =>
-        subject?.operators.map((it) => [role(it), identifier(it)].filter(Boolean).join(": ")).join(", "),
+        subject?.operators.map((it) => [role(it), coded(it)].filter(Boolean).join(": ")).join(", "),
       cell(result) {
         const { subject } = result;
         if (subject?.operators.length === 0) return <Absent of={result} pointer="/operators/0/value" />;
         return subject?.operators.slice(0, SHOWN).map((it, at) => (
           <small key={at} className={css.operator} title={role(it)}>
-            {identifier(it)}
+            {format.identifier(it)}
             {at === SHOWN - 1 && subject.operators.length > SHOWN && ` (+${subject.operators.length - SHOWN})`}
           </small>
         ));

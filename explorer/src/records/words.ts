@@ -38,6 +38,7 @@ export function useWords(): Words {
   }
 
   function choice(prefix: string, code: string): string {
+    if (prefix === "scheme" && !t.has(`scheme.${code}`)) return format.scheme(code);
     // A code that is newer than its translation has the English text of its list.
     const fallback = CODE_LISTS[prefix]?.find((it) => it.code === code)?.text ?? code.toUpperCase().replace("-", " ");
     const text = t.has(`${prefix}.${code}`) ? t.code(prefix, code) : fallback;

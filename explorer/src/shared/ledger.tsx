@@ -41,6 +41,10 @@ function subjectPath(session: Session, { kind, id, member, number, type }: Subje
   return paths[kind];
 }
 
+/** Whether only a hash names a subject. */
+const isUnnamed = ({ kind, name, number }: Subject): boolean =>
+  (kind === "record" || kind === "document") && !name && !number;
+
 const SUBJECT = "\uFFFC";
 
 /** Returns a predicate as the words before its subject, the subject, and the words after it. */
@@ -48,11 +52,10 @@ function useParts(): (of: Listed) => [before: string, subject: string, after: st
   const [t, predicate] = [useText("subjects"), usePredicate()];
   return (of) => {
     if (!of.subject) return [predicate(of), "", ""];
-    const [{ kind, id, number, name }, call] = [of.subject, `${of.contract}/${of.method}`];
+    const [{ id, number, name }, call] = [of.subject, `${of.contract}/${of.method}`];
     const key = t.has(call) ? (call as Key<"subjects">) : "other";
     const [before = "", after = ""] = t(key, { predicate: predicate(of), subject: SUBJECT }).split(SUBJECT);
-    const isHash = kind === "record" || kind === "document";
-    return [before, name ?? number ?? (isHash ? `${id.slice(0, 8)}…` : id), after];
+    return [before, name ?? number ?? (isUnnamed(of.subject) ? `${id.slice(0, 8)}…` : id), after];
   };
 }
 
@@ -62,10 +65,20 @@ export function useSentence(): (of: Listed) => string {
   return (of) => `${members.name(of.member)} ${parts(of).join("")}`;
 }
 
-/** A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. */
-export function Sentence({ of }: { of: Listed }): ReactElement {
-  const [[before, subject, after], session] = [useParts()(of), useSession()];
+/**
+ * A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. A `plain`
+ * sentence leaves out a subject that has no name, and its verb links to that subject.
+ */
+export function Sentence({ of, plain }: { of: Listed; plain?: boolean }): ReactElement {
+  const [[before, subject, after], session, predicate] = [useParts()(of), useSession(), usePredicate()];
   const href = of.subject && subjectPath(session, of.subject);
+  if (plain && of.subject && isUnnamed(of.subject)) {
+    return (
+      <>
+        <Member id={of.member} /> <Link href={href ?? `/ledger/transactions/${of.id}`}>{predicate(of)}</Link>
+      </>
+    );
+  }
   const [, verb = "", gap] = /^(.*?)([\s(]*)$/s.exec(before) ?? [];
   const text = <b dir="auto">{subject}</b>;
   return (

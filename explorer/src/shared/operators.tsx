@@ -3,7 +3,8 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../api/client";
 import { useSession } from "../api/session";
-import { useText } from "../text";
+import { useFormat, useText } from "../text";
+import type { Options } from "../ui/fields";
 import { Status, type Tone } from "../ui/marks";
 
 export const SCHEMES =
@@ -11,8 +12,10 @@ export const SCHEMES =
     " ",
   );
 
-const schemeText = (scheme: string): string => scheme.toUpperCase().replace("-", " ");
-export const SCHEME_OPTIONS = SCHEMES.map((it) => [it, schemeText(it)] as const);
+export function useSchemeOptions(): Options {
+  const format = useFormat();
+  return SCHEMES.map((it) => [it, format.scheme(it)]);
+}
 
 /** Returns the country of the node's member, and its tax register; empty if there is none. */
 export function useHome(): { country: string; scheme: string } {
@@ -57,10 +60,10 @@ export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElemen
 
 /** Returns a function that says why a text is not the identifier that it seems to be. */
 export function useFlawText(): (flaw: Schemas["FlawAnswer"]) => string {
-  const t = useText("listCheck");
+  const [t, format] = [useText("listCheck"), useFormat()];
   return ({ code, schemes, explanation }) => {
     const key = code === "damaged-identifier" && schemes.length === 0 ? "flaw.damaged-number" : `flaw.${code}`;
-    return t.has(key) ? t(key as "flaw.empty", { schemes: schemes.map(schemeText).join(", ") }) : explanation;
+    return t.has(key) ? t(key as "flaw.empty", { schemes: schemes.map(format.scheme).join(", ") }) : explanation;
   };
 }
 
@@ -78,6 +81,6 @@ export function OperatorLink({
   return <Link href={operatorPath(of)}>{name ?? of.number}</Link>;
 }
 
-/** For example, "RUT 214033020011" for the scheme `uy-rut`. */
+/** The short form, such as "RUT 214033020011", for exports and for tables that also name the issuer. */
 export const identifierText = (it: { scheme: string; value: string }): string =>
   `${it.scheme.replace(/^..-/, "").toUpperCase()} ${it.value}`;

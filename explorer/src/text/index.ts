@@ -44,28 +44,47 @@ export function useText<S extends Section>(...sections: [S, ...S[]]): Text<S> {
 }
 
 export interface Format {
-  /** A day, from Unix time in milliseconds or from YYYY-MM-DD. All days are UTC days, as on the ledger. */
+  /** A day. A record's time (RFC 3339) keeps the day that it states; Unix time in milliseconds has its UTC day. */
   day: (time: number | string) => string;
-  /** A time in UTC, with the name of the zone. */
+  /** A time with its zone: the offset that a record's time states, or else UTC. */
   time: (time: number | string) => string;
   /** A month, from YYYY-MM. */
   month: (month: string) => string;
   number: (value: number, options?: Intl.NumberFormatOptions) => string;
   list: (items: string[]) => string;
   country: (code: string) => string;
+  /** The name of a kind of identifier, such as "RUT (Uruguay)" for `uy-rut`. */
+  scheme: (code: string) => string;
+  /** An identifier after the name of its kind. An agreement may withhold either part. */
+  identifier: (of: { scheme?: string | null; value?: string | null }) => string;
 }
+
+/** The offset from UTC at the end of an RFC 3339 time. */
+const OFFSET = /[+-]\d\d:\d\d$/;
 
 export function useFormat(): Format {
   const tag = useLanguage().locale;
-  const date = (time: number | string, options: Intl.DateTimeFormatOptions): string =>
-    new Date(time).toLocaleString(tag, { timeZone: "UTC", year: "numeric", month: "short", ...options });
+  function date(time: number | string, options: Intl.DateTimeFormatOptions): string {
+    const clock = new Date(typeof time === "string" ? time.replace(OFFSET, "Z") : time);
+    return clock.toLocaleString(tag, { timeZone: "UTC", year: "numeric", month: "short", ...options });
+  }
+  const zone = (time: number | string): string => `UTC${OFFSET.exec(String(time))?.[0].replace(/.00:00/, "") ?? ""}`;
+  const country = (code: string): string =>
+    (/^[A-Z]{2}$/.test(code) && new Intl.DisplayNames(tag, { type: "region" }).of(code)) || code;
+  function scheme(code: string): string {
+    const [, region, register] = /^([A-Z]{2})-(.+)$/.exec(code.toUpperCase()) ?? [];
+    return region ? `${register} (${country(region)})` : code.toUpperCase();
+  }
   return {
     day: (time) => date(time, { day: "numeric" }),
-    time: (time) => `${date(time, { day: "numeric", hour: "2-digit", minute: "2-digit", hourCycle: "h23" })} UTC`,
+    time: (time) =>
+      `${date(time, { day: "numeric", hour: "2-digit", minute: "2-digit", hourCycle: "h23" })} ${zone(time)}`,
     month: (month) => date(month, {}),
     number: (value, options) => value.toLocaleString(tag, options),
     list: (items) => new Intl.ListFormat(tag).format(items),
-    country: (code) => (/^[A-Z]{2}$/.test(code) && new Intl.DisplayNames(tag, { type: "region" }).of(code)) || code,
+    country,
+    scheme,
+    identifier: (it) => [it.scheme && scheme(it.scheme), it.value].filter(Boolean).join(" "),
   };
 }
 

@@ -101,6 +101,16 @@ export function Facts({ items }: { items: [label: string, value: ReactNode][] })
   );
 }
 
+/** Facts that an officer's task does not need, such as digests and transaction ids. They are shown on request. */
+export function TechnicalDetails({ items }: Parameters<typeof Facts>[0]): ReactElement {
+  return (
+    <details className={css.technical}>
+      <summary>{useText("common")("technical")}</summary>
+      <Facts items={items} />
+    </details>
+  );
+}
+
 /** Links to the pages of one section. */
 export function Tabs({ tabs }: { tabs: [href: string, label: string][] }): ReactElement {
   const [location] = useLocation();

@@ -162,6 +162,13 @@ export function Time({ at }: { at: number | string }): ReactElement {
   return <time className={css.nowrap}>{useFormat().time(at)}</time>;
 }
 
+/** The time of an entry on the ledger, as a link to its transaction. */
+export const Recorded = (of: { recorded_ms: number; transaction: string }): ReactElement => (
+  <Link href={`/ledger/transactions/${of.transaction}`}>
+    <Time at={of.recorded_ms} />
+  </Link>
+);
+
 export function Day({ at }: { at: number | string }): ReactElement {
   return <time className={css.nowrap}>{useFormat().day(at)}</time>;
 }

@@ -20,6 +20,8 @@ export interface Column<T> extends Sortable<T> {
   /** What the table shows; by default, `text`. */
   cell?: (row: T) => ReactNode;
   numeric?: boolean;
+  /** Leaves the column out of the page. */
+  exportOnly?: boolean;
 }
 
 /** A cell that takes the place of a row's columns from the index `from` on, in the rows for which it is not `false`. */
@@ -52,7 +54,7 @@ interface ShownProps<T> extends TableProps<T> {
 export function Table<T>(props: ShownProps<T>): ReactElement {
   const { label, columns, rows, empty, rowKey, span, sorting, pending, grid } = props;
   if (rows.length === 0 && !pending) return <Empty>{empty}</Empty>;
-  const shown = columns.filter((it) => it !== false);
+  const shown = columns.filter((it) => it !== false).filter((it) => !it.exportOnly);
   return (
     <div className={css.scroll} role="group" aria-label={label} tabIndex={0}>
       <table className={css.table} data-cards={!grid || undefined}>

@@ -3,6 +3,7 @@ import type { ReactElement } from "react";
 import { useDeclarationWords } from "../../import/declarations";
 import type { Json } from "../../records/json";
 import { useWords } from "../../records/words";
+import { useSchemeOptions } from "../../shared/operators";
 import { useText } from "../../text";
 import { Input, Select } from "../../ui/fields";
 import { Form } from "../../ui/forms";
@@ -17,10 +18,6 @@ export interface SourceProps {
   onChange: () => void;
 }
 
-const SCHEMES =
-  "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
-    " ",
-  );
 const MODES = ["1", "2", "3", "4", "5", "7", "8", "9"];
 const ROLES = ["importer", "exporter", "declarant"] as const;
 const REFERENCE = "[A-Za-z0-9.\\/_:\\-]{1,64}";
@@ -59,6 +56,7 @@ function declarationOf(form: typeof EMPTY): Json {
 }
 
 export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
+  const schemes = useSchemeOptions();
   const [t, words, { title }] = [useText("analytics"), useWords(), useDeclarationWords()];
   const { value, bind } = useDraft("declaration", EMPTY);
   const country = { optional: true, pattern: "[A-Za-z]{2}", maxLength: 2, hint: t("countryHint") };
@@ -99,7 +97,7 @@ export function DeclarationForm({ onSubmit }: SourceProps): ReactElement {
           <Input label={title(`${role}/value`)} optional maxLength={64} {...bind(role)} />
           <Select
             label={title(`${role}/scheme`)}
-            options={SCHEMES.map((it) => [it, it.toUpperCase().replace("-", " ")])}
+            options={schemes}
             required={value[role] !== ""}
             {...bind(`${role}Scheme`)}
           />

@@ -4,7 +4,7 @@ import { Link } from "wouter";
 import { ResultList } from "../../records/ResultList";
 import { FINDINGS } from "../../records/results";
 import { CATEGORIES } from "../../records/schema";
-import { SCHEMES } from "../../shared/operators";
+import { SCHEMES, useSchemeOptions } from "../../shared/operators";
 import { useText } from "../../text";
 import { Note } from "../../ui/feedback";
 import { Button, Check, DayInput, type Options, Select, TextFilter } from "../../ui/fields";
@@ -47,7 +47,7 @@ export function Results(): ReactElement {
     useText("resultLinks"),
     useMembers(),
   ];
-  const filters = useFilters(...FILTERS, "subjects");
+  const [filters, schemes] = [useFilters(...FILTERS, "subjects"), useSchemeOptions()];
   const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
   // Other lists always include withdrawn results.
   const isOfFindings = Boolean(others.finding ?? others.category);
@@ -116,7 +116,14 @@ export function Results(): ReactElement {
         <Note tone="ended">{l("notBoth")}</Note>
       ) : operator && !hasScheme(operator) ? (
         <Note tone="suspended">
-          <p>{l("needsScheme", { value: operator, schemes: SCHEMES.join(", ") })}</p>
+          <p>{l("needsScheme", { value: operator })}</p>
+          <Actions>
+            {schemes.map(([code, name]) => (
+              <Button key={code} kind="link" onClick={() => filters.set({ operator: `${code} ${operator}` })}>
+                {name}
+              </Button>
+            ))}
+          </Actions>
           <Link href={`/search?${new URLSearchParams({ q: operator })}`}>{l("searchAll")}</Link>
         </Note>
       ) : (

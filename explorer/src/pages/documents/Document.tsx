@@ -2,13 +2,14 @@
 import { useQuery } from "@tanstack/react-query";
 import { documentStanding, type Proven } from "precinto";
 import { type ReactElement, useState } from "react";
+import { Link } from "wouter";
 import { api, ApiError, ok, type Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
 import { Button, LinkButton } from "../../ui/fields";
-import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
+import { Actions, Columns, Facts, Page, Section, Stack, TechnicalDetails } from "../../ui/layout";
 import { Day, Hash, Issuer, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
 import { Table } from "../../ui/tables";
 import { Revoke } from "./Changes";
@@ -51,7 +52,6 @@ export function Document({ digest }: { digest: string }): ReactElement {
               <Stack>
                 <Verdict tone="ended">{t("unknown")}</Verdict>
                 <p>{t("unknownHint")}</p>
-                <Facts items={[[t("digest"), <Hash value={digest} whole />]]} />
               </Stack>
             )}
           </Columns>
@@ -98,19 +98,18 @@ function Answer({ found, checked }: { found: View; checked: boolean }): ReactEle
 function Details({ found }: { found: View }): ReactElement {
   const t = useText("documents", "common");
   const { title, reason, replaces, replaced_by } = found;
+  const link = (digest: string): ReactElement => <Link href={`/documents/${digest}`}>{t("openOther")}</Link>;
   return (
     <Section title={t("details")}>
       <Facts
         items={[
           [t("reason"), reason && t.code("reason", reason)],
-          [t("replacedBy"), replaced_by && <Hash value={replaced_by} href={`/documents/${replaced_by}`} />],
+          [t("replacedBy"), replaced_by && link(replaced_by)],
           [t("validFrom"), <Day at={found.valid_from} />],
           [t("validUntil"), found.valid_until ? <Day at={found.valid_until} /> : t("noEnd")],
-          [t("holder"), title?.holder && <Hash value={title.holder} whole />],
           [t(title?.holder ? "heldSince" : "surrenderedAt"), title && <Time at={title.since_ms} />],
           [t("transfers"), title?.number],
-          [t("replaces"), replaces && <Hash value={replaces} href={`/documents/${replaces}`} />],
-          [t("digest"), <Hash value={found.document} whole />],
+          [t("replaces"), replaces && link(replaces)],
         ]}
       />
     </Section>
@@ -199,10 +198,16 @@ function Provenance({ digest, found }: { digest: string; found: View | null }): 
               </>,
             ],
             [c("recorded"), <Time at={found.issued_ms} />],
-            [c("transaction"), <TransactionId id={found.transaction} />],
           ]}
         />
       )}
+      <TechnicalDetails
+        items={[
+          [c("digest"), <Hash value={digest} whole />],
+          [t("holder"), found?.title?.holder && <Hash value={found.title.holder} whole />],
+          [c("transaction"), found && <TransactionId id={found.transaction} />],
+        ]}
+      />
     </>
   );
 }

@@ -6,7 +6,7 @@ import { useSession } from "../../api/session";
 import { useText } from "../../text";
 import { Button, DayInput, Input, Select } from "../../ui/fields";
 import { FilterBar, Stack } from "../../ui/layout";
-import { Day, Hash, Issuer, Time, useMembers } from "../../ui/marks";
+import { Day, Issuer, Time, useMembers } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { List } from "../../ui/tables";
 import css from "./documents.module.css";
@@ -35,7 +35,6 @@ export function Issued(): ReactElement {
         <DayInput label={t("issuedFrom")} {...filters.bind("from")} />
         <DayInput label={t("issuedUntil")} {...filters.bind("until")} />
       </FilterBar>
-      {text && <small>{t("wordsNote")}</small>}
       <List<Schemas["DocumentView"]>
         label={c("document")}
         queryKey={["issued-documents", query]}
@@ -79,9 +78,10 @@ export function Issued(): ReactElement {
             text: (it) => it.valid_until,
             cell: (it) => (it.valid_until ? <Day at={it.valid_until} /> : c("noEnd")),
           },
-          { title: c("digest"), text: (it) => it.document, cell: (it) => <Hash value={it.document} /> },
+          { title: c("digest"), text: (it) => it.document, exportOnly: true },
         ]}
       />
+      {text && <small>{t("wordsNote")}</small>}
     </Stack>
   );
 }

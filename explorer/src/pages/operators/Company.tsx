@@ -5,7 +5,7 @@ import { api, ok, type Schemas } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
-import { Eligible, identifierText, OperatorLink, Standing } from "../../shared/operators";
+import { Eligible, OperatorLink, Standing } from "../../shared/operators";
 import { useFormat, useText } from "../../text";
 import { ErrorNote, Loaded } from "../../ui/feedback";
 import { Facts, Section } from "../../ui/layout";
@@ -134,7 +134,7 @@ interface CompanyProps {
 }
 
 export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement | null {
-  const [t, addressText, session] = [useText("company"), useAddressText(), useSession()];
+  const [t, format, addressText, session] = [useText("company"), useFormat(), useAddressText(), useSession()];
   if (!query.data && !query.error) return null;
   const { names = [], addresses = [], identifiers = [] } = query.data?.document ?? {};
   const missing = query.data?.partial && <Withheld />;
@@ -156,7 +156,7 @@ export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement 
           ...names.map((it): [string, string] => [t.code("name", it.kind), it.name]),
           [
             t("identifiers"),
-            identifiers.length > 0 ? identifiers.map((it, at) => <div key={at}>{identifierText(it)}</div>) : missing,
+            identifiers.length > 0 ? identifiers.map((it, at) => <div key={at}>{format.identifier(it)}</div>) : missing,
           ],
           ...addresses.map((it): [string, string] => [t.code("address", it.kind), addressText(it)]),
           [t("address"), addresses.length === 0 && missing],

@@ -7,12 +7,12 @@ import { usePerson, useSession } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { OperatorResults } from "../../records/OperatorResults";
 import { Approvals } from "../../shared/AuthorizationApprovals";
-import { identifierText, toneOf } from "../../shared/operators";
+import { toneOf } from "../../shared/operators";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button, DayInput } from "../../ui/fields";
-import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
-import { Day, Member, Status, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
+import { Actions, Columns, Facts, Page, Section, Stack, TechnicalDetails } from "../../ui/layout";
+import { Day, Member, Recorded, Status, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Band } from "./Band";
@@ -69,7 +69,7 @@ export function Operator(path: Id): ReactElement {
   });
   const details = named.data?.authorization.details;
   const published = query.data?.authorization.identifier;
-  const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(identifierText);
+  const identifiers = (details?.identifiers ?? (published ? [published] : [])).map(format.identifier);
   const [record, otherQuery] = [
     useDetails(path.member, details?.record),
     useOthers(query.data?.authorization, query.data?.day),
@@ -100,10 +100,10 @@ export function Operator(path: Id): ReactElement {
           {(state) => (
             <Columns margin={<Provenance state={state} />}>
               <Stack>
+                <Answer state={state} others={others} />
                 {state.day && (
                   <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
                 )}
-                <Answer state={state} others={others} />
                 {!state.day && !state.authorization.issuer_left_ms && (
                   <Schedule
                     versions={state.versions}
@@ -245,8 +245,7 @@ function History({ state: { history, versions } }: { state: State }): ReactEleme
             title: c("reason"),
             text: (it) => [it.class && t.code("class", it.class), it.reference].filter(Boolean).join(", "),
           },
-          { title: c("recorded"), cell: (it) => <Time at={it.recorded_ms} /> },
-          { title: c("transaction"), cell: (it) => <TransactionId id={it.transaction} /> },
+          { title: c("recorded"), cell: (it) => <Recorded {...it} /> },
         ]}
       />
     </Section>
@@ -326,9 +325,9 @@ function Provenance({ state }: { state: State }): ReactElement {
           ],
           [c("proposedBy"), person(last?.proposed_by?.pseudonym)],
           [t("by"), person(last?.by.pseudonym)],
-          [c("transaction"), last && <TransactionId id={last.transaction} />],
         ]}
       />
+      {last && <TechnicalDetails items={[[c("transaction"), <TransactionId id={last.transaction} />]]} />}
     </>
   );
 }

@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { useLocation } from "wouter";
 import { api, committed, filed, ok, type Schemas, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
-import { operatorPath, SCHEME_OPTIONS, useHome } from "../../shared/operators";
+import { operatorPath, useHome, useSchemeOptions } from "../../shared/operators";
 import { isoDay, useFormat, useText } from "../../text";
 import { announce, Note } from "../../ui/feedback";
 import { Check, Checks, Input, Select } from "../../ui/fields";
@@ -53,7 +53,7 @@ interface Renewal {
 export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => void }): ReactElement {
   const [company, format] = [useText("company"), useFormat()];
   const [t, { member }, [, navigate]] = [useText("operators", "common"), useSession(), useLocation()];
-  const { country, scheme } = useHome();
+  const [{ country, scheme }, schemes] = [useHome(), useSchemeOptions()];
   const draft = useDraft(renews ? `renewal:${renews.old.number}` : "certify", {
     ...{ name: "", street: "", city: "", identifier: "", number: "", valid_from: isoDay(), valid_until: "" },
     ...{ types: [] as string[], roles: [] as string[], consent: false, publish: false, granted: false },
@@ -138,13 +138,7 @@ export function Certify({ renews, onClose }: { renews?: Renewal; onClose: () => 
       <fieldset disabled={granted}>
         <Stack>
           <Row>
-            <Select
-              label={t("scheme")}
-              options={SCHEME_OPTIONS}
-              disabled={isIdentified}
-              required
-              {...draft.bind("scheme")}
-            />
+            <Select label={t("scheme")} options={schemes} disabled={isIdentified} required {...draft.bind("scheme")} />
             <Input label={t("identifier")} required readOnly={isIdentified} {...draft.bind("identifier")} />
           </Row>
           {isRfc && (

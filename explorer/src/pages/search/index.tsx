@@ -53,7 +53,6 @@ function Results({ found }: { found: Found }): ReactElement {
   ];
   return (
     <>
-      {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
       {found.flaw && others.length === 0 && <Note tone="suspended">{flawText(found.flaw)}</Note>}
       {found.operators.length + others.length === 0 && !found.indexing && (
         <Empty>
@@ -67,8 +66,8 @@ function Results({ found }: { found: Found }): ReactElement {
       )}
       {found.similar.length > 0 && (
         <Section title={t("similar")}>
-          <Note tone="suspended">{t("similarHint")}</Note>
           <Operators label={t("similarOperators")} rows={found.similar} />
+          <Note tone="suspended">{t("similarHint")}</Note>
         </Section>
       )}
       {others.length > 0 && (
@@ -93,6 +92,7 @@ function Results({ found }: { found: Found }): ReactElement {
           />
         </Section>
       )}
+      {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
       {found.more && <Note>{t("more")}</Note>}
     </>
   );

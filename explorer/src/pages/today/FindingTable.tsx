@@ -62,7 +62,6 @@ export function FindingTable({ rows, dismiss }: { rows: Finding[]; dismiss: Dism
     <>
       <div className={css.findings}>
         <h3>{t("findings")}</h3>
-        <small>{t("findingsHint")}</small>
       </div>
       <Table
         label={t("findings")}
@@ -105,6 +104,7 @@ export function FindingTable({ rows, dismiss }: { rows: Finding[]; dismiss: Dism
           },
         ]}
       />
+      <small>{t("findingsHint")}</small>
     </>
   );
 }

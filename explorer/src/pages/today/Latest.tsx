@@ -60,7 +60,7 @@ export function Latest(): ReactElement {
             title: c("transaction"),
             cell: (it) => (
               <>
-                <Sentence of={it} /> {it.from_ms && <>{t("withEffect", { day: format.day(it.from_ms) })} </>}
+                <Sentence plain of={it} /> {it.from_ms && <>{t("withEffect", { day: format.day(it.from_ms) })} </>}
                 {it.similar > 0 && <small>{t("similar", { count: it.similar })}</small>}
               </>
             ),

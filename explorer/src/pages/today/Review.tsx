@@ -9,7 +9,7 @@ import { useText } from "../../text";
 import { announce, ErrorNote, Note } from "../../ui/feedback";
 import { Button } from "../../ui/fields";
 import { Dialog } from "../../ui/forms";
-import { Actions, Facts } from "../../ui/layout";
+import { Actions, Facts, TechnicalDetails } from "../../ui/layout";
 import { Hash, Time } from "../../ui/marks";
 import { RECORD_PROPOSALS, type RecordProposal } from "./queries";
 
@@ -37,7 +37,6 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
         items={[
           [c("reason"), !erases && withdrawal && t.code("withdrawal", withdrawal)],
           [c("proposedAt"), <Time at={proposed_ms} />],
-          [c("record"), <Hash value={id} />],
         ]}
       />
       {erases && (
@@ -46,6 +45,7 @@ export function Review(props: { title: string; proposal: RecordProposal; onClose
         </Note>
       )}
       {record && <Fields of={readFields(JSON.stringify(record))} />}
+      <TechnicalDetails items={[[c("record"), <Hash value={id} />]]} />
       <p>{t("declineHint")}</p>
       {error && <ErrorNote error={error} />}
       <Actions>

@@ -6,7 +6,7 @@ import { Notices } from "../../../import/parts";
 import { asTexts, type Question, Questions, questionsOf } from "../../../import/Questions";
 import { MAX_FILE_MIB, read, type Reading, type Upload } from "../../../import/reading";
 import { READERS } from "../../../records/paths";
-import { SCHEME_OPTIONS } from "../../../shared/operators";
+import { useSchemeOptions } from "../../../shared/operators";
 import { useText } from "../../../text";
 import { Button, Field, Input, Select, TextArea } from "../../../ui/fields";
 import { FileDrop } from "../../../ui/FileDrop";
@@ -36,6 +36,7 @@ const partsOf = (reading?: Reading): [string, string][] =>
 
 export function CheckList(): ReactElement {
   const [t, i] = [useText("listCheck", "operators", "common"), useText("import", "common")];
+  const schemes = useSchemeOptions();
   const draft = useDraft("list-check", { text: "", date: "", role: "", type: "", scheme: "", ...OPTIONS });
   const { text, sheet, encoding, separator, ...question } = draft.value;
   const withFindings = useSession().can(...READERS);
@@ -166,7 +167,7 @@ export function CheckList(): ReactElement {
         <Input type="date" label={t("asOf")} optional min="1970-01-01" max="9999-12-31" {...bind("date")} />
         <Select label={t("role")} blank={t("any")} options={t.options("role")} {...bind("role")} />
         <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
-        <Select label={t("scheme")} blank={i("automatic")} options={SCHEME_OPTIONS} {...bind("scheme")} />
+        <Select label={t("scheme")} blank={i("automatic")} options={schemes} {...bind("scheme")} />
       </Row>
       <details open={otherSheets.length > 0 || undefined}>
         <summary>{i("options")}</summary>

@@ -71,8 +71,8 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
       <Loaded query={query}>
         {(checked) => (
           <>
-            {checked.findings === "failed" && <Note tone="suspended">{t("findingsFailed")}</Note>}
             <Rows checked={checked} />
+            {checked.findings === "failed" && <Note tone="suspended">{t("findingsFailed")}</Note>}
             <Files checked={checked} columnsRead={columnsRead} />
           </>
         )}
