@@ -70,10 +70,10 @@ async function shoot(page: Page, name: string, top?: Locator): Promise<void> {
 
 story("each guide's page shows what the guide promises", async ({ open, step }) => {
   /** `body` prepares the page, and may return the element that the screenshot starts with. */
-  const guide = (name: string, page: Page, path: string, body: () => Promise<Locator | void>): Promise<void> =>
+  const guide = (name: string, page: Page, path: string, body: () => Promise<Locator | undefined>): Promise<void> =>
     step(name, async () => {
       await go(page, path);
-      await shoot(page, `guides/images/${name}`, (await body()) ?? undefined);
+      await shoot(page, `guides/images/${name}`, await body());
     });
   const heading = (page: Page, name: string): Locator => page.getByRole("heading", { name, exact: true });
   const dialog = (page: Page): Locator => page.getByRole("dialog");
