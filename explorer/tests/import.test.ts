@@ -185,7 +185,11 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     await inspector.locator("[aria-busy=true]").waitFor({ state: "detached" });
     await press(inspector, "Show the preview");
     await see(inspector, "2 of 3 rows can be imported: 2 new.");
-    for (const text of ["4 Mar 2026, 14:30 UTC", "0901.11 · Colombia · 24,000 kg", "1801.00 · Ecuador · 310.5 kg"])
+    for (const text of [
+      "4 Mar 2026, 09:30 UTC-05:00",
+      "0901.11 · Colombia · 24,000 kg",
+      "1801.00 · Ecuador · 310.5 kg",
+    ])
       await see(inspector, text);
     for (const text of ["Dictamen", "En trámite", "has no translation"]) await see(rowOf(inspector, 4), text);
     await inspect(inspector, "import-preview-results");
