@@ -19,7 +19,7 @@ export function StuckSeal({ of: { needed, signing, offline, root_key_only } }: {
         </p>
         {signing.length + offline.length >= needed && <p>{t("stuck.offline", list(offline))}</p>}
         <p>
-          {t("stuck.rootKeys", list([...root_key_only, ...offline]))} <code>{PRECINTO} root seal --to FILE</code>
+          {t("stuck.rootKeys", list([...root_key_only, ...offline]))} <code>{PRECINTO} root seal --output FILE</code>
         </p>
       </Note>
     </div>

@@ -446,7 +446,7 @@ const GOVERNANCE: &[CodeInfo] = &[
     info(MODULE_REFUSED, 422, "Module refused", "Correct the cause that the message names, then upload the module again. docs/internals/CONTRACTS.md lists the rules for modules."),
     info(CONTRACT_OUTDATED, 409, "Contract outdated", "The members must first upgrade this contract by a proposal (docs/operating/UPGRADING.md)."),
     info(NODES_NOT_READY, 409, "Nodes not ready", "Ask the named members to upgrade and start their nodes, then submit the statement again."),
-    info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --preview` checks a proposal without submitting it."),
+    info("invalid-change", 422, "Invalid change", "Correct the change that the message names. `precinto proposal new --dry-run` checks a proposal without submitting it."),
     info("protocol-too-old", 409, "Protocol version too old", "Activate protocol version 2 first (`precinto proposal new --protocol 2`)."),
     info("already-voted", 409, "Voted already", "No action is needed. Each member has one ballot, and a ballot is final."),
     info("not-entitled", 403, "Not entitled", "A member does not vote on its own removal. Only the proposer can withdraw a proposal, and only while it is open; `precinto proposal new --cancel` cancels an accepted one."),

@@ -14,6 +14,7 @@ mod declarations;
 pub mod draft;
 pub mod embedded;
 pub mod exit;
+mod help;
 pub mod input;
 mod interrupt;
 pub mod job;
@@ -48,7 +49,7 @@ const WAIT: Duration = Duration::from_secs(20);
 
 /// Precinto: a permissioned ledger with which customs administrations share verifiable data
 #[derive(Debug, Parser)]
-#[command(name = "precinto", version, propagate_version = true, after_long_help = exit::HELP)]
+#[command(name = "precinto", version, propagate_version = true)]
 pub struct Cli {
     #[command(flatten)]
     target: TargetArgs,

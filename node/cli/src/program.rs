@@ -5,11 +5,11 @@
 
 use std::process::ExitCode;
 
-use clap::{CommandFactory, FromArgMatches};
+use clap::FromArgMatches;
 use precinto_server::{decoding, node};
 use tokio::runtime;
 
-use crate::{Cli, exit, job};
+use crate::{Cli, exit, help, job};
 
 /// Threads for tasks: a node's work is done by its owner threads.
 const WORKER_THREADS: usize = 2;
@@ -22,7 +22,7 @@ pub fn run(version: &'static str) -> ExitCode {
     if std::env::args_os().nth(1).is_some_and(|it| it == decoding::ARGUMENT) {
         decoding::serve();
     }
-    let matches = Cli::command().version(version).get_matches();
+    let matches = help::command().version(version).get_matches();
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     drop(matches);
     let json = cli.json();

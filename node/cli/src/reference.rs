@@ -4,14 +4,14 @@ use std::{fmt::Write, fs, path::Path};
 
 use clap::{Arg, Command, CommandFactory};
 
-use super::{Cli, exit};
+use super::{Cli, exit, help};
 use crate::commands::aeo::import;
 
 const HEAD: &str = "\
 # Command line
 
 This page is generated from the help text (`UPDATE_CLI=1 cargo test --workspace --lib reference`). To change it, edit
-the doc comments in `node/cli/src/`.
+the doc comments in `node/cli/src/`, or `help/examples.txt` there. The examples use the sample network of `make run`.
 
 Commands print results to standard output, and everything else to standard error. Times in tables are UTC. With `--json`,
 a command prints one JSON document (one per line for streams). A response or a listed item in that document has every
@@ -69,6 +69,10 @@ fn section(page: &mut String, command: &Command, parents: &str) {
             usage.map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
         let _ = write!(page, "\n```text\n{}\n```\n\n", usage.join("\n"));
         arguments(page, command.get_arguments().filter(own));
+    }
+    let examples = help::examples(command, &name);
+    if !examples.is_empty() {
+        let _ = write!(page, "\n```sh\n{}\n```\n", examples.join("\n"));
     }
     for command in visible(command) {
         section(page, command, &name);

@@ -21,7 +21,6 @@ use crate::commands::login::session_file;
 
 /// Options common to all commands that talk to a node.
 #[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Target node, channel and account")]
 pub struct TargetArgs {
     /// Directory of the network
     #[arg(long, global = true, env = "PRECINTO_DIR", default_value = "network")]

@@ -392,10 +392,10 @@ def test_an_undelivered_file_fails_the_build_until_it_comes(network: Network, bu
         file(brazil, [scan("late", [attach(None, noise("late", (700, 700)))])])
         settle(network)
         built = build("coco")
-        assert (built.status, "--allow-incomplete" in built.err) == (1, True)
+        assert (built.status, "--incomplete" in built.err) == (1, True)
         assert ("late", 0, "not-delivered") in built.left_out
         assert not (built.directory / "manifest.jsonl").exists()
-        built = build("coco", "--allow-incomplete", "--json")
+        built = build("coco", "--incomplete", "--json")
         assert (built.status, json.loads(built.out)["incomplete"], "late" in built.records) == (
             0,
             True,

@@ -1,4 +1,4 @@
-"""The commands of the README, the tour and the contract guide work on real networks."""
+"""The commands of the README, the tour, the contract guide and `--help` work on real networks."""
 
 import json
 import os
@@ -33,6 +33,7 @@ def terminal_in(clone):
         "PYTHONPATH": str(ROOT / "sdk/python/src"),
         "CARGO_TARGET_DIR": str(TARGET),
         "PRECINTO_DIR": "network",
+        "XDG_STATE_HOME": str(clone / "state"),
         "no_proxy": ADDRESS,
     }
     return closing(Terminal(clone, ADDRESS, environment))
@@ -61,6 +62,27 @@ def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
         terminal.run(f"{RUN} &", RUNNING)
         for command, shown in steps:
             terminal.run(command.replace("curl ", "curl --fail "), shown if shows_output else None)
+        if page == "docs/using/AEO.md":
+            run_the_examples_of_the_help(terminal)
+
+
+def run_the_examples_of_the_help(terminal):
+    """Runs them on a page's network, because a network of their own would cost more than they do."""
+    declarations = (terminal.directory / "network/samples/uy-dna/declarations.jsonl").read_text()
+    files = {
+        "manifest.csv": "RUT,Goods\n229992960011,Beef\n",
+        "certificate.pdf": "Certificate of origin\n",
+        "declarations.jsonl": "".join(declarations.splitlines(keepends=True)[-20:]),
+        "password.txt": "seven quiet harbour cranes\n",
+    }
+    for name, text in files.items():
+        (terminal.directory / name).write_text(text)
+    examples = re.findall(
+        r"^precinto .*", (ROOT / "node/cli/src/help/examples.txt").read_text(), re.MULTILINE
+    )
+    assert len(examples) >= 30
+    for command in examples:
+        terminal.run(command, None)
 
 
 def test_the_first_run_leaves_a_private_login_for_each_member_and_role(first_run):

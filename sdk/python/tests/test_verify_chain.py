@@ -16,7 +16,7 @@ from precinto.verify.report import Report
 VECTORS = json.loads((Path(__file__).parents[3] / "schemas/vectors/chain.json").read_text())
 TRUSTS = {name: Trust.from_json(json.dumps(it["file"])) for name, it in VECTORS["trusts"].items()}
 CAUSES = {
-    "needs-seals": "needs signer set 5.*precinto trust --to FILE",
+    "needs-seals": "needs signer set 5.*precinto trust --output FILE",
     "wrong-channel": "another channel",
     "wrong-signers": "does not name the known signer set",
     "bad-signature": "is not valid",

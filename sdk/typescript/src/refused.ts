@@ -33,7 +33,7 @@ export class NeedsSeals extends Refused {
     super(
       "signatures",
       `this short proof needs signer set ${needed}, but the trust file ends with set ${known}; ` +
-        "get a current trust file from a member (precinto trust --to FILE, or the explorer)",
+        "get a current trust file from a member (precinto trust --output FILE, or the explorer)",
     );
   }
 }

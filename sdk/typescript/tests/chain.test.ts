@@ -14,7 +14,7 @@ import {
 import { bundle, chain, type Json } from "./vectors.js";
 
 const CAUSES: Record<string, object> = {
-  "needs-seals": { reason: "signatures", needed: 5n, message: /precinto trust --to FILE/ },
+  "needs-seals": { reason: "signatures", needed: 5n, message: /precinto trust --output FILE/ },
   "wrong-channel": { reason: "other-network" },
   "wrong-signers": { reason: "signatures", message: /differs from the set in force/ },
   "bad-signature": { reason: "signatures", message: /is not valid/ },

@@ -22,7 +22,7 @@ export function Notices({ of }: { of: Governance }): ReactElement {
           <p>
             <strong>{t("notEnabled")}</strong> {t("notEnabledHint")}
           </p>
-          <Command>{PRECINTO} root enable --install governance.wasm --to FILE</Command>
+          <Command>{PRECINTO} root enable --install governance.wasm --output FILE</Command>
         </Note>
       )}
       {of.enabled && of.protocol_version === 1 && <Note tone="suspended">{t("firstProtocol")}</Note>}

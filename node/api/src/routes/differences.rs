@@ -141,7 +141,7 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
         vec![
             format!(
                 "precinto root {command} --genesis NODE_DIR/channels/{name}/genesis.cbor --member {member} {keys} \
-                 --to {name}-{file}.call"
+                 --output {name}-{file}.call"
             ),
             format!("{precinto} root submit {name}-{file}.call"),
         ]
@@ -152,7 +152,7 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
         let message = "governance is not enabled, so the channel cannot be recovered. Enable it before you replace a key \
                        or a node";
         let commands = vec![
-            format!("{precinto} root enable --install GOVERNANCE.wasm --to {name}-enable.root"),
+            format!("{precinto} root enable --install GOVERNANCE.wasm --output {name}-enable.root"),
             format!("precinto root sign {name}-enable.root --root-key ROOT_KEY  # every member"),
             format!("{precinto} root submit {name}-enable.root"),
         ];
@@ -163,7 +163,7 @@ fn compare(main: &Keys, here: &Keys, name: &str, member: &str) -> Vec<ChannelDif
     if root != main_root {
         let message = format!(
             "{member} has another root key than in main. Keep key {}: a recovery of the channel needs it. If it is lost, \
-             start with `{precinto} root replace-key --key ROOT_KEY --to {name}-key.root` instead",
+             start with `{precinto} root replace-key --key ROOT_KEY --output {name}-key.root` instead",
             KeyId::of(&root)
         );
         let commands = root_call("rotate", "--root-key OLD_ROOT_KEY --key ROOT_KEY", "root");

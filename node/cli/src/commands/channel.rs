@@ -36,7 +36,7 @@ pub enum ChannelCommand {
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
         nodes: u32,
         /// Draft file to create
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Add a node to a channel draft. Once the draft has all its nodes, create the channel in the node's directory; the

@@ -16,7 +16,7 @@ pub struct EvidenceArgs {
     /// Write the evidence with this number to a file, which `precinto verify` can check and explain offline
     number: Option<u64>,
     /// Output file; default: evidence-NUMBER.precinto
-    #[arg(long, value_name = "FILE", requires = "number")]
+    #[arg(long = "output", short = 'o', alias = "out", value_name = "FILE", requires = "number")]
     out: Option<PathBuf>,
 }
 

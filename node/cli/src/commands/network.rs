@@ -44,7 +44,7 @@ pub enum NetworkCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         sources: Sources,
         /// Draft file to create; it contains no secret
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Add a member's public keys to a draft, or create its nodes in --dir from a complete draft or a welcome
@@ -61,7 +61,7 @@ pub enum NetworkCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         asking: Asking,
         /// Request file to create; it contains no secret
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Answer an enacted request with the encrypted lookup key, the list of nodes and the contract modules
@@ -69,7 +69,7 @@ pub enum NetworkCommand {
         /// Request file created by `network request`
         request: PathBuf,
         /// Welcome file to create; only the requesting node can decrypt its lookup key
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Run every node of the network until Ctrl-C; create the network first if it does not exist

@@ -65,7 +65,7 @@ pub enum TxCommand {
         /// Id of the transaction: 64 hexadecimal characters
         id: TransactionId,
         /// Output file; default: <id>.cose
-        #[arg(long)]
+        #[arg(long = "output", short = 'o', alias = "out", value_name = "FILE")]
         out: Option<PathBuf>,
     },
 }

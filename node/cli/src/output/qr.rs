@@ -38,7 +38,7 @@ pub fn write_proof(mut proof: ProofFile, file: &Path) -> anyhow::Result<()> {
     write(&short, file)?;
     output::notice(format_args!(
         "{} holds the short proof ({} bytes), because the whole proof does not fit. Its verifier needs a current \
-         trust file: precinto trust --to FILE",
+         trust file: precinto trust --output FILE",
         file.display(),
         short.len()
     ));

@@ -38,7 +38,7 @@ pub(super) fn this_node(
     if let Some(at_ms) = node.retired_ms {
         anyhow::bail!(
             "node {id} was retired (ledger time {at_ms}): a retired node cannot start again. To read its member's \
-             records, run `precinto node export {} --to DIR`",
+             records, run `precinto node export {} --output DIR`",
             config.vault.parent().unwrap_or(&config.vault).display()
         );
     }

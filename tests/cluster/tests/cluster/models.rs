@@ -391,7 +391,12 @@ async fn a_network_without_the_registry_trains_and_scores_with_a_file() {
     fill(&network, "uy-dna");
     let [model, one] = ["model.json", "one.json"].map(|it| path(&network, it));
     fs::write(&one, declaration().to_string()).unwrap();
-    assert_fails(&network, &TRAIN, 1, &["no model registry", "--out FILE", "[unknown-contract]"]);
+    assert_fails(
+        &network,
+        &TRAIN,
+        1,
+        &["no model registry", "--output FILE", "[unknown-contract]"],
+    );
     assert_fails(&network, &["score", &one], 1, &["--model-file", "[unknown-contract]"]);
     let card = &json(&network, &["model", "train", "--out", &model])["card"];
     assert!(card["warnings"].as_array().unwrap().iter().any(|it| it["code"] == "no-partners"));

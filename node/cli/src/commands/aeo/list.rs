@@ -35,7 +35,7 @@ pub struct List {
     #[arg(long)]
     member: Option<String>,
     /// Only authorizations with this status
-    #[arg(long, value_parser = named::status(Standing::ALL, Standing::name))]
+    #[arg(long = "status", alias = "standing", value_name = "STATUS", value_parser = named::status(Standing::ALL, Standing::name))]
     standing: Option<String>,
     /// Only authorizations of this type
     #[arg(long = "type", value_parser = Named(AeoType::ALL, AeoType::name))]

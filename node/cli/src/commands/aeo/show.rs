@@ -407,7 +407,7 @@ pub struct Benefit {
     member: Option<String>,
     /// Check eligibility at this effective time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z;
     /// default: now
-    #[arg(long, visible_alias = "effective", value_name = "TIME")]
+    #[arg(long = "effective", alias = "date", value_name = "TIME")]
     date: Option<String>,
     /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
     #[arg(long, value_name = "TIME")]

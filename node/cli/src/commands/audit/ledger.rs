@@ -43,7 +43,13 @@ pub struct LedgerArgs {
     genesis: Option<PathBuf>,
     /// Working directory of the audit; use the same directory to resume an interrupted audit or to continue with new
     /// blocks
-    #[arg(long, value_name = "DIR", required_unless_present = "check")]
+    #[arg(
+        long = "output",
+        short = 'o',
+        alias = "to",
+        value_name = "DIR",
+        required_unless_present = "check"
+    )]
     to: Option<PathBuf>,
     /// Auditor's key file, from `precinto identity enrol --new-key`, for signing the summary as summary.note in the audit's
     /// directory; without a key, the audit writes summary.json

@@ -11,7 +11,7 @@ use crate::target::{Target, TargetArgs};
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true, subcommand_negates_reqs = true)]
 #[command(override_usage = "\
-    precinto audit [OPTIONS] --from <URL|DIR> --genesis <FILE> --to <DIR>
+    precinto audit [OPTIONS] --from <URL|DIR> --genesis <FILE> --output <DIR>
        precinto audit --check <SUMMARY>
        precinto audit <COMMAND>")]
 pub struct AuditArgs {

@@ -41,7 +41,7 @@ pub enum ContractCommand {
     /// Write the contract modules of this binary and their manifests to a directory, for --install and --contracts
     Export {
         /// Directory for the files; a file with other content is not overwritten
-        #[arg(long, value_name = "DIR")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
         to: PathBuf,
     },
 }

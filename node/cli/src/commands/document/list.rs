@@ -33,7 +33,7 @@ pub struct List {
     #[arg(long, value_parser = Named(DocumentKind::ALL, DocumentKind::name))]
     kind: Option<DocumentKind>,
     /// Only documents with this current status
-    #[arg(long, value_parser = named::status(DocumentStanding::ALL, DocumentStanding::name))]
+    #[arg(long = "status", alias = "standing", value_name = "STATUS", value_parser = named::status(DocumentStanding::ALL, DocumentStanding::name))]
     standing: Option<String>,
     /// Only documents issued from this date or time onwards
     #[arg(long, value_name = "TIME")]

@@ -21,7 +21,7 @@ pub struct Verify {
     #[command(flatten)]
     document: FileArg,
     /// Show the status at this time: a date (end of that day in UTC) or a time such as 2026-11-22T10:00:00Z; default: now
-    #[arg(long, value_name = "TIME")]
+    #[arg(long = "effective", alias = "date", value_name = "TIME")]
     date: Option<String>,
     /// Check with a quorum first, so that the result includes everything committed before the query
     #[arg(long)]

@@ -94,7 +94,7 @@ async fn check_contract(client: &Client) -> anyhow::Result<()> {
     let contracts = client.contracts().await?.contracts;
     let message =
         "this network has no model registry: it was created without the contract `models`";
-    let hint = "use `precinto model train --out FILE` and `precinto score --model-file FILE`";
+    let hint = "use `precinto model train --output FILE` and `precinto score --model-file FILE`";
     ensure!(
         contracts.iter().any(|it| it.name == model::CONTRACT),
         Failure::failed("unknown-contract", message, hint)

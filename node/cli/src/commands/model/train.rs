@@ -55,7 +55,7 @@ pub struct Train {
     #[arg(long, value_name = "DIR")]
     truth: Option<PathBuf>,
     /// Write the model to this file instead of registering it
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "output", short = 'o', alias = "out", value_name = "FILE")]
     out: Option<PathBuf>,
     /// Also write the model card as a self-contained HTML page
     #[arg(long, value_name = "FILE")]

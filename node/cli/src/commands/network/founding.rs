@@ -140,7 +140,7 @@ pub fn request(asking: &Asking, dir: &Path, to: &Path, json: bool) -> anyhow::Re
              Before they vote, the members should confirm the id of your {purpose} key with you:\n{key_id}.\n\
              Send the file to a member, which runs:\n\n  \
              precinto proposal new --add {to} --reason TEXT\n  \
-             precinto network welcome {to} --to WELCOME   (once the proposal is enacted)\n\n\
+             precinto network welcome {to} --output WELCOME   (once the proposal is enacted)\n\n\
              Then run `precinto --dir {} network join WELCOME`.",
             dir.display()
         ),

@@ -19,7 +19,14 @@ pub struct BackupArgs {
     /// Node directory (contains node.toml); the node may be running
     node_dir: PathBuf,
     /// Backup file to create (mode 0600); an existing file is never overwritten
-    #[arg(long, required_unless_present = "into", conflicts_with = "into")]
+    #[arg(
+        long = "output",
+        short = 'o',
+        alias = "to",
+        value_name = "FILE",
+        required_unless_present = "into",
+        conflicts_with = "into"
+    )]
     to: Option<PathBuf>,
     /// Create the backup in this directory, with the node's number and the time in its name
     #[arg(long, value_name = "DIR")]
@@ -47,7 +54,7 @@ pub struct ArchiveArgs {
     #[command(flatten)]
     backup: FileArgs,
     /// Directory to create
-    #[arg(long)]
+    #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
     to: PathBuf,
 }
 
@@ -91,7 +98,7 @@ pub struct RestoreArgs {
     #[command(flatten)]
     backup: FileArgs,
     /// Directory for the new node
-    #[arg(long)]
+    #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
     to: PathBuf,
     /// Disable this account before the node starts; may be repeated
     #[arg(long, value_name = "NAME")]
@@ -208,7 +215,7 @@ pub fn archive(args: &ArchiveArgs, json: bool) -> anyhow::Result<()> {
         &fields,
         format_args!(
             "Created the archive {to}:\n{}Verify it with a genesis that you trust: precinto audit --from {to} --genesis FILE \
-             --to DIR",
+             --output DIR",
             ledgers(&saved)
         ),
     );

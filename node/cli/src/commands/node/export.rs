@@ -14,7 +14,7 @@ pub struct ExportArgs {
     /// Directory of a stopped node, or a file created by `node backup`
     source: PathBuf,
     /// Directory to create (mode 0700); it contains the private records, unencrypted
-    #[arg(long, value_name = "DIR")]
+    #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
     to: PathBuf,
     /// File with the age secret key that decrypts the backup
     #[arg(long, value_name = "FILE")]

@@ -74,7 +74,7 @@ pub struct NewArgs {
     #[arg(long, value_name = "HEIGHT")]
     not_before_height: Option<u64>,
     /// Show the effect and the quorum, and neither upload nor submit anything
-    #[arg(long)]
+    #[arg(long = "dry-run", alias = "preview")]
     preview: bool,
     /// Propose despite warnings
     #[arg(long)]

@@ -166,7 +166,7 @@ fn next_step(proposal: &Proposal, channel: &str) {
         ("accepted", Some("node-change")) => "Waiting for an earlier change of nodes".into(),
         ("accepted", _) => "The nodes will advance the proposal automatically".into(),
         ("enacted", _) if !proposal.new_addresses.is_empty() => {
-            "To let a new node join: precinto network welcome REQUEST --to WELCOME".into()
+            "To let a new node join: precinto network welcome REQUEST --output WELCOME".into()
         }
         _ => return,
     };

@@ -49,7 +49,7 @@ pub struct Export {
     #[arg(long, value_name = "NUMBER")]
     version: Option<u32>,
     /// File to create (mode 0600); it contains the private document, unencrypted
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
     to: PathBuf,
 }
 

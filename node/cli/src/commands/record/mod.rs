@@ -151,7 +151,7 @@ pub enum RecordCommand {
         #[arg(long)]
         member: Option<String>,
         /// Output directory
-        #[arg(long, value_name = "DIR")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "DIR")]
         to: PathBuf,
     },
     /// Declare that you agree with the current annotations of another member's images. Needs the role `annotator`

@@ -38,7 +38,7 @@ pub enum RootCommand {
         #[arg(long, value_name = "MODULE.wasm")]
         install: PathBuf,
         /// Statement file to create
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Draft the statement that replaces a broken governance module, and upload the module to the target node; needs the
@@ -48,7 +48,7 @@ pub enum RootCommand {
         #[arg(long, value_name = "MODULE.wasm")]
         install: PathBuf,
         /// Statement file to create
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Create a new root key for the target node's member, and draft the statement that puts it in place of the lost one
@@ -57,13 +57,13 @@ pub enum RootCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         next: NextKey,
         /// Statement file to create
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Draft the seal that `precinto status` reports as stuck, so that members can complete it with their root keys
     Seal {
         /// Seal file to create
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Draft a recovery from the loss of a majority of the voters; all nodes that are not named are retired
@@ -80,7 +80,7 @@ pub enum RootCommand {
         #[arg(long, value_name = "FILE")]
         successor: Vec<PathBuf>,
         /// Statement file to create
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Show what a statement, a seal or a root call decides, and who has signed
@@ -95,7 +95,7 @@ pub enum RootCommand {
         /// Your member's root key file
         #[arg(long, value_name = "KEY")]
         root_key: PathBuf,
-        /// Verify a recovery or a seal first, with the working directory of an audit (its --to) or that of a stopped node
+        /// Verify a recovery or a seal first, with the working directory of an audit (its --output) or that of a stopped node
         #[arg(long, value_name = "DIR")]
         against: Option<PathBuf>,
         /// Sign a recovery or a seal without verifying it, which trusts the drafting member with the history and the state
@@ -146,7 +146,7 @@ pub struct CallArgs {
     #[command(flatten)]
     next: NextKey,
     /// Root call file to create; the call for an additional channel is written to FILE.NAME
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
     to: PathBuf,
 }
 

@@ -37,7 +37,7 @@ pub enum TableCommand {
         #[arg(value_name = "OWNER/NAME", value_parser = named)]
         table: (String, String),
         /// Date on which the version is in force, YYYY-MM-DD; default: today
-        #[arg(long, value_name = "DATE")]
+        #[arg(long = "effective", alias = "day", value_name = "DATE")]
         day: Option<String>,
         /// Use only data recorded up to this time: a date (end of that day) or a time; default: now
         #[arg(long, value_name = "TIME")]
@@ -73,10 +73,10 @@ pub enum TableCommand {
         #[arg(value_name = "OWNER/NAME", value_parser = named)]
         table: (String, String),
         /// Date on which the version is in force, YYYY-MM-DD; default: today
-        #[arg(long, value_name = "DATE")]
+        #[arg(long = "effective", alias = "day", value_name = "DATE")]
         day: Option<String>,
         /// Output file
-        #[arg(long, value_name = "FILE")]
+        #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE")]
         to: PathBuf,
     },
     /// Convert codes from one edition of the Harmonized System (HS) to another

@@ -36,7 +36,7 @@ use crate::{
 pub struct TrustArgs {
     /// File to write. An existing trust file keeps its pin and its required number of members, and must agree with the
     /// node's
-    #[arg(long, value_name = "FILE", group = "trust_file")]
+    #[arg(long = "output", short = 'o', alias = "to", value_name = "FILE", group = "trust_file")]
     to: Option<PathBuf>,
     /// Let the pinned trust file accept this older proof or receipt, after checking that the pinned log extends the
     /// older one; can be repeated
@@ -50,7 +50,7 @@ pub struct TrustArgs {
 impl TrustArgs {
     /// Writes or shows the trust file.
     pub async fn run(self, target: &TargetArgs, json: bool) -> anyhow::Result<()> {
-        let file = self.to.as_ref().or(self.show.as_ref()).context("specify --to or --show")?;
+        let file = self.to.as_ref().or(self.show.as_ref()).context("specify --output or --show")?;
         let trusted = match self.to {
             Some(_) => self.updated(&Target::from_args(target)?.client()?, file).await?,
             None => trust::read_file(file)?,

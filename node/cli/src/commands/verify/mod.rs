@@ -457,7 +457,7 @@ fn refused(error: &ProofError) -> Failure {
         }
         ProofError::WrongChannel(_) => "specify the genesis of the channel that the proof is about",
         ProofError::BehindPin => {
-            "retired keys could forge an older file, so link it to the pin: precinto trust --to TRUST_FILE --link FILE. \
+            "retired keys could forge an older file, so link it to the pin: precinto trust --output TRUST_FILE --link FILE. \
              If a new proof is also refused, keep it and the pinned proof: one of the two is false"
         }
         _ => "do not rely on this file: request a new proof from the same node or another node",

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::{finding::Finding, print_epoch, refused, signed_by};
 use crate::{commands::tx::receipt::Signed, exit::Failure, output};
 
-const CURRENT_HINT: &str = "use --trust with a current trust file, which any member writes with `precinto trust --to \
+const CURRENT_HINT: &str = "use --trust with a current trust file, which any member writes with `precinto trust --output \
      FILE` or downloads from the explorer";
 
 /// The replacement of the set that signed. Only a trust file states its height and time.

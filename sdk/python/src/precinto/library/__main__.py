@@ -94,11 +94,15 @@ def _parser() -> argparse.ArgumentParser:
         "--wait",
         type=seconds,
         metavar="SECONDS",
-        help=f"wait this long for missing records (default: {ARRIVAL_WAIT:g}; 0 with --allow-incomplete)",
+        help=f"wait this long for missing records (default: {ARRIVAL_WAIT:g}; 0 with --incomplete)",
     )
     add(
-        "--allow-incomplete", action="store_true", help="write the set even if records or files are missing"
+        "--incomplete",
+        dest="allow_incomplete",
+        action="store_true",
+        help="write the set even if records or files are missing",
     )
+    add("--allow-incomplete", action="store_true", help=argparse.SUPPRESS)
     add("--json", action="store_true", help="print the summary as JSON")
     add_node(command)
     return parser

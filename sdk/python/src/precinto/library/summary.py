@@ -101,7 +101,7 @@ class Summary:
         if self.is_incomplete:
             return (
                 "The set is incomplete, so labels and manifest were not written. Run the command again"
-                " later, or accept the omissions with --allow-incomplete."
+                " later, or accept the omissions with --incomplete."
             )
         return "No image qualifies for the set, so labels and manifest were not written."
 

@@ -21,7 +21,7 @@ class IncompleteError(PrecintoError):
     def __init__(self, missing: Mapping[str, int]) -> None:
         hint = (
             "`precinto exchange status` shows the transfer. Wait longer (--wait, wait=), or accept"
-            " an incomplete result (--allow-incomplete, allow_incomplete=True)."
+            " an incomplete result (--incomplete, allow_incomplete=True)."
         )
         super().__init__("records-missing", still_to_come(missing), hint, retry=Retry.LATER)
         self.missing = dict(missing)

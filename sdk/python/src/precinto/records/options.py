@@ -220,13 +220,15 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         "--wait",
         type=seconds,
         metavar="SECONDS",
-        help=f"wait this long for missing records (default {ARRIVAL_WAIT:g}; 0 with --allow-incomplete)",
+        help=f"wait this long for missing records (default {ARRIVAL_WAIT:g}; 0 with --incomplete)",
     )
     parser.add_argument(
-        "--allow-incomplete",
+        "--incomplete",
+        dest="allow_incomplete",
         action="store_true",
         help="write the table even if records are missing, and report how many",
     )
+    parser.add_argument("--allow-incomplete", action="store_true", help=argparse.SUPPRESS)
     add_node(parser)
 
 

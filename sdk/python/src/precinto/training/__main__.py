@@ -46,8 +46,8 @@ def _train(asked: argparse.Namespace) -> int:
     from precinto.training.report import report  # noqa: PLC0415 - needs the extra
     from precinto.training.train import train  # noqa: PLC0415
 
-    card = train(asked.set, asked.out, asked.backbone, round(asked.megapixels * 1e6))
-    print(json.dumps(card) if asked.json else report(card, asked.out))
+    card = train(asked.set, asked.output, asked.backbone, round(asked.megapixels * 1e6))
+    print(json.dumps(card) if asked.json else report(card, asked.output))
     return 0
 
 
@@ -98,7 +98,8 @@ def _parser() -> argparse.ArgumentParser:
         " with a grey-value histogram, and write the files for `precinto model register`.",
     ).add_argument
     add("set", type=Path, metavar="SET", help="directory that `python -m precinto.library build` wrote")
-    add("--out", required=True, type=Path, metavar="DIR", help="new or empty directory for the model")
+    # argparse accepts the released spelling, --out, as an abbreviation.
+    add("--output", required=True, type=Path, metavar="DIR", help="new or empty directory for the model")
     add(
         "--backbone",
         default=BACKBONE,

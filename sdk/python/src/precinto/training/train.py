@@ -108,7 +108,7 @@ def _say(line: str) -> None:
 
 def _check_empty(out: Path) -> None:
     if out.exists() and any(out.iterdir()):
-        raise TrainingError(f"{out}: is not empty; specify a new or empty directory with --out")
+        raise TrainingError(f"{out}: is not empty; specify a new or empty directory with --output")
 
 
 def _check_images(cases: Sequence[Case], pixels: int) -> tuple[dict[Case, Floats], list[str], list[str]]:

@@ -33,7 +33,7 @@ def read_signed_head(reader: Reader, trust: Trust) -> tuple[Head, SignerSet, Rep
     if version > len(sets):
         raise ProofError(
             f"this short proof needs signer set {version}, but the trust file ends with set {len(sets)};"
-            " get a current trust file from a member (`precinto trust --to FILE`, or the explorer)"
+            " get a current trust file from a member (`precinto trust --output FILE`, or the explorer)"
         )
     *earlier, signers = sets[:version]
     for before, seal in zip(earlier, seals, strict=False):

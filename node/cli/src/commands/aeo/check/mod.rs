@@ -113,7 +113,7 @@ pub struct Check {
     #[arg(long = "type", value_name = "TYPE", value_parser = Named(AeoType::ALL, AeoType::name))]
     aeo_type: Option<AeoType>,
     /// Check for this effective time: a date (end of that day in UTC) or a time; default: now
-    #[arg(long, alias = "effective", value_name = "TIME")]
+    #[arg(long = "effective", alias = "date", value_name = "TIME")]
     date: Option<String>,
     /// Use only data recorded up to this time: a date (end of that day in UTC) or a time; default: now
     #[arg(long, value_name = "TIME")]

@@ -1,0 +1,108 @@
+//! The layout of `--help`: commands grouped by reader, examples, and the global options shown once.
+//!
+//! `examples.txt` has all examples. Each is a comment and a command whose global options come last.
+//! `sdk/python/tests/test_manual.py` runs them in the file's order on the sample network.
+
+#[cfg(test)]
+mod tests;
+
+use std::fmt::Write;
+
+use clap::{Arg, Command, CommandFactory, builder::StyledStr};
+
+use crate::{Cli, exit};
+
+const EXAMPLES: &str = include_str!("examples.txt");
+
+/// The top-level commands by reader, with daily work first.
+const GROUPS: [(&str, &[&str]); 6] = [
+    ("officers and inspectors", &["aeo", "record", "document", "table", "login", "logout"]),
+    ("supervisors", &["agreement", "exchange"]),
+    ("analysts", &["score", "model", "library"]),
+    ("auditors", &["verify", "trust", "audit", "evidence"]),
+    (
+        "administrators",
+        &[
+            "status", "user", "node", "proposal", "identity", "channel", "network", "contract",
+            "root", "fsck",
+        ],
+    ),
+    ("developers", &["webhook", "events", "tx", "block", "sample", "completions"]),
+];
+
+const ELSEWHERE: &str = "\
+Python tools (in the package precinto; each has --help):
+  python -m precinto.records      Import records from tables, and export control results as tables
+  python -m precinto.annotations  Convert and compare annotations of X-ray images
+  python -m precinto.library      File X-ray images, and build training sets
+  python -m precinto.training     Train and apply classifiers of X-ray images
+  python -m precinto.verify       Verify a proof offline with an independent implementation
+
+Every node serves the manual at /manual/, such as http://127.0.0.1:8701/manual/ on the sample network.";
+
+const GLOBAL_OPTIONS: &str =
+    "`precinto --help` lists the options of every command, such as --at, --url and --json.";
+
+/// Returns the parser of the command line, with its help.
+pub(crate) fn command() -> Command {
+    let root = Cli::command();
+    // clap does not propagate a global option to a command that has one with that id, so these hidden copies replace it.
+    let global = root.get_arguments().filter(|arg| arg.is_global_set());
+    let hidden: Vec<Arg> = global.map(|arg| arg.clone().hide(true)).collect();
+    let template = template(&root);
+    root.help_template(template)
+        .after_help(ELSEWHERE)
+        .after_long_help(format!("{}\n\n{ELSEWHERE}", exit::HELP))
+        .mut_subcommands(|command| with_footer(command, "precinto").args(&hidden))
+}
+
+/// Returns the examples of a command, such as `precinto aeo show`. A command with subcommands has none.
+pub(crate) fn examples(command: &Command, name: &str) -> Vec<&'static str> {
+    if command.has_subcommands() {
+        return Vec::new();
+    }
+    let calls = |line: &str| {
+        line.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+    };
+    EXAMPLES.trim_end().split("\n\n").filter(|example| example.lines().any(calls)).collect()
+}
+
+/// Builds the top-level page. clap itself lists all subcommands under one heading.
+fn template(root: &Command) -> String {
+    let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
+    let width = root.get_subcommands().map(|it| it.get_name().len()).max().unwrap_or_default();
+    let mut page = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    for (readers, names) in GROUPS {
+        let _ = writeln!(page, "\n{header}Commands for {readers}:{header:#}");
+        for command in names.iter().filter_map(|name| root.find_subcommand(name)) {
+            let (name, about) = (command.get_name(), command.get_about().cloned());
+            let _ = writeln!(
+                page,
+                "  {literal}{name:width$}{literal:#}  {}",
+                about.unwrap_or_default()
+            );
+        }
+    }
+    let _ = writeln!(page, "\n{header}Options of every command:{header:#}");
+    page + "{options}{after-help}"
+}
+
+/// Ends the help of a command, and of those below it, with its examples and the pointer to the global options.
+fn with_footer(mut command: Command, parents: &str) -> Command {
+    let name = format!("{parents} {}", command.get_name());
+    let header = command.get_styles().get_header();
+    let mut footer = String::new();
+    for example in examples(&command, &name) {
+        if footer.is_empty() {
+            let _ = writeln!(footer, "{header}Examples:{header:#}");
+        }
+        let _ = writeln!(footer, "  {}\n", example.replace('\n', "\n  "));
+    }
+    footer += GLOBAL_OPTIONS;
+    let after = |text: &StyledStr| format!("{}\n\n{footer}", text.to_string().trim_end());
+    if let Some(long) = command.get_after_long_help().map(after) {
+        command = command.after_long_help(long);
+    }
+    let short = command.get_after_help().map(after).unwrap_or(footer);
+    command.after_help(short).mut_subcommands(|command| with_footer(command, &name))
+}
