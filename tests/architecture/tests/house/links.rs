@@ -9,11 +9,11 @@ use std::{
 use crate::cargo::root;
 
 /// The files of a repository by their paths from its root. A binary file has no text.
-struct Repository(BTreeMap<String, String>);
+pub(crate) struct Repository(BTreeMap<String, String>);
 
 impl Repository {
     /// Reads the files of the work tree, which need not be a Git clone, except ignored files and the caches of tools.
-    fn read() -> Repository {
+    pub(crate) fn read() -> Repository {
         let ignored = fs::read_to_string(root().join(".gitignore")).expect("a .gitignore");
         let ignored: Vec<_> = ignored.lines().filter_map(|line| line.strip_prefix('/')).collect();
         let (mut repository, mut unread) = (Repository(BTreeMap::new()), vec![root()]);
@@ -35,7 +35,7 @@ impl Repository {
     }
 
     /// Returns the path and the text of each Markdown file.
-    fn pages(&self) -> impl Iterator<Item = (&str, &str)> {
+    pub(crate) fn pages(&self) -> impl Iterator<Item = (&str, &str)> {
         self.0.iter().filter(|it| is_page(it.0)).map(|it| (it.0.as_str(), it.1.as_str()))
     }
 
@@ -71,10 +71,16 @@ impl Repository {
         missing
     }
 
-    /// Returns the pages of the manual to which the README has no link.
+    /// Returns the pages of the manual to which neither the README nor an index of guides has a link.
     fn unlisted_pages(&self) -> Vec<&str> {
-        let links = links(&self.0["README.md"]);
-        let listed: BTreeSet<_> = links.iter().filter_map(|it| resolve("README.md", it)).collect();
+        let is_index = |page: &str| {
+            page == "README.md"
+                || (page.starts_with("docs/guides/") && page.ends_with("/README.md"))
+        };
+        let mut listed = BTreeSet::new();
+        for (index, text) in self.pages().filter(|it| is_index(it.0)) {
+            listed.extend(links(text).iter().filter_map(|it| resolve(index, it)));
+        }
         let pages = self.pages().map(|(page, _)| page);
         pages.filter(|page| page.starts_with("docs/") && !listed.contains(*page)).collect()
     }
@@ -109,7 +115,7 @@ fn resolve(page: &str, link: &str) -> Option<String> {
 }
 
 /// Returns the lines of a page, with empty lines in place of its fenced code.
-fn prose(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn prose(text: &str) -> impl Iterator<Item = &str> {
     let mut fenced = false;
     text.lines().map(move |line| {
         let is_fence = line.trim_start().starts_with("```");
@@ -182,7 +188,7 @@ fn every_page_that_a_source_names_exists() {
 fn the_readme_links_to_every_page() {
     let repository = Repository::read();
     let unlisted = repository.unlisted_pages();
-    assert!(unlisted.is_empty(), "README.md has no link to {unlisted:?}");
+    assert!(unlisted.is_empty(), "neither README.md nor an index of guides links to {unlisted:?}");
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod cargo;
 mod dependencies;
 mod determinism;
 mod links;
+mod manual;
 mod operation;
 mod rust_api;
 mod scripts;

@@ -1,0 +1,68 @@
+//! The size of the manual, and the shape of its guides.
+
+use crate::links::{Repository, prose};
+
+/// The words of a generated page that name the command which writes the page.
+const GENERATOR: [&str; 2] = ["`UPDATE_CLI=1", "`UPDATE_DOCS=1"];
+
+/// The stem of "machine translation" in Spanish, French and Portuguese.
+const MACHINE_TRANSLATED: [&str; 2] = ["automátic", "automatique"];
+
+fn words(text: &str) -> usize {
+    text.split_whitespace().count()
+}
+
+/// Whether the page is generated as a whole, which its introduction says.
+fn is_generated(text: &str) -> bool {
+    let introduction = text.split("\n## ").next().unwrap_or_default();
+    GENERATOR.iter().any(|it| introduction.contains(it))
+}
+
+fn is_translation(page: &str) -> bool {
+    page.strip_prefix("docs/guides/").is_some_and(|name| name.contains('/'))
+}
+
+fn is_step(line: &str) -> bool {
+    line.trim_start().split_once(". ").is_some_and(|(number, _)| number.parse::<u8>().is_ok())
+}
+
+#[test]
+fn the_hand_written_manual_has_at_most_100_000_words() {
+    let repository = Repository::read();
+    let (generated, written): (Vec<_>, Vec<_>) =
+        repository.pages().filter(|it| !is_translation(it.0)).partition(|it| is_generated(it.1));
+    let generated: Vec<_> = generated.iter().filter_map(|it| it.0.rsplit('/').next()).collect();
+    assert_eq!(generated, ["ROLES.md", "ERRORS.md", "CONFIGURATION.md", "CLI.md"]);
+    let total: usize = written.iter().map(|it| words(it.1)).sum();
+    assert!(total <= 100_000, "the manual has {total} words: cut as much as you add");
+}
+
+#[test]
+fn a_guide_has_at_most_350_words_eight_steps_and_one_image() {
+    let repository = Repository::read();
+    let is_guide = |page: &str| {
+        page.starts_with("docs/guides/") && !is_translation(page) && !page.ends_with("README.md")
+    };
+    let guides: Vec<_> = repository.pages().filter(|it| is_guide(it.0)).collect();
+    assert!(!guides.is_empty(), "the guides are not where this test looks");
+    let problems = guides.iter().filter_map(|(page, text)| {
+        let (words, steps) = (words(text), prose(text).filter(|it| is_step(it)).count());
+        let images = text.matches("![").count() + text.matches("<img ").count();
+        let is_short = words <= 350 && (1..=8).contains(&steps) && images <= 1;
+        (!is_short).then(|| format!("{page}: {words} words, {steps} steps, {images} images"))
+    });
+    assert_eq!(problems.collect::<Vec<_>>(), [""; 0]);
+}
+
+#[test]
+fn a_translation_says_that_it_is_machine_translated() {
+    let repository = Repository::read();
+    let translations: Vec<_> = repository.pages().filter(|it| is_translation(it.0)).collect();
+    assert!(!translations.is_empty(), "the translations are not where this test looks");
+    let is_label = |line: &str| {
+        line.to_lowercase().contains("tradu")
+            && MACHINE_TRANSLATED.iter().any(|it| line.contains(it))
+    };
+    let unlabelled = translations.iter().filter(|it| !it.1.lines().any(is_label));
+    assert_eq!(unlabelled.map(|it| it.0).collect::<Vec<_>>(), [""; 0]);
+}
