@@ -19,7 +19,7 @@ async function find(query: string): Promise<SearchResult[]> {
     fuzzy: (term) => term.length > 5 && 1,
     combineWith: "AND",
     boost: { page: 3, heading: 3 },
-    boostDocument: (id: string) => (id.startsWith("guides/") ? 3 : 1),
+    boostDocument: (id: string, _, stored) => (id.startsWith("guides/") ? 3 : 1) * (stored?.language === lang ? 2 : 1),
     filter: (it) => it.language === lang || it.language === "en",
   });
 }

@@ -21,11 +21,12 @@ story("a reader finds help in the manual that the node serves", async ({ open, s
   await step("Help leads to the guide of the page, in the reader's language if it is translated", async () => {
     const page = await open("br-rfb", "officer", "/operators/check", { locale: "pt-BR" });
     const help = page.getByRole("link", { name: "Ajuda", exact: true });
+    await page.getByRole("searchbox").first().waitFor();
     const [guide] = await Promise.all([page.context().waitForEvent("page"), help.click()]);
     await guide.waitForURL("**/manual/guides/pt/check-list.html");
     assert.equal(await guide.locator("html").getAttribute("lang"), "pt");
     await page.goto("/tables");
-    assert.equal(await help.getAttribute("href"), "/manual/using/TABLES.html");
+    await help.and(page.locator("[href='/manual/using/TABLES.html']")).waitFor();
   });
 
   await step("a hint links to the page that it names", async () => {
