@@ -73,6 +73,8 @@ pub struct Finding {
     pub recorded_ms: u64,
     /// Time of the control; the start of its month if the time is withheld.
     pub controlled_ms: u64,
+    /// The day of that time, in the zone that the record states.
+    pub controlled_on: Date,
     /// Whether an irregularity has the severity `serious`.
     pub is_serious: bool,
     /// Categories of the irregularities.
@@ -84,12 +86,17 @@ impl Finding {
     /// Reads the visible fields of a version; `None` unless it is a control result.
     pub fn read(version: &Version<Facts>, document: &Value) -> Option<Finding> {
         let Facts::Control(facts) = &version.facts else { return None };
-        let month = || Date::parse(&format!("{}-01", facts.month)).map(Date::start_ms);
+        let first = || Date::parse(&format!("{}-01", facts.month));
+        let month = || first().map(Date::start_ms);
         Some(Finding {
             key: (version.member.clone(), version.id),
             version: version.number,
             recorded_ms: version.recorded_ms,
             controlled_ms: document["controlled"].as_str().and_then(parse_time).or_else(month)?,
+            controlled_on: document["controlled"]
+                .as_str()
+                .and_then(|it| Date::parse(it.get(..10)?))
+                .or_else(first)?,
             is_serious: entries(document, "irregularities").any(|it| it["severity"] == "serious"),
             categories: facts.categories.clone(),
             shipment: Shipment::read(document),

@@ -83,7 +83,7 @@ export function FindingTable({ rows, dismiss }: { rows: Finding[]; dismiss: Dism
             ),
           },
           { title: t("foundBy"), cell: (it) => <Member id={it.member} /> },
-          { title: links("controlled"), cell: (it) => <Day at={it.controlled_ms} /> },
+          { title: links("controlled"), cell: (it) => <Day at={it.controlled_on ?? it.controlled_ms} /> },
           { title: t("operator"), cell: (it) => <NamedHolder of={it.holder} /> },
           { title: t("statusNow"), cell: (it) => <HolderStatus of={it.holder[0]} /> },
           {

@@ -116,6 +116,9 @@ pub struct PartnerFinding {
     pub recorded_ms: u64,
     /// Time of the control; the start of its month if the time is withheld.
     pub controlled_ms: u64,
+    /// Day of that time where the control took place, `YYYY-MM-DD`.
+    #[serde(default)]
+    pub controlled_on: String,
     /// Whether an irregularity is serious.
     pub serious: bool,
     /// Categories of the irregularities.

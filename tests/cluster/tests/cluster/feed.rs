@@ -280,10 +280,10 @@ impl History {
     }
 }
 
-/// A seizure of yesterday from an exporter, which differs for each `variant`.
+/// A seizure late on the day before yesterday, which is yesterday in UTC, from an exporter, which differs for each `variant`.
 fn seizure(reference: &str, variant: usize, exporter: &str) -> Value {
     let mut result: Value = serde_json::from_str(COCAINE).unwrap();
-    let time = format!("{}T10:00:00Z", Date::of_ms(now_ms() - DAY_MS));
+    let time = format!("{}T23:30:00-03:00", Date::of_ms(now_ms() - 2 * DAY_MS));
     (result["controlled"], result["entered"]) = (time.clone().into(), time.into());
     (result["reference"], result["author"]["remarks"]) =
         (reference.into(), variant.to_string().into());
@@ -376,10 +376,12 @@ async fn a_seizure_reaches_the_issuer_and_the_declaration(history: &mut History)
         cli(&history.network, &[&["--at", "br-rfb", "aeo", "changes"], more].concat())["findings"]
             .take()
     };
-    history.file(1, seizure("SEIZED", 0, "150000017")).await;
+    let seized = seizure("SEIZED", 0, "150000017");
+    history.file(1, seized.clone()).await;
     delivered("finding").await;
     let (id, found) = (history.filed[0].1.clone(), changes(history, &["--dismiss"]));
     let operator = &found[0]["operators"][0];
+    assert_eq!(found[0]["controlled_on"], seized["controlled"].as_str().unwrap()[..10]);
     assert_eq!(
         json!([found[0]["id"], operator["role"], operator["authorization"]["number"]]),
         json!([id, "exporter", "7"])

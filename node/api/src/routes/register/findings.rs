@@ -38,6 +38,9 @@ pub(crate) struct FindingAnswer {
     recorded_ms: u64,
     /// Time of the control, Unix time in milliseconds; the start of its month if the time is withheld.
     controlled_ms: u64,
+    /// Day of that time where the control took place, `YYYY-MM-DD`.
+    #[schema(required = false)]
+    controlled_on: String,
     /// Whether an irregularity has the severity `serious`.
     serious: bool,
     /// Categories of the irregularities, such as `narcotics`.
@@ -52,6 +55,7 @@ impl From<&Finding> for FindingAnswer {
             version: it.version,
             recorded_ms: it.recorded_ms,
             controlled_ms: it.controlled_ms,
+            controlled_on: it.controlled_on.to_string(),
             serious: it.is_serious,
             categories: it.categories.iter().map(|it| it.name()).collect(),
         }

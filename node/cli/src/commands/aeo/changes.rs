@@ -5,7 +5,6 @@ use precinto_client::{
     Client,
     types::{FindingNotice, PartnerFinding, StatusChange, StatusChanges},
 };
-use precinto_protocol::aeo::Date;
 
 use super::check::yes_or_no;
 use crate::{
@@ -80,7 +79,7 @@ fn describe(change: &StatusChange) -> String {
 pub(super) fn finding_cells(it: &PartnerFinding) -> [String; 4] {
     let found =
         format!("{}{}", it.categories.join("+"), if it.serious { " (serious)" } else { "" });
-    [Date::of_ms(it.controlled_ms).to_string(), found, it.member.clone(), it.id.clone()]
+    [it.controlled_on.clone(), found, it.member.clone(), it.id.clone()]
 }
 
 fn print_findings(findings: &[FindingNotice]) {
