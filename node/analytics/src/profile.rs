@@ -241,9 +241,8 @@ impl Observed {
         let values = unusual(self.values(model), |field| format!("have a known {field}"));
         let values = values.map(|it| {
             let message = format!(
-                "Far fewer values occur in control results than in the model's test period. In one batch, {it}. An unknown \
-                 value counts as average, so these scores can be far too low. Check leading zeros, schemes \
-                 and the direction."
+                "In one batch, only {it}. A value that occurs in no control result counts as average, so these \
+                 scores can be far too low. Check leading zeros, schemes and the direction."
             );
             Warning::new("unknown-values", message)
         });

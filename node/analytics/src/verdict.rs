@@ -25,6 +25,9 @@ const EXPECTED_FINDINGS: f64 = 10.0;
 /// The share of the cases, in percent, at which a model must find more than random choice.
 const BUDGET: u8 = 5;
 
+/// Cases from which that share has ten, and so can be told from chance.
+const MIN_RANKED: u64 = 200;
+
 /// A model is clearly worse than its card if its AUC has fallen by this much, and by [`STANDARD_ERRORS`] of the difference.
 const MIN_LOSS: f64 = 0.05;
 const STANDARD_ERRORS: f64 = 2.58;
@@ -87,16 +90,17 @@ pub struct Judgement {
 }
 
 impl Recent {
-    /// Takes the newest of `cases`, which are sorted by day.
-    fn new(cases: &[(&Case<'_>, f64)], random: bool) -> Recent {
+    /// Takes the newest of `cases`, which are sorted by day. Unless `any_age` is set, they must be current.
+    fn new(cases: &[(&Case<'_>, f64)], random: bool, any_age: bool) -> Recent {
         // A model's own selections all score high, so even a good model cannot rank them.
         let is_fair = |case: &Case<'_>| match random {
             true => case.is_random(),
             false => case.result.is_none_or(|it| !matches!(it.selection, Selection::Model(_))),
         };
         let age = |case: &Case<'_>| age(case, cases);
-        let fair = cases.iter().rev().filter(|it| is_fair(it.0) && age(it.0) < MAX_AGE_DAYS);
-        let is_current = fair.clone().next().is_some_and(|it| age(it.0) < RECENT_DAYS);
+        let fair =
+            cases.iter().rev().filter(|it| is_fair(it.0) && (any_age || age(it.0) < MAX_AGE_DAYS));
+        let is_current = any_age || fair.clone().next().is_some_and(|it| age(it.0) < RECENT_DAYS);
         let (mut taken, mut findings) = (Vec::new(), 0);
         for it in fair.filter(|_| is_current) {
             if findings >= RECENT_FINDINGS && age(it.0) >= RECENT_DAYS {
@@ -133,8 +137,14 @@ impl fmt::Display for Recent {
 impl Judgement {
     /// Judges a model's scores of `cases`, which are sorted by day.
     pub(crate) fn new(cases: &[(&Case<'_>, f64)], card: Option<&Card>) -> Judgement {
-        let mut judgement =
-            Judgement::of_ranking(cases, card.and_then(|it| it.evaluation.as_ref()));
+        let judge = |any_age| {
+            Judgement::of_ranking(cases, card.and_then(|it| it.evaluation.as_ref()), any_age)
+        };
+        let mut judgement = judge(false);
+        // Old controls cannot show that a model works now, but one that failed does not recover during a gap.
+        if judgement.recent.metrics.is_none() {
+            judgement = Some(judge(true)).filter(|it| !it.warnings.is_empty()).unwrap_or(judgement);
+        }
         if judgement.verdict != Verdict::NotBetterThanRandom
             && let Some(warning) = card.and_then(|it| failed_selections(cases, it))
         {
@@ -145,8 +155,12 @@ impl Judgement {
         judgement
     }
 
-    fn of_ranking(cases: &[(&Case<'_>, f64)], card: Option<&Evaluation>) -> Judgement {
-        let [random, all] = [true, false].map(|random| Recent::new(cases, random));
+    fn of_ranking(
+        cases: &[(&Case<'_>, f64)],
+        card: Option<&Evaluation>,
+        any_age: bool,
+    ) -> Judgement {
+        let [random, all] = [true, false].map(|random| Recent::new(cases, random, any_age));
         // Selected controls differ from random ones, so each kind is compared with its like on the card.
         let loss = [&random, &all].into_iter().find_map(|recent| {
             Some((recent, recent.metrics.as_ref()?.auc, card?.metrics(recent.random)?.auc))
@@ -178,10 +192,11 @@ impl Judgement {
         let promised =
             promised.and_then(|it| it.metrics(recent.random).or(it.metrics(!recent.random)));
         let is_undecided = promised.is_some_and(|card| {
-            let mut tested = tested(metrics).zip(tested(card));
+            let mut tested = tested(metrics, recent.cases).zip(tested(card, recent.cases));
             tested.all(|((now, chance), (then, _))| now.low.0 > chance || now.high >= then.value)
         });
-        let weak = weakness(metrics, &format!("On {recent}")).filter(|_| !is_undecided);
+        let weak =
+            weakness(metrics, recent.cases, &format!("On {recent}")).filter(|_| !is_undecided);
         let figures = format!("its AUC is {} on {recent}", metrics.auc);
         let (verdict, summary) = match (&weak, &worse) {
             (Some(it), _) => (Verdict::NotBetterThanRandom, it.message.clone()),
@@ -243,17 +258,20 @@ impl Evaluation {
     pub fn weakness(&self) -> Option<Warning> {
         let metrics =
             &self.of(Method::Pooled).filter(|_| self.findings >= FEW_TEST_FINDINGS)?.metrics;
-        weakness(metrics, &format!("On the {} test cases of its card", self.cases))
+        weakness(metrics, self.cases, &format!("On the {} test cases of its card", self.cases))
     }
 }
 
 /// Returns the figures in which a model must beat random choice, each with the figure of random choice.
-fn tested(metrics: &Metrics) -> impl Iterator<Item = (Estimate, f64)> {
-    let recall = metrics.at(BUDGET).map(|it| (it.recall, f64::from(BUDGET) / 100.0));
+fn tested(metrics: &Metrics, cases: u64) -> impl Iterator<Item = (Estimate, f64)> {
+    let recall = metrics
+        .at(BUDGET)
+        .filter(|_| cases >= MIN_RANKED)
+        .map(|it| (it.recall, f64::from(BUDGET) / 100.0));
     [(metrics.auc, 0.5)].into_iter().chain(recall)
 }
 
-fn weakness(metrics: &Metrics, cases: &str) -> Option<Warning> {
+fn weakness(metrics: &Metrics, count: u64, cases: &str) -> Option<Warning> {
     let recall = metrics.at(BUDGET)?.recall;
     let (auc, chance) = (metrics.auc, f64::from(BUDGET) / 100.0);
     let message = match auc.low.0 > 0.5 {
@@ -265,7 +283,7 @@ fn weakness(metrics: &Metrics, cases: &str) -> Option<Warning> {
             "The model is not clearly better than random choice. {cases}, its AUC is {auc} against 0.50."
         ),
     };
-    let is_weak = tested(metrics).any(|(it, chance)| it.low.0 <= chance);
+    let is_weak = tested(metrics, count).any(|(it, chance)| it.low.0 <= chance);
     is_weak.then(|| Warning::new(Verdict::NotBetterThanRandom.name(), message))
 }
 

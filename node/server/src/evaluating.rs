@@ -38,7 +38,7 @@ impl Job for Evaluate {
                 .map_err(|it| it.to_string())
         };
         thread::scope(|scope| {
-            scope.spawn(move || done.send(run()));
+            scope.spawn(move || done.send(run()).is_ok());
             loop {
                 match outcome.recv_timeout(HEARTBEAT) {
                     Ok(review) => return output.message(&Some(review)),

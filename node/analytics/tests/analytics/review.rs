@@ -95,6 +95,8 @@ fn the_verdict_follows_the_newest_controls_that_no_model_selected() {
     assert_eq!(verdict(&year(0, 1, heavy)), Verdict::WorseThanCard);
     let late_change = [year(0, 1, heavy), year(0, 2, heavy), year(0, 3, light)].concat();
     assert_eq!(verdict(&late_change), Verdict::NotBetterThanRandom);
+    let after_a_gap = [&year(0, 1, light)[..], &year(0, 3, heavy)[..1]].concat();
+    assert_eq!(verdict(&after_a_gap), Verdict::NotBetterThanRandom);
     let mut selected = year(0, 1, |_| 0.7);
     selected
         .iter_mut()

@@ -272,7 +272,7 @@ fn next_steps(genesis: &Genesis, dir: &Path) -> String {
         false => String::new(),
         true => format!(
             "\n  precinto {at}--at {owner} --account analyst model train --truth {sample}\
-             \n      train a risk model on the pooled results, and compare it with a model without pooling\
+             \n      train a risk model on the pooled results, and compare it with a model without pooling (the gain differs by member)\
              \n  precinto {at}--at {owner} --account supervisor model activate risk/1\
              \n      approve the model (four-eyes approval)\
              \n  precinto {at}--at {owner} score {sample}/declarations.jsonl --top 3\

@@ -140,7 +140,7 @@ impl ScoreArgs {
             outcome::keep_top(&mut outcomes, top, self.by.as_deref())?;
         }
         if let Some(file) = &self.output {
-            outcome::write_table(&outcomes, file)?;
+            outcome::write_table(&outcomes, &warnings, file)?;
         }
         for it in outcomes.iter().filter(|it| self.output.is_none() || it.is_refused()) {
             if json { output::json_line(it) } else { it.print() }

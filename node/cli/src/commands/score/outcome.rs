@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, path::Path};
 
 use anyhow::ensure;
-use precinto_client::types::{DetailedReason, DetailedScore, Fault, ThreatScore};
+use precinto_client::types::{DetailedReason, DetailedScore, Fault, ModelWarning, ThreatScore};
 use precinto_import::Place;
 use precinto_records::Problem;
 use serde::Serialize;
@@ -172,8 +172,12 @@ pub(super) fn keep_top(
     Ok(())
 }
 
-/// Writes a row for each declaration, including the refused ones.
-pub(super) fn write_table(outcomes: &[Outcome], file: &Path) -> anyhow::Result<()> {
+/// Writes a row for each declaration, including the refused ones. Each row has the warnings, which a reader of the file never saw.
+pub(super) fn write_table(
+    outcomes: &[Outcome],
+    warnings: &[ModelWarning],
+    file: &Path,
+) -> anyhow::Result<()> {
     let first = outcomes.iter().find(|it| !it.is_refused());
     let threats: Vec<&str> =
         first.iter().flat_map(|it| &it.score.threats).map(|it| &*it.threat).collect();
@@ -191,7 +195,8 @@ pub(super) fn write_table(outcomes: &[Outcome], file: &Path) -> anyhow::Result<(
         "faults",
         "reasons",
     ];
-    let texts = texts.into_iter().chain(explained.iter().map(String::as_str));
+    let texts = texts.into_iter().chain(explained.iter().map(String::as_str)).chain(["warnings"]);
+    let warnings = Vec::from_iter(warnings.iter().map(|it| &*it.code)).join(" ");
     let columns = [("reference", false)].into_iter().chain(numbers.map(|it| (it, true)));
     let (destination, out) = Destination::open(Some(file), is_xlsx(file))?;
     let mut rows =
@@ -228,6 +233,7 @@ pub(super) fn write_table(outcomes: &[Outcome], file: &Path) -> anyhow::Result<(
         rows.row(
             cells
                 .chain(of_threats.map(|it| Some(sentences(&it?.reasons))))
+                .chain([Some(warnings.clone())])
                 .map(Option::unwrap_or_default),
         )?;
     }
