@@ -338,10 +338,13 @@ story("a risk model is trained, compared, activated, used and retired", async ({
       assert.deepEqual([refused[0], refused[headings.indexOf("Score")]], ["D2", ""]);
       assert.match(refused[headings.indexOf("Problem")], /^Line 4: Net weight: /);
       assert.equal(rows.length, 1_002);
+      assert.deepEqual([headings.at(-1), refused.length], ["Warnings", headings.length]);
       return titles.map((title) => rows.map((row) => row[headings.indexOf(title)]));
     }
     const falls = (values: string[]): boolean => values.every((it, at) => Number(it) <= Number(values[at - 1] ?? it));
-    assert(falls((await exported("Score"))[0]));
+    const [overall, warnings] = await exported("Score", "Warnings");
+    assert(falls(overall));
+    assert(warnings.every((it) => it.includes("the scores can be far too low")));
     await analyst.getByLabel("Sort by").selectOption({ label: "Revenue" });
     await see(analyst, "Reasons (Revenue)");
     assert(falls((await exported("Revenue: Score"))[0]));

@@ -27,7 +27,10 @@ story("an extract and a checked list can be filed, and verified later", async ({
   await step("the sheet has its times, its network, its limits and numbered codes", async () => {
     await see(page, /Not covered by the signatures: .*name/);
     const { channel } = await (await page.request.get("/v1/trust")).json();
+    const controls = page.getByRole("region", { name: "Controls of this operator" });
+    await controls.waitFor();
     await page.emulateMedia({ media: "print" });
+    assert(await controls.isHidden(), "the sheet has no control results");
     assert.equal(await fact("Network fingerprint"), channel);
     assert.equal(await fact("Status on (UTC)"), "2 Jan 2026");
     assert.match(await fact("Ledger as of (signed time)"), /\d\d:\d\d UTC$/);

@@ -48,6 +48,9 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
     assert.equal(await fieldOf(officer, "Razón social").inputValue(), "name");
     await press(officer, "Confirm the proposals and show the preview");
     await see(officer, /Fields without a column: .*Publish the identifier/);
+    // With as many previews as files, the note must still disappear.
+    await press(officer, "Confirm the proposals and show the preview");
+    await see(officer, /Fields without a column: .*Publish the identifier/);
     await constant(officer, "Publish the identifier permanently").selectOption("No");
     await officer.getByText("The columns do not fit yet").waitFor({ state: "detached" });
     await constant(officer, "Kind of identifier").selectOption("DUNS");

@@ -45,6 +45,14 @@ story("a wrongly named person is found, answered and erased", async ({ open, ste
   const id = await file(`The owner, ${name}, was present ${MARKUP}`);
   await file(`The owner, Other${name}, was present`);
 
+  await step("an identifier without its kind is refused with an example", async () => {
+    await uruguay.getByLabel("Identifiers").fill("214567000012");
+    await press(uruguay, "Find all mentions");
+    await see(uruguay.getByRole("alert"), /Write the kind before each identifier.*Example: duns/);
+    assert.equal(await uruguay.getByRole("button", { name: "Try again" }).count(), 0);
+    await uruguay.getByLabel("Identifiers").fill("");
+  });
+
   await step("an unfinished or damaged search does not say that the node holds nothing", async () => {
     // The second page never arrives.
     await uruguay.route(/v1\/mentions/, (route) =>

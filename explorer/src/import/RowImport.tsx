@@ -175,7 +175,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
             </div>
           )}
           {last && problem && (last === previewed || !isAsked(problem)) && (
-            <div ref={reveal} key={previews}>
+            <div ref={reveal} key={`problem ${previews}`}>
               {isAsked(problem) ? (
                 <Problem detail="">{t("needsDecision")}</Problem>
               ) : (
@@ -187,7 +187,7 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
             <Loading />
           ) : (
             <fieldset
-              key={files}
+              key={`file ${files}`}
               disabled={reader.isPending}
               aria-busy={drafting.isStale && !isTyping}
               onFocus={onFocus}

@@ -104,7 +104,7 @@ export function Holders({ subject: { type, section }, record: { id } }: Shown): 
     queryFn: () => ok(api.GET("/v1/records/{type}/{id}/holders", { params: { path: { type, id } } })),
   });
   return (
-    <Section title={t("holders")}>
+    <Section title={t("holders")} screenOnly>
       <Loaded query={query}>
         {({ holders }) => (
           <Table

@@ -6,7 +6,6 @@ import { useText } from "../text";
 import { Empty } from "../ui/feedback";
 import { Section } from "../ui/layout";
 import { irregularitiesPath, recordPath } from "./paths";
-import css from "./records.module.css";
 import { ResultList } from "./ResultList";
 import { type } from "./results";
 
@@ -19,15 +18,12 @@ export function OperatorResults({
   if (!recordPath(session, { type, member: "", id: "" })) return null;
   const operator = [...new Set(of.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])))].join(",");
   return (
-    <Section title={t("ofOperator")}>
+    <Section title={t("ofOperator")} screenOnly>
       {operator ? (
         <>
           <ResultList narrow query={{ identifier: operator, limit: 10 }} empty={t("noneOfOperator")} />
           <small>
-            {t("anyRole")}{" "}
-            <Link className={css.screenOnly} href={irregularitiesPath(operator)}>
-              {t("discrepancies")}
-            </Link>
+            {t("anyRole")} <Link href={irregularitiesPath(operator)}>{t("discrepancies")}</Link>
           </small>
         </>
       ) : (

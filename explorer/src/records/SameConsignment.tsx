@@ -49,7 +49,7 @@ export function SameConsignment({ type, identifiers, at }: Props): ReactElement 
   }
   const ofScans = type === "reference-data";
   return (
-    <Section title={t(ofScans ? "scans" : "results")}>
+    <Section title={t(ofScans ? "scans" : "results")} screenOnly>
       <List<Row>
         label={t("linked")}
         queryKey={[ofScans ? "library" : "controls", "consignment", usable, at]}

@@ -65,7 +65,11 @@ export function Approvals({ number }: { number?: string }): ReactElement {
   return (
     <>
       {number ? (
-        own.length > 0 && <Section title={t("awaits")}>{table(own)}</Section>
+        own.length > 0 && (
+          <Section title={t("awaits")} screenOnly>
+            {table(own)}
+          </Section>
+        )
       ) : (
         <Loaded query={query}>{table}</Loaded>
       )}

@@ -61,10 +61,17 @@ export function NotFound(): ReactElement {
   return <Page title={c("notFound")} lead={c("notFoundHint")} />;
 }
 
-export function Section({ title, actions, children }: Parent & { title: string; actions?: ReactNode }): ReactElement {
+interface SectionProps extends Parent {
+  title: string;
+  actions?: ReactNode;
+  /** Leaves the section off the printed page. A proof sheet goes to outsiders, who must not get other records. */
+  screenOnly?: boolean;
+}
+
+export function Section({ title, actions, screenOnly, children }: SectionProps): ReactElement {
   const id = useId();
   return (
-    <section className={css.section} aria-labelledby={id}>
+    <section className={css.section} aria-labelledby={id} data-screen-only={screenOnly || undefined}>
       <div className={css.heading}>
         <h2 id={id}>{title}</h2>
         {actions && <Actions>{actions}</Actions>}

@@ -86,10 +86,15 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
           return (
             <Columns margin={card && <Lineage card={card} />}>
               <Stack>
-                <Verdict tone={TONES[status]} then={result}>
+                <Verdict tone={TONES[status]}>
                   {t(`verdict.${status}`, { day: format.day(newest.recorded_ms) })}
                 </Verdict>
                 {card ? <ModelWarnings model={{ id, status, card }} /> : <Note>{t("noCard")}</Note>}
+                {result && (
+                  <p>
+                    <strong>{result}</strong>
+                  </p>
+                )}
                 {card && status !== "withdrawn" && <Tasks model={{ id, status, card }} />}
               </Stack>
               {card?.classifier && <ClassifierSections of={card.classifier} />}

@@ -235,7 +235,7 @@ function Money({ of: { amount, currency } }: { of: NonNullable<Scored["at_stake"
 }
 
 /** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
-function ExportScores({ of: { model, refused }, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
+function ExportScores({ of: { model, refused, warnings }, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
   const [t, c, i, wording] = [useText("analytics"), useText("common"), useText("import"), useWording()];
   function cells(): Cell[][] {
     const reasons = (of: Scored, threat?: Threat): string =>
@@ -282,7 +282,15 @@ function ExportScores({ of: { model, refused }, rows }: { of: Outcome; rows: Sco
       // A cell of a spreadsheet is limited, and the download of errors has them all.
       return [reference, ...columns.slice(2).map(() => undefined), problems.join("; ").slice(0, MAX_PROBLEM_LENGTH)];
     });
-    return [columns.map(([title]) => title), ...rows.map((row) => columns.map(([, cell]) => cell(row))), ...unscored];
+    // Every score has the warnings, so that they survive a filter or a copy of some rows.
+    const cautions = warnings
+      .map(({ code, message }) => (t.has(`warning.${code}`) ? t.code("warning", code) : message))
+      .join(" ");
+    return [
+      [...columns.map(([title]) => title), t("warnings")],
+      ...rows.map((row) => [...columns.map(([, cell]) => cell(row)), cautions]),
+      ...unscored.map((row) => [...row, undefined]),
+    ];
   }
   return (
     <Actions>

@@ -3,7 +3,7 @@ import { useQuery } from "@tanstack/react-query";
 import { fieldPath } from "precinto";
 import { type ReactElement, type ReactNode, useState } from "react";
 import { Link } from "wouter";
-import { queries } from "../../api/client";
+import { ApiError, queries } from "../../api/client";
 import { useSession } from "../../api/session";
 import { EraseCopy, EraseReplaced } from "../../records/Erase";
 import { textAt } from "../../records/json";
@@ -87,7 +87,20 @@ function Search(props: { asked: Asked; onCancel: () => void; onRepeat: () => voi
         setProgress({ pages, count }),
       ),
   });
-  if (error && !isFetching) return <ErrorNote error={error} retry={onRepeat} />;
+  if (error && !isFetching) {
+    const { field, cause } = error instanceof ApiError ? error.mistake : {};
+    if (field !== "identifier") return <ErrorNote error={error} retry={onRepeat} />;
+    // The node would refuse the same identifiers again.
+    if (cause !== "unknown-value") return <ErrorNote error={error} />;
+    return (
+      <div role="alert">
+        <Note tone="ended">
+          <p>{t("needsKind")}</p>
+          <small lang="en">{error.message}</small>
+        </Note>
+      </div>
+    );
+  }
   if (isFetching || !data) {
     return (
       <Actions>

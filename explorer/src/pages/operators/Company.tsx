@@ -75,7 +75,7 @@ export function OtherAuthorizations({ query }: { query: UseQueryResult<{ rows: O
   const t = useText("company", "operators", "common");
   if (!query.error && !query.data?.rows.length) return null;
   return (
-    <Section title={t("others")}>
+    <Section title={t("others")} screenOnly>
       <Loaded query={query}>
         {({ rows }) => (
           <Table
@@ -149,7 +149,7 @@ export function CompanyFacts({ query, member, id }: CompanyProps): ReactElement 
       query.data.version > 1 && <EraseReplaced {...record} id={id} newest={query.data.version} />
     ));
   return (
-    <Section title={t("title")} actions={erase}>
+    <Section title={t("title")} actions={erase} screenOnly>
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
       <Facts
         items={[

@@ -84,6 +84,7 @@ export function Schedule({ versions, own }: { versions: Version[]; own?: string 
           onClose={() => setChosen(undefined)}
         >
           <p>{line(chosen)}</p>
+          <p>{t("cancellationReason", { reason: t("class.correction") })}</p>
         </FormDialog>
       )}
     </>
