@@ -48,6 +48,19 @@ pub(crate) async fn the_node_notices_that_its_active_model_has_stopped_working(n
     at_peru(network, "--account supervisor model activate risk/1");
     assert_eq!(health()["since_training"]["verdict"], "too-few-cases");
 
+    let declaration = json!({
+        "reference": "D-1", "accepted": "2025-01-01T08:00:00Z", "direction": "import", "transport_mode": "3",
+        "hs_edition": "2022", "lines": [{"line": 1, "hs": "240220", "net_mass": "90000"}],
+    });
+    let file = network.root().join("heavy.json");
+    fs::write(&file, declaration.to_string()).unwrap();
+    at_peru(network, &format!("score {}", file.display()));
+    let is_counted = async || {
+        let share = r#"precinto_model_input_share{name="heavy",period="recent"}"#;
+        network.node(NODE).metrics().await.get(share).filter(|it| *it == 1.0)
+    };
+    eventually("the metric of the scored input", PATIENCE, is_counted).await;
+
     file_year(network, "2025", false);
     let warns = async || {
         let metrics = network.node(NODE).metrics().await;

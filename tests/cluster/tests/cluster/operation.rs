@@ -124,6 +124,8 @@ async fn nodes_export_what_the_table_of_metrics_says_and_nothing_else() {
     let mut documented = documented();
     // These nodes serve plain HTTP.
     documented.retain(|name| !name.starts_with("precinto_tls_"));
+    // They have scored nothing; `evaluation.rs` reads this metric.
+    documented.remove("precinto_model_input_share");
     eventually("every documented metric is exported", PATIENCE, async || {
         let mut exported = BTreeSet::new();
         // Some are the leader's alone, and any voter may lead by now.
