@@ -137,7 +137,16 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
     await brazil.goto(OPERATOR);
     for (const text of ["cut off from the network since", "Authorized by Uruguay"]) await see(brazil, text);
   });
+  // A list that was checked during the outage stays unconfirmed afterwards, on the page and in its export.
+  await brazil.goto("/operators/check");
+  await brazil.getByLabel("Paste the list").fill("UY-OEA-0052");
+  await press(brazil, "Check");
+  await see(brazil, "Export the results");
   await brazil.unrouteAll({ behavior: "ignoreErrors" });
+  await brazil.getByText("cut off from the network since").waitFor({ state: "hidden" });
+  await see(brazil, "Not confirmed by the network");
+  const [exported] = await Promise.all([brazil.waitForEvent("download"), press(brazil, "Export the results (CSV)")]);
+  assert.match(readFileSync(await exported.path(), "utf8"), /Node cut off since \(UTC\)/);
   await brazil.close();
 
   const officer = await open("uy-dna", "officer", "/operators");

@@ -46,6 +46,12 @@ api.use({
 /** The start of the node's outage according to its last response, as Unix time in milliseconds. */
 export let cutOffSince: number | undefined;
 
+/** A result that a page keeps without reading it again. It stays unconfirmed after the outage in which it was read. */
+export interface Kept {
+  /** The start of that outage, as Unix time in milliseconds. */
+  cutOffSince?: number;
+}
+
 export const queries = new QueryClient({
   defaultOptions: {
     queries: {

@@ -1,6 +1,6 @@
 /** The buttons that download a table as XLSX or CSV. A file is written only after all its rows have been read. */
 import { type ReactElement, useEffect, useRef, useState } from "react";
-import { cutOffSince } from "../api/client";
+import { cutOffSince, type Kept } from "../api/client";
 import { useText } from "../text";
 import { ErrorNote, Progress } from "./feedback";
 import { Button } from "./fields";
@@ -13,9 +13,11 @@ interface Props {
   name: string;
   /** Returns the headings and the rows. Codes and identifiers must be strings. */
   rows: (signal: AbortSignal, onProgress: (count: number) => void) => Cell[][] | Promise<Cell[][]>;
+  /** The result that has the rows, if they were read earlier. */
+  of?: Kept;
 }
 
-export function Export({ label, name, rows }: Props): ReactElement {
+export function Export({ label, name, rows, of }: Props): ReactElement {
   const [c, running] = [useText("common"), useRef<AbortController>(null)];
   const [{ count, error }, setState] = useState<{ count?: number; error?: Error }>({});
   useEffect(() => () => running.current?.abort(), [running]);
@@ -26,7 +28,7 @@ export function Export({ label, name, rows }: Props): ReactElement {
     setState({});
     try {
       const [before, read] = [cutOffSince, await rows(signal, (count) => signal.aborted || setState({ count }))];
-      const since = before ?? cutOffSince;
+      const since = of?.cutOffSince ?? before ?? cutOffSince;
       const mark = since === undefined ? undefined : new Date(since).toISOString().replace(/\.\d+/, "");
       const cells = mark ? read.map((row, at) => [...row, at === 0 ? c("cutOffSince") : mark]) : read;
       const sheets = format === "xlsx" && (await import("./xlsx"));

@@ -1,7 +1,7 @@
 /** Small values that look the same on every page. */
 import type { ReactElement, ReactNode } from "react";
 import { Link } from "wouter";
-import type { Schemas } from "../api/client";
+import type { Kept, Schemas } from "../api/client";
 import { useCutOff } from "../api/live";
 import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
@@ -34,9 +34,19 @@ export function Status({ tone, children }: { tone: Tone; children: ReactNode }):
   );
 }
 
-/** The answer of a page, as a sentence. `then` is a second sentence in the colour of ink. */
-export function Verdict({ tone, children, then }: { tone: Tone; children: ReactNode; then?: ReactNode }): ReactElement {
-  const [c, format, since] = [useText("common"), useFormat(), useCutOff()];
+interface VerdictProps {
+  tone: Tone;
+  children: ReactNode;
+  /** A second sentence, in the colour of ink. */
+  then?: ReactNode;
+  /** The result that the sentence describes, if the page does not keep it current. */
+  of?: Kept;
+}
+
+/** The answer of a page, as a sentence. */
+export function Verdict({ tone, children, then, of }: VerdictProps): ReactElement {
+  const [c, format, current] = [useText("common"), useFormat(), useCutOff()];
+  const since = of?.cutOffSince ?? current;
   return (
     <p className={css.verdict} data-tone={tone} role="status">
       <span>

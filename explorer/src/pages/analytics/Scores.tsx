@@ -36,13 +36,14 @@ export function Scores({ of, model }: { of: Outcome; model: Model<RiskCard> }): 
     <div ref={reveal} className={css.result}>
       <Stack>
         {only ? (
-          <Verdict tone="neutral" then={only.random && `${t("drawn")}.`}>
+          <Verdict tone="neutral" then={only.random && `${t("drawn")}.`} of={of}>
             {t("scoredOne", { reference: only.reference ?? "", score: score(only.score) })}
           </Verdict>
         ) : (
           <Verdict
             tone={scored.length === 0 ? "ended" : refused.length > 0 ? "suspended" : "valid"}
             then={refused.length > 0 && t("refusedMany", { count: refused.length })}
+            of={of}
           >
             {t("scoredMany", { count: scored.length })}
           </Verdict>
@@ -235,7 +236,8 @@ function Money({ of: { amount, currency } }: { of: NonNullable<Scored["at_stake"
 }
 
 /** Exports every score in the order of `rows`, whichever page is shown, and then the refused declarations. */
-function ExportScores({ of: { model, refused, warnings }, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
+function ExportScores({ of: outcome, rows }: { of: Outcome; rows: Scored[] }): ReactElement {
+  const { model, refused, warnings } = outcome;
   const [t, c, i, wording] = [useText("analytics"), useText("common"), useText("import"), useWording()];
   function cells(): Cell[][] {
     const reasons = (of: Scored, threat?: Threat): string =>
@@ -294,7 +296,7 @@ function ExportScores({ of: { model, refused, warnings }, rows }: { of: Outcome;
   }
   return (
     <Actions>
-      <Export label={t("exportScores", { count: rows.length })} name="scores" rows={cells} />
+      <Export label={t("exportScores", { count: rows.length })} name="scores" rows={cells} of={outcome} />
       {refused.length > 0 && <small>{t("exportsRefused", { count: refused.length })}</small>}
     </Actions>
   );

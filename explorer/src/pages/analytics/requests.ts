@@ -1,5 +1,5 @@
 /** Requests that need the node's rates: the wait for them, and scoring in batches. */
-import { api, ApiError, ok, type Schemas } from "../../api/client";
+import { api, ApiError, cutOffSince, type Kept, ok, type Schemas } from "../../api/client";
 import type { ReadRow, RowError } from "../../import/reading";
 import { type Json, textAt } from "../../records/json";
 import { distinct, type Warning } from "./card";
@@ -29,7 +29,7 @@ type Answer = Schemas["ScoresAnswer"]["scores"][number];
 export type Entry = Place & { reference?: string | null; declaration?: Json; errors: RowError[] };
 export type Scored = Omit<Answer, "score"> & Entry & { score: number };
 
-export interface Outcome {
+export interface Outcome extends Kept {
   model: string;
   /** The number of control results behind the rates. */
   results: number;
@@ -93,6 +93,7 @@ export async function scoreAll(
     const { results, warnings = [], scores } = response;
     // A warning about the input describes one batch, so a later batch must not drop it.
     Object.assign(outcome, { results, warnings: distinct(outcome.warnings, warnings) });
+    outcome.cutOffSince ??= cutOffSince;
     batch.forEach((entry, at) => {
       const answer = scores[at];
       if (typeof answer?.score === "number") outcome.scored.push({ ...entry, ...answer, score: answer.score });

@@ -126,7 +126,7 @@ function Result({ found, person, onErased }: { found: Found; person: Person; onE
   const searched = [person.text, person.identifier].flatMap((it) => it ?? []);
   return (
     <>
-      <Verdict tone={isWhole ? "neutral" : "suspended"} then={!isWhole && t("incomplete")}>
+      <Verdict tone={isWhole ? "neutral" : "suspended"} then={!isWhole && t("incomplete")} of={found}>
         {t(mentions.length > 0 ? "found" : isWhole ? "nothing" : "nothingYet", counts)}
       </Verdict>
       <small className={css.value}>{t("searched", { text: format.list(searched) })}</small>
@@ -152,7 +152,9 @@ function Result({ found, person, onErased }: { found: Found; person: Person; onE
           <Actions>
             {shown < mentions.length && <Button onClick={() => setShown(shown + STEP)}>{c("more")}</Button>}
             {/* The file could not say that it is incomplete. */}
-            {damaged === 0 && <Export label={t("export")} name="access-request" rows={() => answerRows(mentions)} />}
+            {damaged === 0 && (
+              <Export label={t("export")} name="access-request" rows={() => answerRows(mentions)} of={found} />
+            )}
           </Actions>
         </>
       )}

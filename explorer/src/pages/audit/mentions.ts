@@ -1,13 +1,13 @@
 /** The search for the documents that mention a person, and its result as the answer to a request for access. */
 import { readFields } from "precinto";
-import { api, ok, type Schemas } from "../../api/client";
+import { api, cutOffSince, type Kept, ok, type Schemas } from "../../api/client";
 import type { Cell } from "../../ui/files";
 import { pagesOf } from "../../ui/paging";
 
 export type Mention = Schemas["MentionAnswer"];
 export type Person = { text?: string; identifier?: string };
 
-export interface Found {
+export interface Found extends Kept {
   /** Sorted by record, and then newest version first. */
   mentions: Mention[];
   /** The number of documents that the node could not examine. */
@@ -34,6 +34,7 @@ export async function findMentions(
     const params = { query: { ...person, cursor } };
     const page = await ok(api.GET("/v1/mentions", { params, signal, cache: "no-store" }));
     found.damaged += page.damaged;
+    found.cutOffSince ??= cutOffSince;
     return { rows: page.mentions, next: page.next };
   }
   let pages = 0;

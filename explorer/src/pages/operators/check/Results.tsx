@@ -48,12 +48,13 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     top.current?.focus({ preventScroll: true });
     top.current?.firstElementChild?.scrollIntoView({ block: "center" });
   }, [query.isSuccess, top]);
-  function answer({ rows, eligible, question, effective_ms, known_ms, cut_off }: Checked): ReactElement {
+  function answer(checked: Checked): ReactElement {
+    const { rows, eligible, question, effective_ms, known_ms, cut_off } = checked;
     const asked = t("asked", { day: format.day(effective_ms), time: format.time(cut_off?.now_ms ?? known_ms) });
     const facts = [asked, t.code("role", question.role ?? ""), t.code("type", question.type ?? ""), columnsRead];
     return (
       <div>
-        <Verdict tone={eligible === rows.length ? "valid" : "neutral"}>
+        <Verdict tone={eligible === rows.length ? "valid" : "neutral"} of={checked}>
           {t("verdict", { eligible, count: rows.length })}
         </Verdict>
         <small>{facts.filter(Boolean).join(" · ")}</small>
@@ -144,7 +145,7 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
             {t("watch")}
           </Button>
         )}
-        <Export label={t("export")} name={name} rows={cells} />
+        <Export label={t("export")} name={name} rows={cells} of={checked} />
         <Button kind="link" aria-disabled={proof.isPending} onClick={() => proof.isPending || proof.mutate()}>
           {t(proof.isPending ? "working" : "downloadProof")}
         </Button>

@@ -1,5 +1,5 @@
 /** The check of a list. Its entries stay in the page's memory and in request bodies, and never go into an address. */
-import { api, ok, queries, type Schemas } from "../../../api/client";
+import { api, cutOffSince, type Kept, ok, queries, type Schemas } from "../../../api/client";
 import type { Upload } from "../../../import/reading";
 import type { Authorization } from "../../../shared/operators";
 
@@ -47,11 +47,12 @@ export type Outcome = (typeof OUTCOMES)[number];
 export type Row = Schemas["CheckRow"] & Entry & { position: number; outcome: Outcome };
 /** `findings` says whether the rows have the counts of findings; absent if none were requested. */
 type Answer = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
-export type Checked = Omit<Answer, "rows"> & {
-  rows: Row[];
-  question: Question;
-  changes_ms?: number | null;
-};
+export type Checked = Omit<Answer, "rows"> &
+  Kept & {
+    rows: Row[];
+    question: Question;
+    changes_ms?: number | null;
+  };
 
 function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number): Row {
   const { authorization, eligible, match } = result;
@@ -81,7 +82,8 @@ async function check({ entries, question, withFindings }: Request): Promise<Chec
   // The next scheduled change of any authorization makes the results outdated.
   const { changes_ms } = await ok(api.GET("/v1/aeo/changes", { params: { query: { limit: 0 } } }));
   const answer = await send(question, entries.map(sent), withFindings);
-  return { ...answer, rows: answer.rows.map((it, at) => rowOf(it, entries[at] as Entry, at)), question, changes_ms };
+  const rows = answer.rows.map((it, at) => rowOf(it, entries[at] as Entry, at));
+  return { ...answer, rows, question, changes_ms, cutOffSince: answer.cut_off?.since_ms ?? cutOffSince };
 }
 
 /** The results of `kept.request`. Each check reports reads of names, so only the user repeats it. */
