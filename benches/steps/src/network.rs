@@ -83,6 +83,7 @@ impl Network {
         let tools = Tools {
             runtime: Arc::new(Runtime::new(cache, Box::new(Built))),
             keys: Arc::new(KeyCache::new()),
+            build: precinto_execution::one_by_one,
         };
         let key = SigningKey::from_seed(&[1; 32]);
         let genesis = genesis(&key, contracts.to_vec());

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use precinto_consensus::Applied;
 use precinto_execution::{
-    Fatal, KeyCache, Ledger as Executor, Persisted, Registry, Runtime, Tip, ViewError,
+    BuildParts, Fatal, KeyCache, Ledger as Executor, Persisted, Registry, Runtime, Tip, ViewError,
 };
 use precinto_protocol::{block::Origin, cbor, genesis::Genesis, hash::Hash, log::Frontier};
 use precinto_storage::{
@@ -23,6 +23,8 @@ pub struct Tools {
     pub runtime: Arc<Runtime>,
     /// Parsed keys.
     pub keys: Arc<KeyCache>,
+    /// Builds the state tree of a stored ledger.
+    pub build: BuildParts,
 }
 
 /// Why execution cannot go on from a ledger.
@@ -132,7 +134,8 @@ pub fn restore(view: &LedgerView, genesis: &Genesis, tools: &Tools) -> Result<Ex
         plain,
         record_logs,
     };
-    Ok(Executor::restore(persisted, &state, tools.runtime.clone(), tools.keys.clone())?)
+    let Tools { runtime, keys, build } = tools.clone();
+    Ok(Executor::restore(persisted, &state, runtime, keys, build)?)
 }
 
 /// Checks a loaded snapshot, and rebuilds what execution keeps of it. To be done before the replica is

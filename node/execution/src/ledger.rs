@@ -1,6 +1,6 @@
 //! The in-memory ledger: everything that carries over from one block to the next.
 
-use std::{collections::BTreeMap, iter, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 use precinto_protocol::{
     block::Origin,
@@ -15,7 +15,7 @@ use precinto_protocol::{
     membership::{Membership, MembershipChange},
     outcome::Outcome,
     registry::{SignerSet, SystemKey},
-    state::{Entry, StateKey, Trie},
+    state::{StateKey, Trie},
 };
 
 use crate::{
@@ -23,6 +23,7 @@ use crate::{
     block::{BlockAt, BlockRun, Tools, Written},
     effects::{BlockEffects, GenesisEffects, StateWrites},
     overlay::{self, Change, Changes},
+    parts::{self, BuildParts},
     precheck::{KeyCache, PreparedBlock},
     registry::Registry,
     runtime::Runtime,
@@ -116,22 +117,14 @@ impl Ledger {
         view: &dyn StateView,
         runtime: Arc<Runtime>,
         keys: Arc<KeyCache>,
+        build: BuildParts,
     ) -> Result<Ledger, Fatal>
     where
         P: IntoIterator<Item = Result<(StateKey, Vec<u8>), ViewError>>,
         L: IntoIterator<Item = Result<(StateKey, Frontier), ViewError>>,
     {
         let Persisted { tip, state_root, log, membership, plain, record_logs } = persisted;
-        let plain = plain.into_iter().map(|item| item.map(|(k, v)| (k, Entry::plain(&v))));
-        let logs = record_logs.into_iter();
-        let logs = logs.map(|item| item.map(|(k, log)| (k, Entry::record_log(&log))));
-        let mut failed = None;
-        let entries =
-            merged(plain, logs).map_while(|item| item.map_err(|error| failed = Some(error)).ok());
-        let trie = Trie::from_sorted(entries).map_err(|_| Fatal::NotAscending)?;
-        if let Some(error) = failed {
-            return Err(error.into());
-        }
+        let trie = parts::tree(plain.into_iter(), record_logs.into_iter(), build)?;
         if trie.root() != state_root {
             return Err(Fatal::RootMismatch { expected: state_root, found: trie.root() });
         }
@@ -339,22 +332,4 @@ fn genesis_changes(genesis: &Genesis) -> Changes {
     let mut entries = genesis.entries();
     entries.insert(SystemKey::time(), cbor::encode(&genesis.created_ms));
     entries.into_iter().map(|(key, value)| (key, Change::Plain(Some(value)))).collect()
-}
-
-type Loaded = Result<(StateKey, Entry), ViewError>;
-
-/// Two ascending sequences as one; an error comes as soon as it is met.
-fn merged(
-    plain: impl Iterator<Item = Loaded>,
-    logs: impl Iterator<Item = Loaded>,
-) -> impl Iterator<Item = Loaded> {
-    let (mut plain, mut logs) = (plain.peekable(), logs.peekable());
-    iter::from_fn(move || {
-        let log_first = match (plain.peek(), logs.peek()) {
-            (None, _) | (_, Some(Err(_))) => true,
-            (Some(Ok((plain, _))), Some(Ok((log, _)))) => log < plain,
-            _ => false,
-        };
-        if log_first { logs.next() } else { plain.next() }
-    })
 }

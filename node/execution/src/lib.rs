@@ -43,6 +43,7 @@ mod ledger;
 mod methods;
 mod mutated;
 mod overlay;
+mod parts;
 mod precheck;
 mod query;
 mod registry;
@@ -56,6 +57,7 @@ pub use effects::{BlockEffects, EmittedEvent, GenesisEffects, ItemFate, LogNode,
 pub use fatal::Fatal;
 pub use ledger::{Ledger, Persisted, Tip};
 pub use overlay::RecordLogAppend;
+pub use parts::{BuildParts, BuiltPart, TreePart, one_by_one};
 pub use precheck::{
     KeyCache, MAX_CACHED_KEYS, Prechecked, PreparedBlock, precheck, precheck_decoded,
 };

@@ -321,6 +321,10 @@ impl Code {
 
     /// Returns what execution needs, for one process.
     pub(crate) fn tools(&self) -> Tools {
-        Tools { runtime: self.runtime.clone(), keys: Arc::new(KeyCache::new()) }
+        Tools {
+            runtime: self.runtime.clone(),
+            keys: Arc::new(KeyCache::new()),
+            build: precinto_execution::one_by_one,
+        }
     }
 }

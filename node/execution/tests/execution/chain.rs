@@ -244,8 +244,13 @@ pub(crate) struct Chain {
 impl Chain {
     pub(crate) fn new() -> Chain {
         let (genesis, keys) = (genesis(), Arc::new(KeyCache::new()));
-        let (ledger, effects) =
-            Ledger::from_genesis(&genesis, runtime(), Arc::clone(&keys)).expect("sound");
+        let (ledger, effects) = Ledger::from_genesis(
+            &genesis,
+            runtime(),
+            Arc::clone(&keys),
+            precinto_execution::one_by_one,
+        )
+        .expect("sound");
         let mut view = MemoryView::default();
         view.apply(&effects.writes);
         assert_eq!(view.root(), effects.state_root);
@@ -263,8 +268,14 @@ impl Chain {
             plain: self.view.plain.clone().into_iter().map(Ok),
             record_logs: self.view.logs.clone().into_iter().map(|(key, (log, _))| Ok((key, log))),
         };
-        let ledger =
-            Ledger::restore(persisted, &self.view, runtime(), Arc::clone(&keys)).expect("sound");
+        let ledger = Ledger::restore(
+            persisted,
+            &self.view,
+            runtime(),
+            Arc::clone(&keys),
+            precinto_execution::one_by_one,
+        )
+        .expect("sound");
         Chain { ledger, view: self.view.clone(), keys, ..*self }
     }
 

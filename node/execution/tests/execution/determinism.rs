@@ -211,7 +211,13 @@ fn restore(
         record_logs: Vec::<Result<(StateKey, Frontier), ViewError>>::new(),
     };
     let view: &MemoryView = &chain.view;
-    let ledger = Ledger::restore(persisted, view as &dyn StateView, runtime, Arc::default())?;
+    let ledger = Ledger::restore(
+        persisted,
+        view as &dyn StateView,
+        runtime,
+        Arc::default(),
+        precinto_execution::one_by_one,
+    )?;
     Ok(ledger.trie().root())
 }
 

@@ -5,6 +5,7 @@ use core::{borrow::Borrow, cmp::Ordering, hint::black_box, mem};
 
 use super::{
     Entry,
+    bucket::Leaf,
     builder::Builder,
     key::{StateKey, bit, first_difference},
     node::{Node, Subtree},
@@ -35,18 +36,60 @@ impl Trie {
     pub fn from_sorted<K: Borrow<StateKey>>(
         entries: impl IntoIterator<Item = (K, Entry)>,
     ) -> Result<Trie, NotAscending> {
+        Trie::part(0, entries)
+    }
+
+    /// Builds one of the parts for [`Trie::join`], as [`Trie::from_sorted`] does. `preceding` is the number of keys in the
+    /// parts before it, which decides only how compactly the part is stored.
+    ///
+    /// # Errors
+    /// [`NotAscending`].
+    pub fn part<K: Borrow<StateKey>>(
+        preceding: u64,
+        entries: impl IntoIterator<Item = (K, Entry)>,
+    ) -> Result<Trie, NotAscending> {
         let mut builder = Builder::default();
         let mut last: Option<K> = None;
-        for (count, (key, entry)) in (1..).zip(entries) {
+        for (count, (key, entry)) in (preceding + 1..).zip(entries) {
             if let Some(last) = &last {
-                let (last, key) = (last.borrow().as_bytes(), key.borrow().as_bytes());
-                let gap = first_difference(last, key).filter(|gap| bit(key, *gap) == 1);
-                builder.separate(gap.ok_or(NotAscending)?);
+                builder.separate(gap(last.borrow().as_bytes(), key.borrow().as_bytes())?);
             }
             // The final size is unknown: assume a large one, so that a large tree starts compact.
             builder.keys = 10 * count;
             builder.leaf(key.borrow(), entry);
             last = Some(key);
+        }
+        Ok(Trie { root: builder.finish() })
+    }
+
+    /// Returns the tree of all keys of `parts`, which may be cut anywhere. Only the branches along the cuts are hashed again.
+    ///
+    /// # Errors
+    /// [`NotAscending`], unless each part's keys are greater than those of the parts before it.
+    pub fn join(parts: &[Trie]) -> Result<Trie, NotAscending> {
+        let tops: Vec<Subtree<'_>> = parts.iter().filter_map(Trie::top).collect();
+        // The bit that separates each part from the one before it; 0 at both ends of the tree.
+        let mut cuts = vec![0];
+        for pair in tops.windows(2) {
+            let (last, first) = (edge(pair[0], 1), edge(pair[1], 0));
+            cuts.push(gap(last.key(&mut [0; _]), first.key(&mut [0; _]))?);
+        }
+        cuts.push(0);
+        let mut builder = Builder::default();
+        builder.keys = parts.iter().map(Trie::len).sum();
+        for (top, cuts) in tops.into_iter().zip(cuts.windows(2)) {
+            // Subtrees to add, each with the bits that separate it from its left and right neighbours.
+            let mut pending = vec![(top, cuts[0], cuts[1])];
+            while let Some((subtree, left, right)) = pending.pop() {
+                let bit = subtree.bit();
+                if bit < left.max(right) {
+                    // A neighbour belongs below this branch.
+                    pending.extend([(subtree.child(1), bit, right), (subtree.child(0), left, bit)]);
+                } else {
+                    builder.separate(left);
+                    builder.subtree(subtree);
+                }
+            }
         }
         Ok(Trie { root: builder.finish() })
     }
@@ -69,6 +112,19 @@ impl Trie {
         }
         self.root = merge(root, &edits, keys);
     }
+}
+
+/// Returns the first bit at which `next` differs from the smaller key `last`.
+fn gap(last: &[u8], next: &[u8]) -> Result<u16, NotAscending> {
+    first_difference(last, next).filter(|gap| bit(next, *gap) == 1).ok_or(NotAscending)
+}
+
+/// Returns the first (0) or last (1) leaf.
+fn edge(mut subtree: Subtree<'_>, direction: usize) -> Leaf<'_> {
+    while subtree.count() > 1 {
+        subtree = subtree.child(direction);
+    }
+    subtree.closest(&[])
 }
 
 /// Number of look-ups that [`prefetch`] interleaves.
@@ -240,6 +296,30 @@ mod tests {
             assert_eq!(trie.prefix_count(probe), under.count() as u64);
             let after = trie.iter_after(&StateKey::new(7), probe).map(|(key, _)| key);
             assert!(after.eq(model.keys().filter(|key| *key > probe).cloned()));
+        }
+    }
+
+    #[test]
+    fn parts_that_are_cut_anywhere_join_to_the_same_tree() {
+        let entry = Entry::plain(b"value");
+        let mut model: BTreeMap<_, _> = (0..600).map(|number| (key(number), entry)).collect();
+        model.insert(StateKey::new(u32::MAX), entry);
+        let entries: Vec<_> = model.clone().into_iter().collect();
+        let probes: Vec<_> = (595..605).map(key).collect();
+        let part = |preceding, entries: &[_]| Trie::part(preceding, entries.to_vec()).unwrap();
+        for (size, preceding) in [(1, 0), (2, 0), (7, 20_000), (50, 0), (50, 1 << 40), (999, 0)] {
+            let mut parts: Vec<_> = entries.chunks(size).map(|it| part(preceding, it)).collect();
+            parts.insert(1, Trie::new());
+            let (mut joined, mut model) = (Trie::join(&parts).unwrap(), model.clone());
+            check(&joined, &model, &probes);
+            joined.update(probes.iter().map(|key| (key, Some(entry))));
+            model.extend(probes.iter().map(|key| (key.clone(), entry)));
+            check(&joined, &model, &probes);
+        }
+        assert!(Trie::join(&[]).unwrap().is_empty());
+        for (one, other) in [(0..9, 8..20), (0..9, 3..5), (9..20, 0..9)] {
+            let parts = [part(0, &entries[one]), part(0, &entries[other])];
+            assert_eq!(Trie::join(&parts).unwrap_err(), NotAscending);
         }
     }
 

@@ -66,7 +66,10 @@ pub fn tools(
     let fingerprint = engine.fingerprint();
     let modules = ModuleCache::open(engine, &module_directory(data))?;
     let runtime = Arc::new(runtime(modules, code));
-    Ok((Tools { runtime, keys: Arc::new(KeyCache::new()) }, fingerprint))
+    Ok((
+        Tools { runtime, keys: Arc::new(KeyCache::new()), build: super::tree::on_all_cores },
+        fingerprint,
+    ))
 }
 
 /// A channel, opened.

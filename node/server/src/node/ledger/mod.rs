@@ -24,5 +24,6 @@ pub(super) mod snapshots;
 pub(super) mod steward;
 pub(super) mod submit;
 pub(super) mod tlog;
+mod tree;
 pub mod verify;
 pub(super) mod waiters;

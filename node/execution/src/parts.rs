@@ -1,0 +1,134 @@
+//! Builds the state tree of a stored ledger in parts, which the caller may run on several threads.
+
+use std::iter;
+
+use precinto_protocol::{
+    log::Frontier,
+    state::{Entry, NotAscending, StateKey, Trie},
+};
+
+use crate::{Fatal, view::ViewError};
+
+/// A part ends with this many keys, or with the value that reaches [`PART_BYTES`].
+const PART_KEYS: usize = 4096;
+const PART_BYTES: usize = 2 * 1024 * 1024;
+
+/// What a store has under a key.
+enum Stored {
+    Plain(Vec<u8>),
+    RecordLog(Frontier),
+}
+
+/// Consecutive keys with their values, none of them hashed yet.
+pub struct TreePart {
+    /// Number of keys in the parts before this one.
+    preceding: u64,
+    entries: Vec<(StateKey, Stored)>,
+}
+
+/// The tree of one [`TreePart`].
+pub struct BuiltPart {
+    preceding: u64,
+    trie: Result<Trie, NotAscending>,
+}
+
+impl TreePart {
+    /// Hashes the values and the keys.
+    pub fn build(self) -> BuiltPart {
+        let entries = self.entries.iter().map(|(key, stored)| match stored {
+            Stored::Plain(value) => (key, Entry::plain(value)),
+            Stored::RecordLog(log) => (key, Entry::record_log(log)),
+        });
+        BuiltPart { preceding: self.preceding, trie: Trie::part(self.preceding, entries) }
+    }
+}
+
+/// Builds all parts, and returns them in any order. The iterator reads the store.
+pub type BuildParts = fn(&mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart>;
+
+/// The [`BuildParts`] that uses only the calling thread.
+pub fn one_by_one(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
+    parts.map(TreePart::build).collect()
+}
+
+type Loaded<T> = Result<(StateKey, T), ViewError>;
+
+/// Returns the tree of the plain values and the record logs, each of which come in ascending order.
+pub(crate) fn tree(
+    plain: impl Iterator<Item = Loaded<Vec<u8>>>,
+    logs: impl Iterator<Item = Loaded<Frontier>>,
+    build: BuildParts,
+) -> Result<Trie, Fatal> {
+    let plain = plain.map(|item| item.map(|(key, value)| (key, Stored::Plain(value))));
+    let logs = logs.map(|item| item.map(|(key, log)| (key, Stored::RecordLog(log))));
+    let mut failed = None;
+    let entries =
+        merged(plain, logs).map_while(|item| item.map_err(|error| failed = Some(error)).ok());
+    let mut built = build(&mut cut(entries.fuse()));
+    if let Some(error) = failed {
+        return Err(error.into());
+    }
+    built.sort_by_key(|part| part.preceding);
+    let parts: Result<Vec<Trie>, _> = built.into_iter().map(|part| part.trie).collect();
+    parts.and_then(|parts| Trie::join(&parts)).map_err(|NotAscending| Fatal::NotAscending)
+}
+
+fn cut(mut entries: impl Iterator<Item = (StateKey, Stored)>) -> impl Iterator<Item = TreePart> {
+    let mut preceding = 0;
+    iter::from_fn(move || {
+        let (mut part, mut bytes) = (TreePart { preceding, entries: Vec::new() }, 0);
+        while part.entries.len() < PART_KEYS
+            && bytes < PART_BYTES
+            && let Some(entry) = entries.next()
+        {
+            if let Stored::Plain(value) = &entry.1 {
+                bytes += value.len();
+            }
+            part.entries.push(entry);
+        }
+        preceding += part.entries.len() as u64;
+        (!part.entries.is_empty()).then_some(part)
+    })
+}
+
+/// Two ascending sequences as one; an error comes as soon as it is met.
+fn merged(
+    plain: impl Iterator<Item = Loaded<Stored>>,
+    logs: impl Iterator<Item = Loaded<Stored>>,
+) -> impl Iterator<Item = Loaded<Stored>> {
+    let (mut plain, mut logs) = (plain.peekable(), logs.peekable());
+    iter::from_fn(move || {
+        let log_first = match (plain.peek(), logs.peek()) {
+            (None, _) | (_, Some(Err(_))) => true,
+            (Some(Ok((plain, _))), Some(Ok((log, _)))) => log < plain,
+            _ => false,
+        };
+        if log_first { logs.next() } else { plain.next() }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_root_depends_neither_on_the_cuts_nor_on_the_order_of_the_parts() {
+        let key = |n: usize| StateKey::new(1).component(&n.to_be_bytes()).unwrap();
+        // The first value ends its part.
+        let value = |n| vec![7; if n == 0 { PART_BYTES } else { 3 }];
+        let (all, is_log) = (0..PART_KEYS + 100, |n: &usize| n % 5 == 4);
+        let entry = |n| match is_log(&n) {
+            true => (key(n), Entry::record_log(&Frontier::new())),
+            false => (key(n), Entry::plain(&value(n))),
+        };
+        let plain = all.clone().filter(|n| !is_log(n)).map(|n| Ok((key(n), value(n))));
+        let logs = all.clone().filter(is_log).map(|n| Ok((key(n), Frontier::new())));
+        let reversed: BuildParts = |parts| {
+            let built = one_by_one(parts);
+            assert!(built.iter().map(|it| it.preceding).eq([0, 1, PART_KEYS as u64 + 1]));
+            built.into_iter().rev().collect()
+        };
+        let whole = Trie::from_sorted(all.map(entry)).unwrap();
+        assert_eq!(tree(plain, logs, reversed).unwrap().root(), whole.root());
+    }
+}

@@ -1,0 +1,44 @@
+//! Builds the state tree on all cores, at a start and from a snapshot.
+
+use std::{
+    iter,
+    num::NonZero,
+    panic::resume_unwind,
+    sync::{
+        Mutex,
+        mpsc::{TrySendError, sync_channel},
+    },
+    thread,
+};
+
+use precinto_execution::{BuiltPart, TreePart};
+
+/// One thread reads the store, and cannot keep more helpers busy.
+const MAX_HELPERS: usize = 7;
+
+/// Reads the parts on this thread, and builds a part here too whenever the helpers have enough waiting.
+pub(super) fn on_all_cores(parts: &mut dyn Iterator<Item = TreePart>) -> Vec<BuiltPart> {
+    let cores = thread::available_parallelism().map_or(1, NonZero::get);
+    let helpers = (cores - 1).clamp(1, MAX_HELPERS);
+    let (sender, waiting) = sync_channel::<TreePart>(2 * helpers);
+    let waiting = Mutex::new(waiting);
+    let help = || -> Vec<BuiltPart> {
+        iter::from_fn(|| waiting.lock().ok()?.recv().ok()).map(TreePart::build).collect()
+    };
+    thread::scope(|scope| {
+        let helpers: Vec<_> = (0..helpers).map(|_| scope.spawn(help)).collect();
+        let mut built = Vec::new();
+        for part in parts {
+            if let Err(TrySendError::Full(part) | TrySendError::Disconnected(part)) =
+                sender.try_send(part)
+            {
+                built.push(part.build());
+            }
+        }
+        drop(sender);
+        for helper in helpers {
+            built.extend(helper.join().unwrap_or_else(|panic| resume_unwind(panic)));
+        }
+        built
+    })
+}
