@@ -11,15 +11,21 @@ use super::{Entry, KEYS, Place, RECORDS, Vault, VaultError, seal::Sealer};
 /// Number of steps of an iterator that cost about as much as one seek.
 const STEPS_PER_SEEK: usize = 8;
 
+/// Returns the options for reading sealed records. Their keys are random, so a cached block is hardly ever read again.
+pub(super) fn uncached() -> ReadOptions {
+    // RocksDB otherwise counts every comparison of keys on this thread.
+    set_perf_stats(PerfStatsLevel::Disable);
+    let mut options = ReadOptions::default();
+    options.fill_cache(false);
+    options
+}
+
 impl Vault {
     /// Returns the records at the places that [`Vault::places`] found, in order. A record that cannot be read
     /// yields the error of [`Vault::get`].
     pub fn entries_at(&self, places: &[Place]) -> Vec<Result<Entry, VaultError>> {
-        // RocksDB otherwise counts every comparison of keys on this thread.
-        set_perf_stats(PerfStatsLevel::Disable);
+        let uncached = uncached();
         let mut keys = self.db.raw_iterator_cf(self.table(KEYS));
-        let mut uncached = ReadOptions::default();
-        uncached.fill_cache(false);
         let mut entries = Vec::with_capacity(places.len());
         for place in places {
             if let Some(entry) = self.only_entry_at(place, &mut keys, &uncached) {

@@ -95,7 +95,8 @@ impl Entry {
         loop {
             let mut content = Zeroizing::new(vec![0; room]);
             match unpacker.deflate_decompress(packed, &mut content) {
-                Ok(size) => return cbor::decode(&content[..size]).ok(),
+                // The seal shows that this vault encoded it, so the check for a canonical form would only cost time.
+                Ok(size) => return minicbor::decode(&content[..size]).ok(),
                 Err(DecompressionError::InsufficientSpace) => room *= 2,
                 Err(DecompressionError::BadData) => return None,
             }

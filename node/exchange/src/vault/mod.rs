@@ -374,8 +374,9 @@ impl Vault {
 
     fn open_record(&self, commitment: &Hash) -> Result<Option<Entry>, VaultError> {
         let name = commitment.as_bytes();
+        let uncached = bulk::uncached();
         let Some(key) = self.key(commitment)? else { return Ok(None) };
-        let sealed = self.db.get_cf(self.table(RECORDS), name)?;
+        let sealed = self.db.get_pinned_cf_opt(self.table(RECORDS), name, &uncached)?;
         let open = || Entry::unpack(&key.open(name, &sealed?)?);
         open().map(Some).ok_or(VaultError::Damaged(*commitment))
     }

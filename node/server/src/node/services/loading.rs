@@ -3,9 +3,11 @@
 use std::{
     collections::BTreeMap,
     sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
 use precinto_api::{LoadProgress, NodeError};
+use tokio::time::{Instant, sleep};
 
 /// The number of examined records and their total, by name of index.
 #[derive(Default)]
@@ -30,6 +32,19 @@ impl Loading {
         self.indexes().iter().map(progress).collect()
     }
 
+    /// Waits while an index is loading and advances within each `pause`, but not beyond `limit`.
+    pub(in crate::node) async fn give_way(&self, pause: Duration, limit: Instant) {
+        let mut before = Vec::new();
+        loop {
+            let progress = self.all();
+            if progress.is_empty() || progress == before || Instant::now() >= limit {
+                return;
+            }
+            before = progress;
+            sleep(pause).await;
+        }
+    }
+
     /// Returns the retryable error of a request that has waited too long for an index.
     pub(in crate::node) fn error(&self, index: &str, code: &str, message: &str) -> NodeError {
         let loading = self.all().into_iter().find(|it| it.index == index);
@@ -49,7 +64,25 @@ impl Loading {
 
 #[cfg(test)]
 mod tests {
+    use futures::FutureExt;
+
     use super::*;
+
+    #[tokio::test]
+    async fn other_work_waits_for_an_index_only_while_it_advances_and_up_to_a_limit() {
+        let (loading, pause) = (Loading::default(), Duration::from_millis(1));
+        let far = Instant::now() + Duration::from_secs(3_600);
+        assert!(loading.give_way(pause, far).now_or_never().is_some(), "nothing is loading");
+        let mut waiting = std::pin::pin!(loading.give_way(pause, far));
+        for done in 0..3 {
+            loading.set("names", Some((done, 100)));
+            assert!(waiting.as_mut().now_or_never().is_none());
+            sleep(2 * pause).await;
+        }
+        assert!(loading.give_way(pause, Instant::now()).now_or_never().is_some(), "the limit");
+        let stalled = tokio::time::timeout(Duration::from_secs(60), waiting).await;
+        assert!(stalled.is_ok());
+    }
 
     #[test]
     fn an_error_has_the_progress_of_its_own_index_until_that_is_complete() {

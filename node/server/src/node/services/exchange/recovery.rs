@@ -36,6 +36,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(600);
 /// Pause after a complete pass: a partner may get a lost record back from its own backup.
 const AGAIN: Duration = Duration::from_secs(24 * 60 * 60);
 
+/// Longest time for which a pass gives way to loading indexes. Requests wait for those, and an intact vault needs no recovery.
+const GIVE_WAY: Duration = Duration::from_secs(180);
+
 /// Earlier versions of one record that are recovered: as many as filing compares.
 const MAX_EARLIER: u32 = 1000;
 
@@ -134,7 +137,7 @@ impl Exchange {
 
     /// Passes over all own records. A record filed at another node since this node's start does not count as missing.
     async fn pass(self: &Arc<Self>, unsurveyed: Option<&[NodeId]>) -> Result<Recovery, NodeError> {
-        let mut status = Recovery::default();
+        let (mut status, mut give_way_until) = (Recovery::default(), Instant::now() + GIVE_WAY);
         for record_type in NOTARIZED {
             let mut after = None;
             loop {
@@ -145,6 +148,10 @@ impl Exchange {
                 after = Some(RecordKey::of(&last.versions[0].0));
                 // The pass leaves half of a core to the node's other work.
                 sleep(start.elapsed()).await;
+                if page.records.iter().any(Own::is_missing) {
+                    give_way_until = start;
+                }
+                self.loading.give_way(FIRST_PAUSE, give_way_until).await;
                 for source in page.sources.clone() {
                     if !status.awaited.contains(&source.1) {
                         let is_surveyed = unsurveyed.is_some_and(|it| !it.contains(&source.1));

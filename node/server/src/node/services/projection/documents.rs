@@ -21,7 +21,7 @@ use crate::node::{
 };
 
 /// Documents that a thread hands over at once. A thread holds at most three such chunks, whatever the documents' size.
-const CHUNK: usize = 16;
+const CHUNK: usize = 48;
 
 /// Threads that read. One thread includes their documents, and cannot keep up with more than three.
 static READERS: LazyLock<usize> =
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn results_come_in_order_and_an_error_ends_the_work() {
-        for (count, threads) in [(0, 2), (5, 2), (33, 2), (1_000, 1), (1_001, 3)] {
+        for (count, threads) in [(0, 2), (5, 2), (2 * CHUNK + 1, 2), (1_000, 1), (1_001, 3)] {
             let (items, mut taken) = (Vec::from_iter((0..count).rev()), Vec::new());
             let result = in_order(
                 &items,
