@@ -171,11 +171,6 @@ impl Intake {
         }
     }
 
-    /// See [`Pending::linger`].
-    pub fn linger(&self) -> Duration {
-        self.pending.linger()
-    }
-
     /// Delays resends, because transactions are slow in transit.
     pub fn postpone(&self, by: Duration) {
         self.pending.postpone(by);

@@ -28,12 +28,6 @@ const RESEND_AFTER: Duration = Duration::from_secs(10);
 /// How long the leader has no room for what it put off (its member's share is used up).
 const PUT_OFF: Duration = Duration::from_secs(1);
 
-/// Unfinished transactions from which a node counts as loaded, and gathers new ones before it sends them.
-const LOADED_FROM: usize = 16;
-
-/// Longest time for which new transactions are gathered.
-const MAX_LINGER: Duration = Duration::from_millis(25);
-
 /// An accepted transaction.
 pub struct Accepted {
     /// Its id.
@@ -134,15 +128,10 @@ impl Pending {
         state.next_sequence - state.entries.len() as u64
     }
 
-    /// How long new transactions should be gathered, so that one message carries many. Zero unless the node
-    /// is loaded. Under load it is a quarter of the interval between blocks, which fits any machine's speed.
-    pub fn linger(&self) -> Duration {
-        let state = self.state();
-        if state.entries.len() - state.unsent.len().min(state.entries.len()) < LOADED_FROM {
-            return Duration::ZERO;
-        }
-        let [before_ms, newest_ms] = state.block_times_ms;
-        (Duration::from_millis(newest_ms.saturating_sub(before_ms)) / 4).min(MAX_LINGER)
+    /// Returns the ledger time between the two newest blocks.
+    pub fn block_interval(&self) -> Duration {
+        let [before_ms, newest_ms] = self.state().block_times_ms;
+        Duration::from_millis(newest_ms.saturating_sub(before_ms))
     }
 
     /// A block was executed: these are finished, and those that expire before its time, too.
@@ -306,19 +295,14 @@ mod tests {
     }
 
     #[test]
-    fn only_a_loaded_node_gathers_and_never_for_long() {
+    fn blocks_set_the_interval_and_finish_their_transactions() {
         let pending = Pending::default();
-        let block_at = |time_ms| pending.finish([].into_iter(), time_ms);
-        block_at(1_000);
-        block_at(1_040);
-        (0..16).for_each(|n| insert(&pending, id(n), u64::MAX).unwrap());
-        assert_eq!(pending.linger(), Duration::ZERO, "none of them is on its way yet");
-        pending.take_unsent(1, NOW);
-        assert_eq!(pending.linger(), Duration::from_millis(10));
-        block_at(60_000);
-        assert_eq!(pending.linger(), MAX_LINGER);
-        pending.finish([id(0)].into_iter(), 60_100);
-        assert_eq!((pending.linger(), pending.finished()), (Duration::ZERO, 1));
+        insert(&pending, id(0), u64::MAX).unwrap();
+        pending.finish([].into_iter(), 1_000);
+        pending.finish([id(0)].into_iter(), 1_040);
+        // An entry without a block repeats the time.
+        pending.finish([].into_iter(), 1_040);
+        assert_eq!((pending.block_interval(), pending.finished()), (Duration::from_millis(40), 1));
     }
 
     #[test]

@@ -16,7 +16,7 @@ use precinto_protocol::{
     block::{Block, BlockContent},
     hash::{Hash, sha256},
     identity::KeyId,
-    keys::{PublicKey, Signature},
+    keys::{PublicKey, Signature, SigningKey},
     statement::Statement,
     transaction::{Transaction, TransactionError, TransactionId, endorsement_digest},
 };
@@ -90,8 +90,15 @@ impl KeyCache {
     /// Returns the verdict of [`PublicKey::verify`], faster for a frequently used key or for a valid
     /// signature that was checked recently.
     pub fn verify(&self, key: &PublicKey, message: &[u8], signature: &Signature) -> bool {
-        let digest = sha256(&[b"m", &key.to_bytes(), signature, message]);
+        let digest = message_digest(key, message, signature);
         self.check_once(digest, || Some(self.tables.verify(key, message, signature))) == Some(true)
+    }
+
+    /// Signs with this node's own key, and remembers the signature as valid.
+    pub fn sign(&self, key: &SigningKey, message: &[u8]) -> Signature {
+        let signature = key.sign(message);
+        self.check_once(message_digest(&key.public(), message, &signature), || Some(true));
+        signature
     }
 
     /// Whether the author signed the statement with this id. `None` if the signature is not known and
@@ -124,6 +131,10 @@ impl KeyCache {
         }
         Some(valid)
     }
+}
+
+fn message_digest(key: &PublicKey, message: &[u8], signature: &Signature) -> Hash {
+    sha256(&[b"m", &key.to_bytes(), signature, message])
 }
 
 /// A block's item, decoded and with its signatures checked as far as their keys were known.
@@ -242,7 +253,7 @@ impl PreparedBlock {
 
 #[cfg(test)]
 mod tests {
-    use precinto_protocol::{keys::SigningKey, statement::Call, transaction::Endorsement};
+    use precinto_protocol::{statement::Call, transaction::Endorsement};
 
     use super::*;
 
@@ -294,7 +305,10 @@ mod tests {
         }
         let id = Transaction::decode(&item(&author, 1)).unwrap().id();
         let digest = endorsement_digest(&id, 1);
-        let good = endorser.sign(digest.as_bytes());
+        let good = keys.sign(&endorser, digest.as_bytes());
+        let remembered = message_digest(&endorser.public(), digest.as_bytes(), &good);
+        assert!(keys.known.lock().unwrap().contains(&remembered));
+        assert!(endorser.public().verify(digest.as_bytes(), &good));
         assert!(keys.verify(&endorser.public(), digest.as_bytes(), &good));
         assert!(!keys.verify(&author.public(), digest.as_bytes(), &good));
         let mut forged = good;

@@ -46,11 +46,12 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Completes encoded [`Transaction`]s with the endorsements of other members that their
-    /// methods' policies ask for: one answer per item, in order. What lacks none, or would be
-    /// refused anyway, comes back as it is.
-    fn endorse(&self, transactions: Vec<Vec<u8>>)
-    -> BoxFuture<'_, Vec<Result<Vec<u8>, NodeError>>>;
+    /// Does what [`NodePort::submit`] does, after completing each transaction with the endorsements of other members that its
+    /// method's policy asks for. A transaction whose endorsements cannot be collected is not submitted.
+    fn endorse_and_submit(
+        &self,
+        transactions: Vec<Vec<u8>>,
+    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
     /// Signs calls with the node's identity on behalf of a logged-in officer, collects the
     /// endorsements they need and submits them: one answer per call, in order.

@@ -265,18 +265,11 @@ async fn submit_and_settle(
     transactions.iter().try_for_each(|it| restore_scope::check_transaction(caller, it))?;
     let limit = params.limit()?;
     let count = transactions.len();
-    let complete = match params.endorse {
-        Some(Endorse::Collect) => node.endorse(transactions).await,
-        None => transactions.into_iter().map(Ok).collect(),
+    let accepted = match params.endorse {
+        Some(Endorse::Collect) => node.endorse_and_submit(transactions).await,
+        None => node.submit(transactions).await,
     };
-    let mut good = Vec::with_capacity(count);
-    let complete: Vec<_> =
-        complete.into_iter().map(|item| item.map(|bytes| good.push(bytes))).collect();
-    let mut accepted = node.submit(good).await.into_iter();
-    let accepted = complete.into_iter().map(|item| {
-        item?;
-        Ok(accepted.next().ok_or_else(miscounted)??)
-    });
+    let accepted = accepted.into_iter().map(|item| item.map_err(ApiError::from));
     let settled = settle_each(node, accepted.collect(), limit).await.into_iter();
     let answers: Answers = settled.map(|view| view.map(TransactionAnswer::from)).collect();
     if answers.len() == count { Ok(answers) } else { Err(miscounted()) }

@@ -268,20 +268,21 @@ impl NodePort for FakeNode {
     }
 
     /// Endorses everything but what is no transaction, with a signature of nobody.
-    fn endorse(
+    fn endorse_and_submit(
         &self,
         transactions: Vec<Vec<u8>>,
-    ) -> BoxFuture<'_, Vec<Result<Vec<u8>, NodeError>>> {
-        let endorsed = transactions.into_iter().map(|bytes| {
+    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
+        let submit = |bytes: Vec<u8>| {
             let Ok(mut transaction) = Transaction::decode(&bytes) else {
                 let message = "br-rfb refused [refused-by-rule] this member does not endorse it";
                 return Err(NodeError::new("endorsement-failed", message));
             };
             let key_id = SigningKey::from_seed(&[66; 32]).key_id();
             transaction.endorsements = vec![Endorsement { key_id, signature: [0; 64] }];
-            Ok(transaction.encode())
-        });
-        ready(endorsed.collect())
+            self.seen().submitted.push(transaction.encode());
+            Ok(self.execute(transaction, Some(Outcome::Committed)))
+        };
+        ready(transactions.into_iter().map(submit).collect())
     }
 
     fn call_as(

@@ -1,5 +1,6 @@
 //! What the HTTP interface asks of a node, answered from storage, execution and consensus.
 
+mod gather;
 mod pacing;
 mod proofs;
 mod submissions;
@@ -41,7 +42,11 @@ use precinto_storage::{Head, LedgerView, Position};
 use tokio::sync::watch;
 use zeroize::Zeroizing;
 
-use self::submissions::Submissions;
+use self::{
+    gather::Gatherer,
+    submissions::Submissions,
+    writes::{Answers, Endorsements, Write, signed},
+};
 use super::{
     health::{halt::Halt, link::Link, metrics::Metrics},
     ledger::{
@@ -79,6 +84,8 @@ pub(super) struct Port {
     pub submitter: Submitter,
     /// Completes transactions with the endorsements they lack.
     pub collector: Arc<Collector>,
+    /// Combines small requests under load.
+    pub gatherer: Gatherer<Write>,
     /// Signs for officers.
     pub signer: NodeSigner,
     /// Accepted and unfinished transactions.
@@ -172,50 +179,16 @@ impl NodePort for SharedPort {
         length.unwrap_or(MAX_IDENTIFIER_CHARS)
     }
 
-    fn submit(
-        &self,
-        transactions: Vec<Vec<u8>>,
-    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
-        async move {
-            if let Some(refusal) = self.unwritable() {
-                return vec![Err(refusal); transactions.len()];
-            }
-            let _preparing = self.0.submissions.submit(transactions.len());
-            self.pace(transactions.len()).await;
-            self.take_in(transactions.into_iter().map(Ok).collect()).await
-        }
-        .boxed()
+    fn submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, Answers> {
+        self.write(transactions.len(), signed(transactions), Endorsements::Attached).boxed()
     }
 
-    fn endorse(
-        &self,
-        transactions: Vec<Vec<u8>>,
-    ) -> BoxFuture<'_, Vec<Result<Vec<u8>, NodeError>>> {
-        async move {
-            if let Some(refusal) = self.unwritable() {
-                return vec![Err(refusal); transactions.len()];
-            }
-            let _preparing = self.0.submissions.prepare(transactions.len());
-            self.collect(transactions.into_iter().map(Ok).collect()).await
-        }
-        .boxed()
+    fn endorse_and_submit(&self, transactions: Vec<Vec<u8>>) -> BoxFuture<'_, Answers> {
+        self.write(transactions.len(), signed(transactions), Endorsements::Collected).boxed()
     }
 
-    fn call_as(
-        &self,
-        officer: OnBehalf,
-        calls: Vec<OfficerCall>,
-    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
-        async move {
-            if let Some(refusal) = self.unwritable() {
-                return vec![Err(refusal); calls.len()];
-            }
-            let _preparing = self.0.submissions.submit(calls.len());
-            self.pace(calls.len()).await;
-            let signed = self.sign(officer, calls).await;
-            self.take_in(self.collect(signed).await).await
-        }
-        .boxed()
+    fn call_as(&self, officer: OnBehalf, calls: Vec<OfficerCall>) -> BoxFuture<'_, Answers> {
+        self.write(calls.len(), self.sign(officer, calls), Endorsements::Collected).boxed()
     }
 
     fn simulate_as(

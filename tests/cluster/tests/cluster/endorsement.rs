@@ -1,5 +1,6 @@
 //! What needs a second administration's signature, on the network of bConnect.
 
+use futures::future::join_all;
 use precinto_client::{
     ClientError,
     types::{BatchMode, BatchRow, CertifyRequest, Status},
@@ -78,6 +79,21 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
         let expected = if n == 7 { Err("number-taken".into()) } else { Ok(Status::Committed) };
         assert_eq!(item.into_result().map(|it| it.status).map_err(|it| it.code), expected, "{n}");
     }
+    // Concurrent requests are combined. Each keeps its own answer, and one without `collect` gets no endorsement.
+    let single = async |n: usize| {
+        let transaction = author.certify(&if n % 8 == 1 { "A2".into() } else { format!("ONE{n}") });
+        let answer = match n % 8 {
+            2 => paraguay.submit(&transaction, Some(WAIT)).await,
+            _ => paraguay.endorse_and_submit(&transaction, Some(WAIT)).await,
+        };
+        let expected = match n % 8 {
+            1 => Err("number-taken"),
+            2 => Err("endorsements-do-not-meet-policy"),
+            _ => Ok((transaction.id(), Status::Committed)),
+        };
+        assert_eq!(answer.as_ref().map(|it| (it.id, it.status)).map_err(code), expected, "{n}");
+    };
+    join_all((0..96).map(single)).await;
     // Again, also elsewhere, it is the same transaction.
     for id in [PARAGUAY, ARGENTINA] {
         network.reached(id, first.height.unwrap()).await;

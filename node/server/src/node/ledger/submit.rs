@@ -2,10 +2,7 @@
 //! ([`precinto_core::intake`]), with this node's clock, replica and network.
 
 use std::{
-    sync::{
-        Arc, LazyLock,
-        atomic::{AtomicBool, Ordering},
-    },
+    sync::{Arc, LazyLock},
     time::{Duration, Instant},
 };
 
@@ -36,9 +33,6 @@ const RESEND_EVERY: Duration = Duration::from_millis(250);
 /// Part of each [`RESEND_EVERY`] that does not count toward a resend while a link is slow, so that
 /// resends come ten times later: the first copy is probably still in transit.
 const POSTPONE_BY: Duration = Duration::from_millis(225);
-
-/// Transactions of one request that are sent at once, because they fill a message themselves.
-pub(in crate::node) const ENOUGH_TO_SEND: usize = 32;
 
 /// Why a transaction was not accepted.
 #[derive(Debug, thiserror::Error)]
@@ -72,8 +66,6 @@ impl SubmitError {
 #[derive(Clone)]
 pub(in crate::node) struct Submitter {
     inner: Arc<SubmitterParts>,
-    /// Whether a task is about to send the new transactions.
-    gathering: Arc<AtomicBool>,
 }
 
 /// What a [`Submitter`] is made of.
@@ -95,7 +87,7 @@ pub(in crate::node) struct SubmitterParts {
 impl Submitter {
     /// Of the node that owns these parts.
     pub(in crate::node) fn new(parts: SubmitterParts) -> Submitter {
-        Submitter { inner: Arc::new(parts), gathering: Arc::default() }
+        Submitter { inner: Arc::new(parts) }
     }
 
     /// Takes a client's transactions in and counts what becomes of them. Blocks for the signature
@@ -117,24 +109,8 @@ impl Submitter {
             return transactions.iter().map(|_| Err(stopped.into())).collect();
         }
         let answers = self.inner.intake.accept(transactions, now());
-        self.send_soon(answers.len());
+        self.send(Due::New);
         answers.into_iter().map(|answer| answer.map_err(SubmitError::from)).collect()
-    }
-
-    /// Sends `count` new transactions: at once, or under load together with those of the next requests.
-    fn send_soon(&self, count: usize) {
-        let linger = self.inner.intake.linger();
-        if linger.is_zero() || count >= ENOUGH_TO_SEND {
-            self.send(Due::New);
-        } else if !self.gathering.swap(true, Ordering::SeqCst) {
-            let submitter = self.clone();
-            tokio::spawn(async move {
-                tokio::time::sleep(linger).await;
-                // Cleared first, so that a transaction that comes too late starts the next task.
-                submitter.gathering.store(false, Ordering::SeqCst);
-                submitter.send(Due::New);
-            });
-        }
     }
 
     /// Sends what is due to where it is to go.

@@ -18,16 +18,16 @@ pub(in crate::node) struct Submissions {
 pub(super) struct Preparing<'a>(&'a AtomicU64, u64);
 
 impl Submissions {
-    /// Counts transactions as being prepared.
-    pub(super) fn prepare(&self, count: usize) -> Preparing<'_> {
+    /// Counts transactions as submitted, and as being prepared.
+    pub(super) fn submit(&self, count: usize) -> Preparing<'_> {
+        self.total.fetch_add(count as u64, Ordering::Relaxed);
         self.preparing.fetch_add(count as u64, Ordering::Relaxed);
         Preparing(&self.preparing, count as u64)
     }
 
-    /// Counts transactions as submitted, and as being prepared.
-    pub(super) fn submit(&self, count: usize) -> Preparing<'_> {
-        self.total.fetch_add(count as u64, Ordering::Relaxed);
-        self.prepare(count)
+    /// Returns about how many transactions are being prepared or wait for a block.
+    pub(super) fn load(&self, pending: &Pending) -> usize {
+        self.preparing.load(Ordering::Relaxed) as usize + pending.unfinished()
     }
 
     /// Returns the node's backlog.
@@ -52,8 +52,8 @@ mod tests {
     #[test]
     fn transactions_count_as_backlog_while_they_are_prepared() {
         let (submissions, pending) = (Submissions::default(), Pending::default());
-        let held = (submissions.prepare(5), submissions.submit(100));
-        let busy = Backlog { unfinished: 105, finished: 0, submitted: 100 };
+        let held = (submissions.submit(5), submissions.submit(100));
+        let busy = Backlog { unfinished: 105, finished: 0, submitted: 105 };
         assert_eq!(submissions.backlog(&pending), busy);
         drop(held);
         assert_eq!(submissions.backlog(&pending), Backlog { unfinished: 0, ..busy });

@@ -1,19 +1,99 @@
 //! From a request that writes to transactions on their way: signed, endorsed, submitted. Each step
 //! passes on why an item is bad already, so that every item has one answer.
 
+use std::time::Instant;
+
 use precinto_api::{NodeError, OfficerCall, codes};
 use precinto_core::{StatePort, intake::IntakeError};
 use precinto_protocol::{statement::OnBehalf, transaction::TransactionId};
+use tokio::sync::oneshot;
 
-use super::{SharedPort, internal};
+use super::{Port, SharedPort, internal};
 use crate::node::{
     clients::for_each_of,
     ledger::{endorse::CollectError, submit::SubmitError},
 };
 
+/// Transactions from which a request is a batch of its own, and waits for no other.
+const BATCH_FROM: usize = 32;
+
+/// One answer for each item of a request.
+pub(super) type Answers = Vec<Result<TransactionId, NodeError>>;
+
+/// Where the endorsements of a request's transactions come from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Endorsements {
+    /// The client has attached them.
+    Attached,
+    /// The node collects those that are missing.
+    Collected,
+}
+
+/// A request on its way into the node.
+pub(in crate::node) struct Write {
+    transactions: Vec<Vec<u8>>,
+    endorsements: Endorsements,
+    answers: oneshot::Sender<Answers>,
+}
+
+/// The items of several requests as one batch, with the number of items and the receiver of each request.
+struct Batch<T> {
+    items: Vec<T>,
+    clients: Vec<(usize, oneshot::Sender<Answers>)>,
+}
+
+impl<T> Batch<T> {
+    fn new() -> Batch<T> {
+        Batch { items: Vec::new(), clients: Vec::new() }
+    }
+
+    fn push(&mut self, items: impl ExactSizeIterator<Item = T>, to: oneshot::Sender<Answers>) {
+        self.clients.push((items.len(), to));
+        self.items.extend(items);
+    }
+}
+
+impl Port {
+    /// Takes the good items in, and answers each request.
+    fn take_in(&self, batch: Batch<Result<Vec<u8>, NodeError>>) {
+        if batch.clients.is_empty() {
+            return;
+        }
+        let (good, places) = good(batch.items);
+        let answers = self.submitter.submit_own(good).into_iter();
+        let answers = answers.map(|answer| answer.map_err(|error| refused(&error)));
+        let mut answers = fill(places, answers).into_iter();
+        for (count, client) in batch.clients {
+            // A client that disconnected needs no answer.
+            let _ = client.send(answers.by_ref().take(count).collect());
+        }
+    }
+
+    /// Takes in the requests that need no endorsement, so that no partner delays them. Returns the transactions of the
+    /// others, each with whether it lacks endorsements.
+    fn take_complete(&self, writes: Vec<Write>) -> Batch<(Vec<u8>, bool)> {
+        let collects = |write: &Write| write.endorsements == Endorsements::Collected;
+        let examined = writes.iter().filter(|it| collects(it)).flat_map(|it| &it.transactions);
+        let mut lack = self.collector.lacking(examined).into_iter();
+        let (mut complete, mut lacking) = (Batch::new(), Batch::new());
+        for write in writes {
+            let count = if collects(&write) { write.transactions.len() } else { 0 };
+            let lacks: Vec<bool> = lack.by_ref().take(count).collect();
+            let transactions = write.transactions.into_iter();
+            if lacks.contains(&true) {
+                lacking.push(transactions.zip(lacks), write.answers);
+            } else {
+                complete.push(transactions.map(Ok), write.answers);
+            }
+        }
+        self.take_in(complete);
+        lacking
+    }
+}
+
 impl SharedPort {
     /// Returns the refusal of a write that cannot reach a quorum, or would get a wrong expiry. A halt or a full disk has its own, later refusal.
-    pub(super) fn unwritable(&self) -> Option<NodeError> {
+    fn unwritable(&self) -> Option<NodeError> {
         if self.0.halt.writes_stopped().is_some() {
             return None;
         }
@@ -34,28 +114,47 @@ impl SharedPort {
         Some(NodeError { hint, ..NodeError::new(codes::NO_LEADER, message).retryable() })
     }
 
-    /// Takes the good ones in.
-    pub(super) async fn take_in(
+    /// Submits the transactions that `signed` yields, of which there are `count`.
+    pub(super) async fn write(
         &self,
-        transactions: Vec<Result<Vec<u8>, NodeError>>,
-    ) -> Vec<Result<TransactionId, NodeError>> {
-        let (port, count) = (self.0.clone(), transactions.len());
-        let submit = move || {
-            let (good, places) = good(transactions);
-            let answers = port.submitter.submit_own(good).into_iter();
-            fill(places, answers.map(|answer| answer.map_err(|error| refused(&error))))
-        };
-        for_each_of(count, submit).await
+        count: usize,
+        signed: impl Future<Output = Vec<Result<Vec<u8>, NodeError>>>,
+        endorsements: Endorsements,
+    ) -> Answers {
+        if let Some(refusal) = self.unwritable() {
+            return vec![Err(refusal); count];
+        }
+        let Port { submissions, pending, gatherer, halt, .. } = &*self.0;
+        let load = submissions.load(pending);
+        let _preparing = submissions.submit(count);
+        self.pace(count).await;
+        let ((transactions, places), (answers, answered)) =
+            (good(signed.await), oneshot::channel());
+        let (write, port) = (Write { transactions, endorsements, answers }, self.clone());
+        // A node in a dispute refuses a whole batch, except one that only replaces nodes.
+        if count < BATCH_FROM
+            && halt.writes_stopped().is_none()
+            && let Some(limits) = gatherer.limits(Instant::now(), load, pending.block_interval())
+        {
+            gatherer.add((write, count), limits, |writes| port.write_all(writes, true));
+        } else {
+            port.write_all(vec![write], count >= BATCH_FROM).await;
+        }
+        match answered.await {
+            Ok(answers) => fill(places, answers.into_iter()),
+            Err(_) => vec![Err(internal(&anyhow::anyhow!("the node is stopping"))); count],
+        }
     }
 
-    /// Completes the good ones with the endorsements that they lack.
-    pub(super) async fn collect(
-        &self,
-        transactions: Vec<Result<Vec<u8>, NodeError>>,
-    ) -> Vec<Result<Vec<u8>, NodeError>> {
-        let (good, places) = good(transactions);
-        let answers = self.0.collector.collect(good).await.into_iter();
-        fill(places, answers.map(|answer| answer.map_err(not_endorsed)))
+    async fn write_all(self, writes: Vec<Write>, is_bulk: bool) {
+        let (port, count) = (self.0.clone(), writes.iter().map(|it| it.transactions.len()).sum());
+        let Batch { items, clients } = for_each_of(count, move || port.take_complete(writes)).await;
+        if clients.is_empty() {
+            return;
+        }
+        let collected = self.0.collector.complete(items, is_bulk).await.into_iter();
+        let items: Vec<_> = collected.map(|it| it.map_err(not_endorsed)).collect();
+        for_each_of(items.len(), move || self.0.take_in(Batch { items, clients })).await;
     }
 
     /// Simulates the good ones, and drops them.
@@ -81,6 +180,11 @@ impl SharedPort {
         };
         for_each_of(count, sign).await
     }
+}
+
+/// Returns a client's own transactions in the form of [`SharedPort::sign`].
+pub(super) async fn signed(transactions: Vec<Vec<u8>>) -> Vec<Result<Vec<u8>, NodeError>> {
+    transactions.into_iter().map(Ok).collect()
 }
 
 /// For each item of a request, why it is bad; `Ok` stands for the next good one.

@@ -2,19 +2,21 @@
 
 use std::{
     collections::BTreeMap,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::{Duration, Instant},
 };
 
 use futures::{StreamExt, future::join_all, stream};
 use minicbor::bytes::ByteVec;
-use precinto_core::{StatePort, pending::Pending};
+use precinto_core::StatePort;
 use precinto_execution::{Proposal, Registry, Simulation, SimulationError, ViewError};
 use precinto_network::{NetworkHandle, RequestError, RequestLane};
 use precinto_protocol::{
     cbor,
     identity::{KeyId, MemberId, NodeId},
-    keys::PublicKey,
     policy::Policy,
     registry::Node,
     transaction::Transaction,
@@ -24,11 +26,8 @@ use super::{
     Endorser, Present,
     collection::{Answer, Candidate, Collection, EndorsementFailed, Step},
     endorser::MAX_TRANSACTIONS,
-    gather::Gatherer,
 };
 use crate::node::{
-    clients::for_each_of,
-    ledger::submit::ENOUGH_TO_SEND,
     messages::{EndorseAnswer, EndorseRequest, PeerRequest, readable},
     owner,
 };
@@ -77,8 +76,9 @@ impl From<ViewError> for CollectError {
 /// Collects endorsements for this node's officers and clients.
 pub(in crate::node) struct Collector {
     parts: CollectorParts,
-    /// Transactions, each with whether it lacks endorsements.
-    gatherer: Gatherer<(Vec<u8>, bool), Collected>,
+    /// Decides which member is asked first. It advances with each request's worth of transactions, so that the members
+    /// share the work and each gets few requests.
+    turn: AtomicUsize,
 }
 
 /// An encoded transaction with its endorsements, or the reason why it has none.
@@ -99,8 +99,6 @@ pub(in crate::node) struct CollectorParts {
     pub endorser: Endorser,
     /// The way to the others.
     pub network: NetworkHandle,
-    /// Tells whether the node is loaded.
-    pub pending: Arc<Pending>,
 }
 
 /// Requests that are made at the same time.
@@ -158,38 +156,20 @@ impl Collector {
 
     /// Of the node that owns these parts.
     pub(in crate::node) fn new(parts: CollectorParts) -> Collector {
-        Collector { parts, gatherer: Gatherer::new() }
+        Collector { parts, turn: AtomicUsize::default() }
     }
 
-    /// Completes encoded transactions with the endorsements that they lack: one answer each, in
-    /// order. Those to which nothing can be added come back as they are, also those that admission
-    /// refuses: it says why.
-    pub(in crate::node) async fn collect(
-        self: &Arc<Self>,
-        transactions: Vec<Vec<u8>>,
-    ) -> Vec<Collected> {
-        let (collector, count) = (self.clone(), transactions.len());
-        let look = move || {
-            let lack = collector.lacking(&transactions);
-            transactions.into_iter().zip(lack).collect::<Vec<_>>()
-        };
-        let transactions = for_each_of(count, look).await;
-        if !transactions.iter().any(|(_, lacks)| *lacks) {
-            return transactions.into_iter().map(|(bytes, _)| Ok(bytes)).collect();
-        }
-        let (collector, linger) = (self.clone(), self.parts.pending.linger());
-        if linger.is_zero() || count >= ENOUGH_TO_SEND {
-            return collector.complete(transactions).await;
-        }
-        let gathered = self.gatherer.gather(transactions, linger, |all| collector.complete(all));
-        let stopping = |_| Err(CollectError::Unavailable("the node is stopping".into()));
-        gathered.await.unwrap_or_else(|| (0..count).map(stopping).collect())
-    }
-
+    /// Completes encoded transactions, each with whether it [lacks](Collector::lacking) endorsements: one answer each, in
+    /// order. Those to which nothing can be added come back as they are, also those that admission refuses: it says why.
+    ///
     /// A call that fails is refused with its own code. An endorser makes the call too, so in bulk this node makes only the
     /// calls that nobody endorsed.
-    async fn complete(self: Arc<Self>, transactions: Vec<(Vec<u8>, bool)>) -> Vec<Collected> {
-        if transactions.len() < ENOUGH_TO_SEND {
+    pub(in crate::node) async fn complete(
+        self: &Arc<Self>,
+        transactions: Vec<(Vec<u8>, bool)>,
+        is_bulk: bool,
+    ) -> Vec<Collected> {
+        if !is_bulk {
             return self.ask_all(self.prepare(transactions, RUN).await).await;
         }
         let mut results = self.ask_all(self.prepare(transactions.clone(), CHECK).await).await;
@@ -252,7 +232,10 @@ impl Collector {
 
     /// For each transaction, whether its policy may ask for more signatures than it has. What
     /// cannot be told is not lacking: admission refuses it.
-    fn lacking(&self, transactions: &[Vec<u8>]) -> Vec<bool> {
+    pub(in crate::node) fn lacking<'t>(
+        &self,
+        transactions: impl Iterator<Item = &'t Vec<u8>>,
+    ) -> Vec<bool> {
         let state = StatePort(self.parts.present.ledger.view());
         let registry = Registry::new(&state);
         let mut most: BTreeMap<(String, String), usize> = BTreeMap::new();
@@ -268,18 +251,22 @@ impl Collector {
                 });
             1 + transaction.endorsements.len() < *most
         };
-        transactions.iter().map(lacks).collect()
+        transactions.map(lacks).collect()
     }
 
     fn open(&self, transactions: Vec<(Vec<u8>, bool)>, examine: Examine) -> Vec<Work> {
         let count = transactions.len();
         let works = self.parts.present.simulate(|simulation, state| {
             let nodes = Candidates::read(simulation, state, &self.parts)?;
-            let work = |(bytes, lacks): (Vec<u8>, bool)| match lacks {
-                true => open(examine(simulation, &bytes), &nodes, bytes),
+            let turn = self.turn.fetch_add(count.div_ceil(MAX_TRANSACTIONS), Ordering::Relaxed);
+            let work = |(at, (bytes, lacks)): (usize, (Vec<u8>, bool))| match lacks {
+                true => {
+                    let turn = turn.wrapping_add(at / MAX_TRANSACTIONS);
+                    open(examine(simulation, &bytes), (&nodes, turn), bytes)
+                }
                 false => Work::Done(Ok(bytes)),
             };
-            Ok(transactions.into_iter().map(work).collect())
+            Ok(transactions.into_iter().enumerate().map(work).collect())
         });
         works.unwrap_or_else(Err).unwrap_or_else(|error: ViewError| {
             (0..count).map(|_| Work::Done(Err(error.clone().into()))).collect()
@@ -394,12 +381,12 @@ fn batches(indices: &[usize], works: &[Work]) -> Vec<Vec<(usize, ByteVec)>> {
 
 fn open(
     examined: Result<Proposal, SimulationError>,
-    candidates: &Candidates,
+    (candidates, turn): (&Candidates, usize),
     bytes: Vec<u8>,
 ) -> Work {
     match examined {
         Ok(proposal) => {
-            let candidates = candidates.for_proposal(&proposal);
+            let candidates = candidates.for_proposal(&proposal, turn);
             Work::Open(Box::new(Collection::new(proposal, candidates)))
         }
         // Admission says why.
@@ -448,9 +435,9 @@ impl Candidates {
         let mut nodes = Vec::new();
         for (member, of_member) in nodes_of.into_values().enumerate() {
             for (before, node) in of_member.into_iter().enumerate() {
-                let signer = simulation.signer(&KeyId::of(&node.identity_key))?;
-                let key = PublicKey::from_bytes(&node.identity_key);
-                if let (Some(signer), Ok(key)) = (signer, key) {
+                let key_id = KeyId::of(&node.identity_key);
+                let key = parts.present.tools.keys.resolve(&key_id, &node.identity_key);
+                if let (Some(signer), Some(key)) = (simulation.signer(&key_id)?, key) {
                     let place = Place { member, before, connected: connected(node.id) };
                     nodes.push((place, Candidate { node: node.id, signer, key }));
                 }
@@ -460,16 +447,13 @@ impl Candidates {
     }
 
     /// In the order in which they are asked: other members than the author's first, each by one
-    /// connected node before any by a second. The member that is first is another one for each
-    /// transaction, so that the work is shared.
-    fn for_proposal(&self, proposal: &Proposal) -> Vec<Candidate> {
-        let id = proposal.transaction.id();
-        let first = usize::from(id.0.as_bytes()[0]);
+    /// connected node before any by a second. `turn` decides which member is first.
+    fn for_proposal(&self, proposal: &Proposal, turn: usize) -> Vec<Candidate> {
         let author = &proposal.signers[0].member;
         let mut nodes: Vec<&(Place, Candidate)> = self.nodes.iter().collect();
         nodes.sort_by_key(|(place, candidate)| {
             let Place { member, before, connected } = *place;
-            let turn = (member + first) % self.members;
+            let turn = member.wrapping_add(turn) % self.members;
             (candidate.signer.member == *author, !connected, before, turn)
         });
         nodes.into_iter().map(|(_, candidate)| candidate.clone()).collect()

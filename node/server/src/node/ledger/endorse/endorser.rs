@@ -124,7 +124,7 @@ impl Endorser {
             return EndorseAnswer::refused(REFUSED_BY_RULE, &message);
         }
         let digest = endorsement_digest(&statement.id(), call.contract_version);
-        let signature = self.key.sign(digest.as_bytes());
+        let signature = self.present.tools.keys.sign(&self.key, digest.as_bytes());
         tracing::debug!(id = %statement.id(), %author, method = call.method, "endorsed");
         EndorseAnswer::Endorsed(Endorsement { key_id: self.key.key_id(), signature })
     }

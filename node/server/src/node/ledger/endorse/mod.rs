@@ -13,15 +13,12 @@
 //! member's rules. It promises nothing about the block that will execute it, and it ends with the
 //! statement's expiry.
 //!
-//! Under load, the transactions of concurrent small requests are collected together.
-//!
 //! A transaction with an endorsement too many is void, so only those are attached that the policy
 //! asks for, although more may have been given.
 
 mod collection;
 mod collector;
 mod endorser;
-mod gather;
 mod present;
 mod rules;
 

@@ -1,0 +1,142 @@
+//! Combines concurrent small requests under load, so that they take the path of one batch.
+
+use std::{
+    mem,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+
+use tokio::{sync::oneshot, time::timeout};
+
+/// Unfinished transactions from which a node counts as loaded.
+const LOADED_FROM: usize = 16;
+
+/// Time for which a load is remembered, at least. A block ends many requests at once, and their clients return together.
+const REMEMBERED: Duration = Duration::from_millis(100);
+
+/// Longest wait of a request for others.
+const MAX_LINGER: Duration = Duration::from_millis(25);
+
+/// Transactions from which a group waits for no more: as many as one request to an endorser carries.
+const MAX_GROUP: usize = 64;
+
+/// When a group ends.
+#[derive(Clone, Copy)]
+pub(super) struct Limits {
+    linger: Duration,
+    transactions: usize,
+}
+
+/// The open group of requests, and the recent load. The HTTP server bounds the number of requests.
+pub(in crate::node) struct Gatherer<R>(Arc<Mutex<State<R>>>);
+
+struct State<R> {
+    requests: Vec<R>,
+    /// Transactions that the open group still waits for.
+    room: usize,
+    /// Ends the wait of the open group when it is dropped.
+    waiting: Option<oneshot::Sender<()>>,
+    /// The highest load of the previous period and of the current one, and the start of the current one.
+    peaks: [usize; 2],
+    since: Instant,
+}
+
+impl<R> Default for Gatherer<R> {
+    fn default() -> Self {
+        let (requests, since) = (Vec::new(), Instant::now());
+        let state = State { requests, room: 0, waiting: None, peaks: [0; 2], since };
+        Gatherer(Arc::new(Mutex::new(state)))
+    }
+}
+
+impl<R: Send + 'static> Gatherer<R> {
+    /// Notes the number of other unfinished transactions at a request's arrival. Returns `None` unless the node is loaded.
+    ///
+    /// A group waits for half of the interval between blocks, which fits any machine's speed. It ends earlier with half of
+    /// the load, because clients that wait for their answers send nothing more.
+    pub(super) fn limits(&self, now: Instant, load: usize, interval: Duration) -> Option<Limits> {
+        let mut state = self.state();
+        let age = now.saturating_duration_since(state.since);
+        if age >= REMEMBERED {
+            let previous = if age < 2 * REMEMBERED { state.peaks[1] } else { 0 };
+            (state.peaks, state.since) = ([previous, 0], now);
+        }
+        state.peaks[1] = state.peaks[1].max(load);
+        let peak = state.peaks[0].max(state.peaks[1]);
+        let (linger, transactions) = (MAX_LINGER.min(interval / 2), MAX_GROUP.min(peak / 2));
+        (peak >= LOADED_FROM).then_some(Limits { linger, transactions })
+    }
+
+    /// Adds a request with `count` transactions to the open group.
+    ///
+    /// The first request opens a group, and its `process` receives all requests of the group in order. That happens in a
+    /// task, because the first client may disconnect.
+    pub(super) fn add<F: Future<Output = ()> + Send>(
+        &self,
+        (request, count): (R, usize),
+        limits: Limits,
+        process: impl FnOnce(Vec<R>) -> F + Send + 'static,
+    ) {
+        let mut state = self.state();
+        if state.requests.is_empty() {
+            let ((waiting, full), gatherer) = (oneshot::channel(), Gatherer(self.0.clone()));
+            (state.room, state.waiting) = (limits.transactions, Some(waiting));
+            tokio::spawn(async move {
+                // The group ends in either case.
+                let _ = timeout(limits.linger, full).await.is_ok();
+                let requests = mem::take(&mut gatherer.state().requests);
+                process(requests).await;
+            });
+        }
+        state.requests.push(request);
+        state.room = state.room.saturating_sub(count);
+        if state.room == 0 {
+            state.waiting = None;
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State<R>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::sync::mpsc;
+
+    use super::*;
+
+    #[test]
+    fn only_a_loaded_node_gathers_and_it_stops_soon_after_the_load() {
+        let (gatherer, start) = (Gatherer::<()>::default(), Instant::now());
+        let at = |ms, load, interval_ms| {
+            let [after, interval] = [ms, interval_ms].map(Duration::from_millis);
+            let limits = gatherer.limits(start + after, load, interval)?;
+            Some((limits.linger.as_millis(), limits.transactions))
+        };
+        assert_eq!(at(1_000, 15, 20), None);
+        assert_eq!(at(1_001, 40, 20), Some((10, 20)));
+        assert_eq!(at(1_150, 0, 60_000), Some((25, 20)), "the clients of a block return");
+        assert_eq!(at(1_250, 0, 20), None);
+        assert_eq!(at(1_251, 5_000, 20), Some((10, MAX_GROUP)));
+        assert_eq!(at(1_450, 0, 20), None, "a lone request after a pause");
+    }
+
+    #[tokio::test]
+    async fn a_group_ends_when_it_is_full_or_its_time_is_up() {
+        let (gatherer, (sender, mut groups)) = (Gatherer::default(), mpsc::channel(1));
+        let add = |request: u8, count, linger| {
+            let sender = sender.clone();
+            let process = move |group: Vec<u8>| async move { sender.send(group).await.unwrap() };
+            gatherer.add((request, count), Limits { linger, transactions: 3 }, process);
+        };
+        add(1, 2, Duration::from_secs(3_600));
+        tokio::task::yield_now().await;
+        assert!(groups.is_empty());
+        add(2, 1, Duration::ZERO);
+        let full = timeout(Duration::from_secs(60), groups.recv()).await;
+        assert_eq!(full, Ok(Some(vec![1, 2])));
+        add(3, 1, Duration::from_millis(1));
+        assert_eq!(groups.recv().await, Some(vec![3]));
+    }
+}
