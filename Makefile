@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing fuzz bench clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing fuzz bench bench-long clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -47,8 +47,11 @@ properties: ## run the property tests with new seeds (ROUNDS=n, SEED=s)
 simulate: ## run simulated networks with faults: make simulate SEEDS=0..1000
 	@scripts/simulate.sh --seeds $(or $(SEEDS),0..100)
 
-bench: ## run all benchmarks and update docs/assurance/BENCHMARKS.md (QUICK=1, BENCH_SIZES)
+bench: ## run the benchmarks and update docs/assurance/BENCHMARKS.md (QUICK=1, STEPS="network feed")
 	@scripts/bench.sh
+
+bench-long: ## run the benchmarks with up to a million records, which take hours (STEPS="scale")
+	@scripts/bench.sh long
 
 chaos: ## inject faults into real nodes under load, then check their data (ROUNDS=n, SEED=s)
 	@scripts/chaos.sh $(or $(ROUNDS),10) $(SEED)

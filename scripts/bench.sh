@@ -1,67 +1,139 @@
 #!/usr/bin/env bash
-# Measures everything that docs/assurance/BENCHMARKS.md shows, on this machine, built with optimization.
+# Runs the benchmarks on this machine, with the release profile. Each step writes its own file. A later run skips the steps
+# whose files are of the same build and machine, so it continues after a failure or an interruption.
 #
-#   BENCH_SIZES="10000 100000"   records of the growth runs; by default also 1000000
-#   QUICK=1                      a short form that shows that it works; docs/assurance/BENCHMARKS.md stays as it is
+#   bench.sh         renews docs/assurance/BENCHMARKS.md and the README's figures
+#   bench.sh long    the steps with up to a million records; changes no document
+#   QUICK=1          a short form of the first, which shows that it works; changes no document
+#   STEPS="a b"      measures these steps again, and no others
 set -euo pipefail
 cd "$(dirname "$0")/.."
-scripts/setup.sh chaos bench
+suite="${1:-standard}"
+[ "${QUICK:-0}" = 0 ] || suite=quick
+case "$suite" in
+standard | long | quick) ;;
+*)
+  echo "bench: expected no argument or 'long', not '$suite'" >&2
+  exit 2
+  ;;
+esac
+scripts/setup.sh chaos bench python
 # shellcheck source=scripts/env.sh
 . scripts/env.sh
 
-quick=() links=() given=20000 pooled=100000 lagged=500000 scaled=1000000
-if [ "${QUICK:-0}" != 0 ]; then
-  quick=(--quick) links=(--round-trip-ms 50 --mbit 20 --seconds 2) given=500 pooled=4000 lagged=10000 scaled=20000
-fi
-sizes="${BENCH_SIZES:-10000 100000 1000000}"
-[ ${#quick[@]} -eq 0 ] || sizes=2000
+scripts/build.sh --release --bin precinto --bin precinto-load --bin precinto-news --bin precinto-bench-report
+[ "$suite" = long ] || cargo bench --workspace --bench '*' --no-run
+python="$(scripts/python.sh --venv | tail -n 1)/bin/python"
 
-bench="$CARGO_TARGET_DIR/bench"
-results="$bench/results"
-criterion="$CARGO_TARGET_DIR/criterion"
-
-scripts/build-contracts.sh
-scripts/build-explorer.sh
-# Of the whole workspace, here and below: with some of its packages, dependencies have other features and
-# are compiled again.
-cargo build --release --workspace --bin precinto --bin precinto-load --bin precinto-news --bin precinto-bench-report
-
-# Figures of an earlier run must not stand beside those of this one.
-rm -rf "$results" "$bench/tmp" "$criterion"
-mkdir -p "$results" "$bench/tmp"
+bin="$CARGO_TARGET_DIR/release"
+results="$CARGO_TARGET_DIR/bench/$suite"
 # Networks belong on a disk; /tmp may be memory.
-export TMPDIR="$bench/tmp"
-load() { "$CARGO_TARGET_DIR/release/precinto-load" "$@"; }
+export TMPDIR="$CARGO_TARGET_DIR/bench/tmp" CRITERION_HOME="$results/criterion"
+rm -rf "$TMPDIR"
+mkdir -p "$results" "$TMPDIR"
 
-load machine --out "$results/machine.json"
-cat "$results/machine.json"
-echo
-if [ -d benches/steps ]; then
-  cargo bench --workspace --bench '*' -- "${quick[@]}"
-fi
-load network "${quick[@]}" --out "$results/network.json"
-load endorsement "${quick[@]}" --out "$results/endorsement.json"
-load overload "${quick[@]}" --out "$results/overload.json"
-load members "${quick[@]}" --out "$results/members.json"
-# This measurement needs etcd. The other tables do not depend on it.
-load etcd "${quick[@]}" --out "$results/etcd.json" || echo "bench: etcd was NOT measured" >&2
-# This measurement needs user namespaces. The other tables do not depend on it.
-load links "${links[@]}" --out "$results/links.json" || echo "bench: slow links were NOT measured" >&2
-load import --rows "$((pooled * 10))" --out "$results/import.json"
-load exchange --records "$given" --out "$results/exchange.json"
-load analytics --results "$pooled" --out "$results/analytics.json"
-load explorer --records "$pooled" --out "$results/explorer.json"
-load feed --authorizations "$pooled" --results "$pooled" --out "$results/feed.json"
-PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=sdk/python/src "$(scripts/python.sh --venv | tail -n 1)/bin/python" \
-  sdk/python/tests/measure_library.py --images "$((pooled / 10))" \
-  --program "$CARGO_TARGET_DIR/release/precinto" --out "$results/training-set.json"
-for records in $sizes; do
-  load growth --records "$records" "${quick[@]}" --out "$results/growth-$records.json"
+# Each of these functions takes the result's file as its last argument.
+load() { "$bin/precinto-load" "${@:1:$#-1}" --out "${!#}"; }
+single_steps() {
+  rm -rf "$CRITERION_HOME"
+  cargo bench --workspace --bench '*' -- --noplot "${@:1:$#-1}" && load machine "${!#}"
+}
+training_set() {
+  PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=sdk/python/src "$python" sdk/python/tests/measure_library.py \
+    --images "$1" --program "$bin/precinto" --out "$TMPDIR/training-set.json" &&
+    load adopt "$TMPDIR/training-set.json" "$2"
+}
+kept_scale() {
+  rm -rf "$results/network"
+  load scale --keep "$results/network" "$@"
+}
+
+names=() failed=() start=$SECONDS
+# step NAME COMMAND...
+step() {
+  local name="$1" file="$results/$1.json" began=$SECONDS
+  shift
+  names+=("$name")
+  if [ -n "${STEPS:-}" ]; then
+    [[ " $STEPS " == *" $name "* ]] || return 0
+  elif "$bin/precinto-load" current "$file" 2>/dev/null; then
+    echo "bench: $name is measured already"
+    return 0
+  fi
+  echo "bench: measuring $name"
+  rm -f "$file"
+  "$@" "$file" || failed+=("$name")
+  echo "bench: $name took $((SECONDS - began)) s"
+}
+
+step machine load machine
+case "$suite" in
+standard)
+  step network load network
+  step endorsement load endorsement
+  step scale load scale --results 100000
+  step feed load feed --authorizations 30000 --results 10000
+  step explorer load explorer --records 10000
+  step growth-10000 load growth --records 10000
+  step growth-100000 load growth --records 100000
+  step analytics load analytics --results 10000
+  step members load members
+  step overload load overload
+  step etcd load etcd
+  step links load links --round-trip-ms 200 --mbit 2,20 --seconds 5
+  step import load import --rows 50000
+  step exchange load exchange --records 5000
+  step training-set training_set 1000
+  step steps single_steps
+  ;;
+long)
+  step growth-10000 load growth --records 10000
+  step growth-1000000 load growth --records 1000000
+  step scale kept_scale --results 1000000
+  step lag load lag --records 500000
+  step import load import --rows 1000000
+  step feed load feed --authorizations 100000 --results 100000
+  step explorer load explorer --records 100000
+  step analytics load analytics --results 100000
+  step recall load recall
+  step links load links
+  step exchange load exchange --records 20000
+  step training-set training_set 10000
+  ;;
+quick)
+  for name in network endorsement members overload etcd; do
+    step "$name" load "$name" --quick
+  done
+  step scale load scale --results 20000
+  step feed load feed --authorizations 1000 --results 1000
+  step explorer load explorer --records 4000
+  step growth-2000 load growth --records 2000 --quick
+  step analytics load analytics --results 10000
+  step links load links --round-trip-ms 50 --mbit 20 --seconds 2
+  step import load import --rows 5000
+  step exchange load exchange --records 500
+  step training-set training_set 400
+  step steps single_steps --quick
+  ;;
+esac
+
+missing=()
+for name in ${STEPS:-}; do
+  [[ " ${names[*]} " == *" $name "* ]] || failed+=("$name (there is no such step)")
 done
-load lag --records "$lagged" --out "$results/lag.json"
-load scale --results "$scaled" --out "$results/scale.json"
-
-to=docs/assurance/BENCHMARKS.md
-[ ${#quick[@]} -eq 0 ] || to="$results/BENCHMARKS.md"
-"$CARGO_TARGET_DIR/release/precinto-bench-report" --results "$results" --criterion "$criterion" --to "$to"
-echo "bench: the tables are in $to"
+for name in "${names[@]}"; do
+  [ -e "$results/$name.json" ] || missing+=("$name")
+done
+report() { "$bin/precinto-bench-report" --results "$results" --criterion "$CRITERION_HOME" "$@"; }
+report --to "$results/BENCHMARKS.md"
+echo "bench: measured for $(((SECONDS - start) / 60)) min; the figures and their targets are in $results/REPORT.md"
+if [ ${#failed[@]} -gt 0 ]; then
+  echo "bench: no document was changed, because these steps failed: ${failed[*]}. The same command continues with them." >&2
+  exit 1
+elif [ ${#missing[@]} -gt 0 ]; then
+  echo "bench: no document was changed, because these steps are not measured: ${missing[*]}"
+elif [ "$suite" = standard ]; then
+  report
+  report --document README.md
+  echo "bench: renewed docs/assurance/BENCHMARKS.md and README.md"
+fi

@@ -17,7 +17,7 @@ declare -rA STAGE_INPUTS=(
   [manual]="$PYTHON|README.md|docs/TOUR.md|docs/using/AEO.md|docs/internals/CONTRACTS.md"
   [python]="$PYTHON|explorer/package-lock.json"
   [python_without_network]="$PYTHON"
-  [rust]='tests/compat/.*/network.tar.xz|docs/assurance/BENCHMARKS.md|docs/integrating/ERRORS.md|docs/operating/(CONFIGURATION|OPERATIONS).md|docs/using/(CLI|IMPORT|RECORDS).md'
+  [rust]='tests/compat/.*/network.tar.xz|README.md|docs/assurance/BENCHMARKS.md|docs/integrating/ERRORS.md|docs/operating/(CONFIGURATION|OPERATIONS).md|docs/using/(CLI|IMPORT|RECORDS).md'
   [training]='sdk/python/.*'
   [typescript]='sdk/typescript/.*'
 )

@@ -10,7 +10,7 @@ use std::{
 use anyhow::{Context, ensure};
 use futures::{StreamExt, TryStreamExt, stream};
 use precinto_bench_report::{
-    analytics::{Analytics, Quality, Training},
+    analytics::{Analytics, Quality, Recall, Training},
     results::Latency,
 };
 use precinto_client::{
@@ -41,13 +41,18 @@ const COMMITTED_WITHIN: Duration = Duration::from_secs(20);
 /// Pause between two commits.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Measures quality on ten small networks, and speed on one with `results` control results.
-pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
+/// Measures quality on ten small networks.
+pub(crate) async fn recall_of_seeds() -> anyhow::Result<Recall> {
     let mut quality = [Quality::default(); 5];
     for (seed, quality) in (1..).zip(&mut quality) {
         *quality = measure_quality(seed).await?;
         say(format_args!("seed {seed}: {quality:.3?}"))?;
     }
+    Ok(Recall { quality })
+}
+
+/// Measures speed on a network with `results` control results.
+pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
     let network = Network::start().await;
     network.pool(TYPE, &NODES).await;
     let (each, tenth) = (results / NODES.len(), results / NODES.len() / 10);
@@ -69,7 +74,6 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
     let declarations = declarations.lines().map(|it| RawValue::from_string(it.into()));
     let declarations: Vec<_> = declarations.collect::<Result<_, _>>()?;
     Ok(Analytics {
-        quality,
         training: [small, large],
         single: singles(&client, &declarations[..SINGLES]).await?,
         batch_per_s: batches(&client, &declarations, 0).await?,

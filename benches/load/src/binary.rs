@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::Context;
 use clap::Args;
-use precinto_cluster_tests::Program;
+use precinto_cluster_tests::{Program, built};
 
 // Not a doc comment: clap would show it as the description of the program.
 #[derive(Debug, Args)]
@@ -24,6 +24,11 @@ pub(crate) struct BuildArgs {
 }
 
 impl BuildArgs {
+    /// Returns the path of the binary that the nodes run.
+    pub(crate) fn path(&self) -> PathBuf {
+        self.binary.clone().unwrap_or_else(|| built("precinto").get_program().into())
+    }
+
     /// Selects this build for all networks that this process creates.
     pub(crate) fn choose(&self) -> anyhow::Result<()> {
         let or_beside = |given: Option<&PathBuf>, name: &str| {

@@ -31,11 +31,8 @@ const NODE: u64 = VOTERS[1];
 /// Number of timed suspensions.
 pub(crate) const SUSPENSIONS: u32 = 30;
 
-/// Longest wait for an idle node, and for a complete copy.
+/// Longest wait for a complete copy.
 const PATIENCE: Duration = Duration::from_secs(1200);
-
-/// CPU time in two seconds below which a node is idle, in microseconds.
-const IDLE_US: f64 = 60_000.0;
 
 /// Fills a network, and times a new consumer after each of two restarts of its node, and then the suspensions.
 pub(crate) async fn measure(authorizations: usize, results: usize) -> anyhow::Result<Feed> {
@@ -68,7 +65,7 @@ async fn first_copy(
     bench.network.boot(NODE);
     bench.network.ready(&[NODE]).await;
     let (api, pid) = (Api::new(&bench.network, NODE)?, bench.pid(NODE)?);
-    timeout(PATIENCE, idle(pid)).await.context("the node is still busy")??;
+    process::idle(pid).await?;
     if loads_register {
         let total = api.get("aeo/register?limit=1").await?["total"].take();
         ensure!(total == authorizations, "the register has {total} authorizations");
@@ -92,17 +89,6 @@ async fn first_copy(
     let copied = keys.iter().filter(|key| key.starts_with(&prefix)).count();
     ensure!(copied == results, "the copy has {copied} of {results} control results");
     Ok((copy, cursor))
-}
-
-/// Waits until a node has finished the passes that follow its start, so that they do not count for the feed.
-async fn idle(pid: u32) -> anyhow::Result<()> {
-    loop {
-        let before = Usage::of(pid)?;
-        sleep(Duration::from_secs(2)).await;
-        if Usage::of(pid)?.since(&before).0 < IDLE_US {
-            return Ok(());
-        }
-    }
 }
 
 /// Returns the keys that a new consumer has once `more` is false, and its cursor.

@@ -21,8 +21,8 @@ const APPENDS: usize = 200;
 /// Extensions that the hot path can use: SHA-256 in hardware and the wide vectors of signature checks.
 const FEATURES: [&str; 4] = ["sha_ni", "avx2", "avx512ifma", "sha2"];
 
-/// What there is to know of this machine, with the disk of `directory`.
-pub(crate) fn describe(directory: &Path) -> anyhow::Result<Machine> {
+/// What there is to know of this machine, with the disk of `directory` and the nodes' `binary`.
+pub(crate) fn describe(directory: &Path, binary: &Path) -> anyhow::Result<Machine> {
     let cpu = fs::read_to_string("/proc/cpuinfo")?;
     let field = |name: &str| {
         let line = cpu.lines().find(|line| line.starts_with(name));
@@ -32,6 +32,8 @@ pub(crate) fn describe(directory: &Path) -> anyhow::Result<Machine> {
     let features = FEATURES.iter().filter(|feature| flags.contains(feature));
     let memory = fs::read_to_string("/proc/meminfo")?;
     let memory_kib = memory.split_whitespace().nth(1).context("no MemTotal")?;
+    let binary = binary.to_string_lossy();
+    let digest = said("sha256sum", &[&binary]);
     Ok(Machine {
         cpu: field("model name").to_owned(),
         cores: available_parallelism()?.get(),
@@ -40,7 +42,8 @@ pub(crate) fn describe(directory: &Path) -> anyhow::Result<Machine> {
         kernel: said("uname", &["-sr"]),
         disk: disk_of(directory),
         profile: if cfg!(debug_assertions) { "development" } else { "release" }.into(),
-        commit: commit(),
+        commit: commit_in(&said(&binary, &["--version"])).unwrap_or("unknown").to_owned(),
+        binary: digest.get(..12).with_context(|| format!("cannot hash {binary}"))?.to_owned(),
         load_average: load_average()?,
         sync: sync_time(directory)?,
     })
@@ -59,11 +62,12 @@ fn disk_of(directory: &Path) -> String {
     line.split_whitespace().collect::<Vec<_>>().join(", ")
 }
 
-/// The commit in the working directory, with `+` if files differ from it.
-fn commit() -> String {
-    let changed = said("git", &["status", "--porcelain", "--untracked-files=no"]);
-    let commit = said("git", &["rev-parse", "--short=12", "HEAD"]);
-    if changed.is_empty() { commit } else { commit + "+" }
+/// Returns the commit in the output of `precinto --version`.
+fn commit_in(version: &str) -> Option<&str> {
+    let is_commit = |word: &&str| {
+        word.get(..12).is_some_and(|start| start.bytes().all(|it| it.is_ascii_hexdigit()))
+    };
+    version.split(|it: char| !it.is_alphanumeric() && it != '-').find(is_commit)
 }
 
 /// What a program prints; nothing if it is not there.

@@ -37,6 +37,7 @@ mod overload;
 mod pace;
 mod process;
 mod request;
+mod restart;
 mod scale;
 mod stock;
 mod suite;
@@ -48,9 +49,12 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use precinto_bench_report::results::{Arrival, At, Keys, Mix, Point, Workload};
+use precinto_bench_report::{
+    directory::machine_of,
+    results::{Arrival, At, Keys, MACHINE_FIELD, Mix, Point, Workload},
+};
 use serde_json::Value;
 
 use crate::{binary::BuildArgs, network::Bench, suite::Extent};
@@ -59,7 +63,7 @@ use crate::{binary::BuildArgs, network::Bench, suite::Extent};
 /// (TMPDIR): it should be on the disk that is to be measured.
 #[derive(Debug, Parser)]
 struct Cli {
-    /// Write the result to this file, as JSON
+    /// Write the result to this file, as JSON that also names the build and the machine
     #[arg(long, global = true)]
     out: Option<PathBuf>,
     #[command(flatten)]
@@ -72,6 +76,16 @@ struct Cli {
 enum Command {
     /// Describe the machine
     Machine,
+    /// Succeed if a result is of this build and this machine
+    Current {
+        /// The result
+        file: PathBuf,
+    },
+    /// Take another program's result, so that --out adds the build and the machine
+    Adopt {
+        /// The result: a JSON object
+        file: PathBuf,
+    },
     /// Everything that docs/assurance/BENCHMARKS.md shows of a network of three voters
     Network {
         /// Only show that it works
@@ -96,7 +110,7 @@ enum Command {
         #[arg(long)]
         quick: bool,
     },
-    /// Compare the rate with a second member's signature and without it
+    /// Compare batches with single requests, and one signature with two
     Endorsement {
         /// Run a short smoke test
         #[arg(long)]
@@ -113,6 +127,14 @@ enum Command {
         /// Control results of both members together
         #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10_000..))]
         results: u32,
+        /// Move the larger network to this new directory afterwards, for `restart`; it must be on the disk of TMPDIR
+        #[arg(long)]
+        keep: Option<PathBuf>,
+    },
+    /// Measure the restart of a network that `scale --keep` has left
+    Restart {
+        /// The network's directory
+        directory: PathBuf,
     },
     /// Measure an etcd cluster of three members: Raft with fsync, but without signatures
     Etcd {
@@ -138,7 +160,9 @@ enum Command {
         #[arg(long, default_value_t = 1_000_000, value_parser = clap::value_parser!(u32).range(10..))]
         rows: u32,
     },
-    /// Quality, training time and scoring speed of risk models
+    /// What risk models find in the samples of five seeds
+    Recall,
+    /// Training time and scoring speed of risk models
     Analytics {
         /// Control results of all members together
         #[arg(long, default_value_t = 100_000)]
@@ -246,8 +270,19 @@ impl From<&PointArgs> for Workload {
 async fn main() -> anyhow::Result<()> {
     let cli = Cli::parse();
     cli.build.choose()?;
-    let result = match &cli.command {
-        Command::Machine => serde_json::to_value(machine::describe(&std::env::temp_dir())?)?,
+    let machine = machine::describe(&std::env::temp_dir(), &cli.build.path())?;
+    let mut result = match &cli.command {
+        Command::Machine => serde_json::to_value(&machine)?,
+        Command::Current { file } => {
+            let found = machine_of(file)?.identity();
+            ensure!(found == machine.identity(), "{} is of {found}", file.display());
+            return Ok(());
+        }
+        Command::Adopt { file } => {
+            let bytes =
+                std::fs::read(file).with_context(|| format!("cannot read {}", file.display()));
+            Value::Object(serde_json::from_slice(&bytes?)?)
+        }
         Command::Network { quick } => {
             serde_json::to_value(suite::measure(Extent::new(*quick)).await?)?
         }
@@ -265,9 +300,11 @@ async fn main() -> anyhow::Result<()> {
             serde_json::to_value(figures)?
         }
         Command::Lag { records } => serde_json::to_value(lag::measure(*records).await?)?,
-        Command::Scale { results } => {
-            serde_json::to_value(scale::measure(*results as usize).await?)?
+        Command::Scale { results, keep } => {
+            serde_json::to_value(scale::measure(*results as usize, keep.as_deref()).await?)?
         }
+        Command::Restart { directory } => serde_json::to_value(restart::of_kept(directory).await?)?,
+        Command::Recall => serde_json::to_value(analytics::recall_of_seeds().await?)?,
         Command::Etcd { quick } => serde_json::to_value(etcd::measure(*quick).await?)?,
         Command::Members { quick } => serde_json::to_value(members::measure(*quick).await?)?,
         Command::Exchange { records } => serde_json::to_value(exchange::measure(*records).await?)?,
@@ -305,6 +342,7 @@ async fn main() -> anyhow::Result<()> {
             serde_json::to_value(point)?
         }
     };
+    result[MACHINE_FIELD] = serde_json::to_value(machine)?;
     match &cli.out {
         Some(out) => write(out, &result),
         None => Ok(()),

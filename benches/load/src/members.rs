@@ -39,7 +39,7 @@ pub(crate) async fn measure(quick: bool) -> anyhow::Result<Members> {
     let mut sizes = Vec::new();
     for members in SIZES {
         say(format_args!("{members} members"))?;
-        sizes.push(measure_size(members, Extent::new(quick).seconds).await?);
+        sizes.push(measure_size(members, 1.5 * Extent::new(quick).seconds).await?);
     }
     Ok(Members { sizes })
 }

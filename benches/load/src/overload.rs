@@ -32,9 +32,8 @@ use crate::{
     wire::Connection,
 };
 
-/// Transactions per request, and the clients at each voter that reach the peak with such requests. Single requests
-/// vary most, and run three times.
-const LOADS: [(usize, usize); 4] = [(1, 85), (1, 85), (1, 85), (100, 8)];
+/// Transactions per request, and the clients at each voter that reach the peak with such requests.
+const LOADS: [(usize, usize); 2] = [(1, 85), (100, 8)];
 
 /// Concurrent requests to each voter in the open loop: more than a node serves, fewer than its connections.
 const CONNECTIONS: usize = 1_500;
@@ -62,7 +61,7 @@ pub(crate) async fn measure(quick: bool) -> anyhow::Result<Overload> {
         .context("failed to raise the limit of open files")?;
     let time = Duration::from_secs(if quick { 3 } else { 10 });
     let mut rows = Vec::new();
-    for (batch, clients) in LOADS.into_iter().skip(if quick { 2 } else { 0 }) {
+    for (batch, clients) in LOADS {
         rows.push(row(batch, clients, time).await?);
     }
     let overload = Overload { rows };

@@ -1,8 +1,8 @@
 //! What a process spends, as the kernel counts it.
 
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{collections::BTreeMap, fs, path::Path, time::Duration};
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 
 /// Threads that were gone when they were counted.
 const ENDED: &str = "ended";
@@ -44,6 +44,18 @@ impl Usage {
         names.insert(ENDED.into(), ended.max(0.0));
         (all, names)
     }
+}
+
+/// Waits until a node has finished the passes that follow its start: until it uses under 3 % of a core, for at most 20 minutes.
+pub(crate) async fn idle(pid: u32) -> anyhow::Result<()> {
+    for _ in 0..600 {
+        let before = Usage::of(pid)?;
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        if Usage::of(pid)?.since(&before).0 < 60_000.0 {
+            return Ok(());
+        }
+    }
+    bail!("the node is still busy")
 }
 
 /// Name and CPU time of a `stat` file.
@@ -98,7 +110,7 @@ pub(crate) async fn watch(mut command: std::process::Command) -> anyhow::Result<
     while child.try_wait()?.is_none() {
         // The process may end between the two calls.
         peak = peak_bytes(child.id()).unwrap_or(peak);
-        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+        tokio::time::sleep(Duration::from_millis(20)).await;
     }
     anyhow::ensure!(child.wait()?.success(), "{command:?} failed");
     Ok((began.elapsed().as_secs_f64(), peak))

@@ -3,22 +3,21 @@
 use std::{
     fs,
     io::Write,
-    path::PathBuf,
-    time::{Duration, Instant},
+    path::{Path, PathBuf},
+    time::Instant,
 };
 
 use anyhow::{Context, ensure};
 use futures::future::try_join_all;
 use precinto_bench_report::scale::{Scale, ScaleRun};
-use precinto_client::{Client, Consistency, types::ScoreOptions};
 use precinto_cluster_tests::{Network, network_configs};
-use serde_json::{Value, value::RawValue};
-use tokio::time::sleep;
+use serde_json::Value;
 
-use crate::{analytics, exchange, lists, process, say};
-
-/// The measured node, and its partner.
-const NODES: [u64; 2] = [1, 2];
+use crate::{
+    analytics, exchange, lists, process,
+    restart::{self, NODES, Probe, has_all, until},
+    say,
+};
 
 /// The members and nodes. The contracts and parameters are those of the development network.
 const MEMBERS: &str = r#"name = "scale"
@@ -44,18 +43,16 @@ p2p = "127.0.0.1:7702"
 api = "127.0.0.1:8702"
 "#;
 
-/// Longest wait for one condition.
-const PATIENCE: Duration = Duration::from_secs(3600);
-
-/// Measures a network with a tenth of the results, and then a network with all of them.
-pub(crate) async fn measure(results: usize) -> anyhow::Result<Scale> {
-    let scale = Scale { runs: [run(results / 20).await?, run(results / 2).await?] };
+/// Measures a network with a tenth of the results, and then a network with all of them, which it moves to `keep`.
+pub(crate) async fn measure(results: usize, keep: Option<&Path>) -> anyhow::Result<Scale> {
+    ensure!(!keep.is_some_and(Path::exists), "the directory of --keep exists already");
+    let scale = Scale { runs: [run(results / 20, None).await?, run(results / 2, keep).await?] };
     say(format_args!("{}", scale.table()))?;
     Ok(scale)
 }
 
 /// Measures a network whose two members have `each` results.
-async fn run(each: usize) -> anyhow::Result<ScaleRun> {
+async fn run(each: usize, keep: Option<&Path>) -> anyhow::Result<ScaleRun> {
     let mut network = start().await?;
     let (node, client) = (NODES[0], network.client(NODES[0]));
     let directory = network.node(node).directory().to_owned();
@@ -70,8 +67,8 @@ async fn run(each: usize) -> anyhow::Result<ScaleRun> {
     let first: Value = serde_json::from_str(texts[1].lines().next().context("no result")?)?;
     let reference = first["reference"].as_str().context("a result has no reference")?;
     let declaration = fs::read_to_string(samples[0].join("declarations.jsonl"))?;
-    let declaration =
-        [RawValue::from_string(declaration.lines().next().context("no declaration")?.into())?];
+    let declaration = declaration.lines().next().context("no declaration")?.into();
+    let probe = Probe { each, reference: reference.into(), declaration };
     samples.iter().try_for_each(fs::remove_dir_all)?;
 
     let began = Instant::now();
@@ -94,35 +91,18 @@ async fn run(each: usize) -> anyhow::Result<ScaleRun> {
 
     let activate = ["--account", "supervisor", "model", "activate", "risk/1"];
     lists::seconds(lists::command(&network, &activate, None)).await?;
-    let counted =
-        async || Some(client.score(&declaration, &ScoreOptions::default()).await.ok()?.results);
-    until("the node scores", Instant::now(), async || counted().await.is_some()).await?;
-    let (before, pid) =
-        (counted().await, |it: &Network| it.node(node).pid().context("the node has ended"));
-    run.peak_bytes = process::peak_bytes(pid(&network)?)?;
-    network.terminate(node);
-    ensure!(network.ended(node).await.success(), "node {node} did not stop in order");
+    let scores = probe.scores(&client).await?;
+    run.peak_bytes = process::peak_bytes(network.node(node).pid().context("the node has ended")?)?;
+    restart::stop(&mut network, node).await?;
     run.disk_bytes = process::bytes_below(&directory);
+    run.restart = restart::measure(&mut network, &probe).await?;
+    run.peak_bytes = run.peak_bytes.max(run.restart.peak_bytes);
     say(format_args!("{run:.1?}"))?;
-
-    let began = Instant::now();
-    network.boot(node);
-    (run.aeo_s, run.search_s, run.exchange_s, run.scoring_s) = tokio::try_join!(
-        until("an authorization is found", began, async || {
-            client.aeo_number("uy-dna", "LIST-0", Consistency::Linearizable).await.is_ok()
-        }),
-        until("a partner's result is found", began, async || {
-            client
-                .search(reference, 20)
-                .await
-                .is_ok_and(|it| !it.indexing && !it.records.is_empty())
-        }),
-        until("all deliveries are counted", began, async || has_all(&client, each).await),
-        until("the node scores", began, async || counted().await.is_some()),
-    )?;
-    run.peak_bytes = run.peak_bytes.max(process::peak_bytes(pid(&network)?)?);
-    say(format_args!("{run:.1?}"))?;
-    ensure!(counted().await == before, "the rates count other results than before the restart");
+    let is_same = probe.scores(&client).await? == scores;
+    ensure!(is_same, "the rates count other results than before the restart");
+    if let Some(keep) = keep {
+        restart::keep(network, &probe, keep).await?;
+    }
     Ok(run)
 }
 
@@ -148,19 +128,4 @@ async fn sample(network: &Network, node: u64, results: usize) -> anyhow::Result<
     sample.arg(&directory);
     lists::seconds(sample).await?;
     Ok(directory)
-}
-
-/// Whether the node has delivered and received `each` results.
-async fn has_all(client: &Client, each: usize) -> bool {
-    let Ok(status) = client.exchange().await else { return false };
-    status.partners.iter().any(|it| [it.total.given, it.total.held] == [each as u64; 2])
-}
-
-/// Returns the seconds from `began` until a condition holds.
-async fn until(what: &str, began: Instant, holds: impl AsyncFn() -> bool) -> anyhow::Result<f64> {
-    while !holds().await {
-        ensure!(began.elapsed() < PATIENCE, "timed out waiting until {what}");
-        sleep(Duration::from_millis(100)).await;
-    }
-    Ok(began.elapsed().as_secs_f64())
 }

@@ -2,7 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{results::Latency, targets::whole};
+use crate::{
+    results::Latency,
+    tables::Table,
+    targets::{verdict, whole},
+};
 
 /// Student's t for a 95 % interval of the mean of five values.
 const T_OF_FIVE: f64 = 2.776;
@@ -10,8 +14,6 @@ const T_OF_FIVE: f64 = 2.776;
 /// The results of `precinto-load analytics`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Analytics {
-    /// The recalls of five seeds.
-    pub quality: [Quality; 5],
     /// Training on a tenth of the results, and on all.
     pub training: [Training; 2],
     /// Seconds of the first `precinto model evaluate`, with all results in the vault.
@@ -24,6 +26,13 @@ pub struct Analytics {
     pub explained_per_s: f64,
     /// Commit latency on the idle network, and while a model trains.
     pub commit: [Latency; 2],
+}
+
+/// The results of `precinto-load recall`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Recall {
+    /// The recalls of five seeds.
+    pub quality: [Quality; 5],
 }
 
 /// The recalls of one seed, each a mean over the members.
@@ -59,7 +68,19 @@ fn mean(values: [f64; 5]) -> (f64, f64) {
     (mean, T_OF_FIVE * (variance / 5.0).sqrt())
 }
 
-impl Analytics {
+/// What was measured, its figure, and a target with whether it was reached.
+type Row<'a> = (String, String, Option<(&'a str, bool)>);
+
+fn table<'a>(rows: impl IntoIterator<Item = Row<'a>>) -> String {
+    let mut table = Table::new(&["what", "measured", "target"]);
+    for (what, figure, target) in rows {
+        let target = target.map(|(target, reached)| verdict(target, reached));
+        table.row([what, figure, target.unwrap_or_default()]);
+    }
+    table.finish()
+}
+
+impl Recall {
     /// Returns the figures beside their targets, as a Markdown table.
     pub fn table(&self) -> String {
         let of = |figure: fn(Quality) -> f64| mean(self.quality.map(figure));
@@ -67,10 +88,7 @@ impl Analytics {
         let (single, head) = (of(|it| it.narcotics_single), of(|it| it.narcotics_head));
         let gain = of(|it| it.pooled - it.local);
         let interval = |(mean, half): (f64, f64)| format!("{mean:.3} ± {half:.3}");
-        let ([tenth, all], [idle, busy]) = (self.training, &self.commit);
-        let (growth, megabytes) = (all.seconds / tenth.seconds, all.peak_bytes as f64 / 1e6);
-        let [few, many] = [tenth, all].map(|it| whole(it.results as f64));
-        let rows = [
+        table([
             (
                 "recall at 5 %, pooled".to_owned(),
                 interval(pooled),
@@ -89,13 +107,22 @@ impl Analytics {
                 format!("{}, or {:.1} times", interval(head), head.0 / single.0),
                 Some(("at least 2 times", head.0 >= 2.0 * single.0)),
             ),
+        ])
+    }
+}
+
+impl Analytics {
+    /// Returns the figures beside their targets, as a Markdown table.
+    pub fn table(&self) -> String {
+        let ([tenth, all], [idle, busy]) = (self.training, &self.commit);
+        let (growth, megabytes) = (all.seconds / tenth.seconds, all.peak_bytes as f64 / 1e6);
+        let [few, many] = [tenth, all].map(|it| whole(it.results as f64));
+        table([
             (
                 format!("{many} results from the vault to a registered model"),
                 format!("{:.1} s, {megabytes:.0} MB", all.seconds),
-                Some((
-                    "60 s and 1 GB for 100,000",
-                    all.results >= 100_000 && all.seconds < 60.0 && megabytes < 1e3,
-                )),
+                (all.results == 100_000)
+                    .then_some(("60 s and 1 GB", all.seconds < 60.0 && megabytes < 1e3)),
             ),
             (
                 format!("time for {many} results against {few}"),
@@ -131,15 +158,6 @@ impl Analytics {
                 format!("{:.1} ms, {:.1} ms", idle.p50, busy.p50),
                 Some(("at most double", busy.p50 <= 2.0 * idle.p50)),
             ),
-        ];
-        let row = |(what, figure, target): (String, String, Option<(&str, bool)>)| match target {
-            Some((target, true)) => format!("| {what} | {figure} | {target} | reached |\n"),
-            Some((target, false)) => {
-                format!("| {what} | {figure} | {target} | **not reached** |\n")
-            }
-            None => format!("| {what} | {figure} | | |\n"),
-        };
-        "| what | measured | target | |\n| --- | --- | --- | --- |\n".to_owned()
-            + &rows.map(row).concat()
+        ])
     }
 }

@@ -1,52 +1,60 @@
-//! The rate with a second member's signature, against the rate with one signature.
+//! Single requests and a second member's signature, each against batches with one signature.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    points::{name, summary},
-    results::{Kind, Point},
-    tables::{MISSING, Table},
-    targets::verdict,
+    points::{latencies, name, node_cpu_us, rates},
+    results::Workload,
+    rounds::{Rounds, spread, total_rate, verdict_of},
+    tables::Table,
 };
-
-/// Target for batches: the share of the rate that remains with two signatures.
-const MIN_SHARE: f64 = 0.75;
 
 /// The results of `precinto-load endorsement`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Endorsement {
-    /// For each workload, its rounds: a run with one signature, and a run with two.
-    pub workloads: Vec<Vec<[Point; 2]>>,
+    /// The rounds of each workload. The first workload is the reference.
+    pub workloads: Vec<Rounds>,
 }
 
-fn share([one, two]: &[Point; 2]) -> f64 {
-    let rate = |it: &Point| it.done(Kind::Certify).map_or(0.0, |done| done.per_second);
-    rate(two) / rate(one)
+/// Returns the target for a workload's share of the reference's rate.
+fn least_share(workload: &Workload) -> Option<f64> {
+    match (workload.clients, workload.batch, workload.endorse) {
+        (_, 2.., true) => Some(0.75),
+        (256, 1, false) => Some(0.9),
+        (256, 1, true) => Some(0.6),
+        _ => None,
+    }
 }
 
 impl Endorsement {
-    /// Returns a Markdown table with the median round of each workload.
+    /// Returns a Markdown table. A share compares rates of the same round.
     pub fn table(&self) -> String {
         let mut table = Table::new(&[
             "request (clients)",
-            "one signature",
-            "two members sign",
-            "share",
+            "members that sign",
+            "per second",
+            "share of the first row",
+            "p50 ms",
+            "node CPU us",
+            "generator CPU us",
             "target",
         ]);
         for rounds in &self.workloads {
-            let mut rounds: Vec<_> = rounds.iter().collect();
-            rounds.sort_by(|a, b| share(a).total_cmp(&share(b)));
-            let Some(&median) = rounds.get(rounds.len() / 2) else { continue };
-            let cell = |it: &Point| it.done(Kind::Certify).map_or_else(|| MISSING.into(), summary);
-            let target = verdict(&format!("at least {MIN_SHARE}"), share(median) >= MIN_SHARE);
-            let (least, most) = (share(rounds[0]), share(rounds[rounds.len() - 1]));
+            let (point, pairs) = (rounds.median(), rounds.0.iter().zip(&self.workloads[0].0));
+            let shares = pairs.map(|(it, reference)| total_rate(it) / total_rate(reference));
+            let target = least_share(&point.workload).map(|least| {
+                let reached: Vec<bool> = shares.clone().map(|share| share >= least).collect();
+                verdict_of(&format!("a share of {least}"), &reached)
+            });
             table.row([
-                name(&median[0].workload),
-                cell(&median[0]),
-                cell(&median[1]),
-                format!("{:.2} ({least:.2} to {most:.2})", share(median)),
-                if median[0].workload.batch > 1 { target } else { String::new() },
+                name(&point.workload),
+                if point.workload.endorse { "two" } else { "one" }.to_owned(),
+                rates(rounds),
+                spread(shares, |it| format!("{it:.2}")),
+                latencies(rounds, |it| it.p50),
+                format!("{:.0}", node_cpu_us(point)),
+                format!("{:.0}", point.generator_cpu_us),
+                target.unwrap_or_default(),
             ]);
         }
         table.finish()

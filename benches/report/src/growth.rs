@@ -4,7 +4,7 @@ use crate::{
     points,
     results::{GrowthRun, NetworkRun},
     tables::{MISSING, Table},
-    targets::{verdict, whole},
+    targets::{TARGET_LINE, verdict, whole},
 };
 
 /// Records of the run to which the targets of size apply.
@@ -68,16 +68,20 @@ pub(crate) fn table(runs: &[GrowthRun]) -> String {
         };
         row(&points::name(&point.workload), &cell, String::new());
     }
-    row("fdatasync us", &|run| format!("{:.0}", run.sync.p50_us), String::new());
     let linear = linear(runs).unwrap_or_else(|| MISSING.to_owned());
-    format!("{}\nFastest growth from 10,000 to a million records: {linear}.", table.finish())
+    format!(
+        "{}\n{TARGET_LINE}the fastest growth from 10,000 to a million records is {linear}.",
+        table.finish()
+    )
 }
 
 /// Returns the memory of a voter with an empty ledger, as a sentence.
 pub(crate) fn idle(run: &NetworkRun) -> String {
     let megabytes = run.fresh_rss_bytes as f64 / 1e6;
     let target = verdict("at most 150", megabytes <= 150.0);
-    format!("An idle voter of a new network uses {megabytes:.0} MB of memory ({target}).")
+    format!(
+        "An idle voter of a new network uses {megabytes:.0} MB of memory.\n{TARGET_LINE}{target}."
+    )
 }
 
 /// Returns the figures that may grow as fast as the records, but not faster.

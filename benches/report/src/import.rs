@@ -31,7 +31,7 @@ impl Imports {
     pub fn table(&self) -> String {
         let build = if self.optimized { "release" } else { "development" };
         let mut table = format!(
-            "| {build} build | rows | s | MB | time against a tenth of the rows | under 500 MB, at most 12 times |\n\
+            "| {build} build | rows | s | MB | time against a tenth of the rows | target: under 500 MB, at most 12 times |\n\
              | --- | --- | --- | --- | --- | --- |\n"
         );
         for (command, [tenth, all]) in &self.commands {

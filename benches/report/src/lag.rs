@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::targets::{verdict, whole};
+use crate::targets::{TARGET_LINE, verdict, whole};
 
 /// Target: the follower's memory as a multiple of its peers'.
 const MAX_FACTOR: f64 = 1.5;
@@ -28,7 +28,7 @@ impl Lag {
         let factor = self.follower_bytes as f64 / self.peer_bytes as f64;
         format!(
             "With {} authorizations at {} a second, the follower was up to {} transactions behind. Its memory peaked at {} MB, \
-             against {} MB: {factor:.2} times ({}).",
+             against {} MB: {factor:.2} times.\n{TARGET_LINE}{}.",
             whole(self.records as f64),
             whole(self.per_second),
             whole(self.most_behind as f64),

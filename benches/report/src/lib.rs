@@ -4,15 +4,17 @@
 //! `precinto-load` measures and writes [`results`] as JSON, one file per run; criterion keeps those of
 //! the single steps in its own directory ([`steps`]). [`tables`] makes Markdown of them, and
 //! [`document`] puts each table between its markers in docs/assurance/BENCHMARKS.md, so that no figure there is
-//! typed by hand. Each table shows the targets of its own figures.
+//! typed by hand. The run's own report shows the [`targets`] too; the manual does not.
 //!
 //! # Invariants
 //! * A figure that was not measured is shown as missing, never as the one of an earlier run.
-//! * What misses its target is marked.
+//! * All figures of a page are of one build and one machine ([`directory`]).
+//! * What misses its target is marked in the report.
 //! * A figure appears in one table only, and the number of lines does not depend on the results.
 #![forbid(unsafe_code)]
 
 pub mod analytics;
+pub mod directory;
 pub mod document;
 pub mod endorsement;
 pub mod etcd;
@@ -27,6 +29,7 @@ pub mod members;
 pub mod overload;
 mod points;
 pub mod results;
+pub mod rounds;
 pub mod scale;
 pub mod steps;
 pub mod tables;

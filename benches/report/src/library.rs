@@ -31,7 +31,7 @@ impl TrainingSets {
     pub fn table(&self) -> String {
         let profile = if self.optimized { "release" } else { "development" };
         let mut table = format!(
-            "| nodes of the {profile} build | images | s | MB | time against a tenth of the images | under 500 MB, at most 12 times |\n\
+            "| nodes of the {profile} build | images | s | MB | time against a tenth of the images | target: under 500 MB, at most 12 times |\n\
              | --- | --- | --- | --- | --- | --- |\n"
         );
         for (what, [tenth, all]) in &self.builds {

@@ -1,16 +1,12 @@
 //! Puts the results of the benchmarks into a document, between its markers.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::{fs, path::PathBuf};
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use clap::Parser;
-use precinto_bench_report::{document, steps, tables::Results};
-use serde::de::DeserializeOwned;
+use precinto_bench_report::{directory, document, targets::without_targets};
 
-/// Puts the results of the benchmarks into a document.
+/// Puts the results of the benchmarks into a document, and writes REPORT.md with their targets beside the results.
 #[derive(Debug, Parser)]
 struct Args {
     /// Directory with what `precinto-load` wrote
@@ -25,57 +21,29 @@ struct Args {
     /// Where the renewed document goes; in its own place if not given
     #[arg(long)]
     to: Option<PathBuf>,
-    /// Renew only the table with this marker name, and leave the others unchanged
+    /// Renew only the table with this marker name; the document must name the same build and machine
     #[arg(long)]
     only: Option<String>,
 }
 
 fn main() -> anyhow::Result<()> {
     let args = Args::parse();
-    let results = read(&args.results, &args.criterion)?;
+    let results = directory::read(&args.results, &args.criterion)?;
+    let machine = results.machine.as_ref().context("the results lack machine.json")?;
     let text = fs::read_to_string(&args.document)
         .with_context(|| format!("cannot read {}", args.document.display()))?;
+    let table = |name: &str| results.table(name).map(|it| without_targets(&it));
     let renewed = match &args.only {
-        Some(only) => document::renew_one(&text, only, |name| results.table(name))?,
-        None => document::renew(&text, |name| results.table(name))?,
-    };
-    let to = args.to.unwrap_or(args.document);
-    fs::write(&to, renewed).with_context(|| format!("cannot write {}", to.display()))
-}
-
-fn read(directory: &Path, criterion: &Path) -> anyhow::Result<Results> {
-    let mut results = Results { steps: steps::read(criterion)?, ..Results::default() };
-    let entries = fs::read_dir(directory)
-        .with_context(|| format!("no results in {}", directory.display()))?;
-    for entry in entries {
-        let path = entry?.path();
-        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        match name {
-            "machine.json" => results.machine = Some(parse(&path)?),
-            "network.json" => results.network = Some(parse(&path)?),
-            "failover.json" => results.failover = Some(parse(&path)?),
-            "links.json" => results.links = Some(parse(&path)?),
-            "overload.json" => results.overload = Some(parse(&path)?),
-            "etcd.json" => results.etcd = Some(parse(&path)?),
-            "members.json" => results.members = Some(parse(&path)?),
-            "endorsement.json" => results.endorsement = Some(parse(&path)?),
-            "lag.json" => results.lag = Some(parse(&path)?),
-            "scale.json" => results.scale = Some(parse(&path)?),
-            "import.json" => results.imports = Some(parse(&path)?),
-            "exchange.json" => results.exchange = Some(parse(&path)?),
-            "analytics.json" => results.analytics = Some(parse(&path)?),
-            "explorer.json" => results.explorer = Some(parse(&path)?),
-            "feed.json" => results.feed = Some(parse(&path)?),
-            "training-set.json" => results.training_sets = Some(parse(&path)?),
-            name if name.starts_with("growth-") => results.growth.push(parse(&path)?),
-            _ => {}
+        Some(only) => {
+            let identity = machine.identity();
+            ensure!(text.contains(&identity), "the document's other tables are not of {identity}");
+            document::renew_one(&text, only, table)?
         }
+        None => document::renew(&text, table)?,
+    };
+    let report = (args.results.join("REPORT.md"), results.report());
+    for (to, text) in [report, (args.to.unwrap_or(args.document), renewed)] {
+        fs::write(&to, text).with_context(|| format!("cannot write {}", to.display()))?;
     }
-    results.growth.sort_by_key(|run| run.records);
-    Ok(results)
-}
-
-fn parse<T: DeserializeOwned>(path: &Path) -> anyhow::Result<T> {
-    let bytes = fs::read(path)?;
-    serde_json::from_slice(&bytes).with_context(|| format!("{} is no result", path.display()))
+    Ok(())
 }

@@ -1,20 +1,17 @@
 //! Tables of the workloads on three voters, with their targets.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::{
-    results::{Arrival, At, Done, Keys, Kind, NetworkRun, Point, Workload},
-    tables::{MISSING, Table, failed, percentiles},
-    targets::{verdict, whole},
+    results::{Arrival, At, Done, Keys, Kind, Latency, Machine, Mix, NetworkRun, Point, Workload},
+    rounds::{Rounds, spread, total_rate, verdict_of},
+    tables::{MISSING, Table, failed, ms, percentiles},
+    targets::whole,
 };
 
 /// Returns the name of a workload: its requests, and its clients or its schedule.
 pub(crate) fn name(workload: &Workload) -> String {
-    let variant = match workload {
-        Workload { attest: false, .. } => ", no checkpoints",
-        Workload { keys: Keys::Zipf, .. } => ", Zipf",
-        _ => "",
-    };
+    let variant = if workload.keys == Keys::Zipf { ", Zipf" } else { "" };
     let load = match (workload.arrival, workload.batch) {
         (Arrival::Open { per_second }, _) => format!("open, {} a second", whole(per_second)),
         (Arrival::Closed, 1) => workload.clients.to_string(),
@@ -31,120 +28,132 @@ fn at(workload: &Workload) -> &'static str {
     }
 }
 
-/// Returns the rate, followed by the failed requests if there were any.
-fn rate(done: &Done) -> String {
-    let rate = whole(done.per_second);
-    if done.failed.is_empty() {
-        return rate;
+/// Returns the failed requests, to follow a rate; an empty string if there were none.
+fn failures<'a>(all: impl Iterator<Item = &'a Done>) -> String {
+    let mut sums: BTreeMap<String, u64> = BTreeMap::new();
+    for (code, count) in all.flat_map(|done| &done.failed) {
+        *sums.entry(code.clone()).or_default() += count;
     }
-    format!("{rate} (**failed**: {})", failed(done.failed.iter()))
+    if sums.is_empty() { String::new() } else { format!(" (**failed**: {})", failed(sums.iter())) }
 }
 
 /// Returns the rate with the median and the 99th percentile, for a single cell.
 pub(crate) fn summary(done: &Done) -> String {
-    format!("{}/s, {} ms", rate(done), percentiles(done.latency))
+    let failures = failures(std::iter::once(done));
+    format!("{}/s{failures}, {} ms", whole(done.per_second), percentiles(done.latency))
 }
 
-/// Returns the verdict on a workload, or an empty string if the workload has no target.
-fn target(workload: &Workload, done: &Done) -> String {
+/// Returns the median rate with its range, followed by the failed requests of all rounds.
+pub(crate) fn rates(rounds: &Rounds) -> String {
+    let failures = failures(rounds.0.iter().flat_map(|point| &point.done));
+    spread(rounds.0.iter().map(total_rate), whole) + &failures
+}
+
+/// Returns the processor time of the busiest node for each operation, in microseconds.
+pub(crate) fn node_cpu_us(point: &Point) -> f64 {
+    point.nodes.iter().map(|node| node.cpu_us).fold(0.0, f64::max)
+}
+
+/// Returns the median of a latency with its range.
+pub(crate) fn latencies(rounds: &Rounds, of: fn(Latency) -> f64) -> String {
+    let slowest = |it: &Point| it.done.iter().map(|done| of(done.latency)).fold(0.0, f64::max);
+    spread(rounds.0.iter().map(slowest), ms)
+}
+
+/// Returns the verdict on a workload of one kind, or an empty string if the workload has no target.
+fn target(workload: &Workload, rounds: &[&Done]) -> String {
     if workload.arrival != Arrival::Closed || workload.keys != Keys::Uniform {
         return String::new();
     }
-    let (rate, p50, p99) = (done.per_second, done.latency.p50, done.latency.p99);
-    let (target, reached) = match (done.kind, workload.clients, workload.batch, workload.at) {
-        (Kind::Certify, 1, 1, _) => ("under 5 / 30 ms", p50 < 5.0 && p99 < 30.0),
-        (Kind::Certify, 256, 1, _) => ("p99 at most 3 times p50", p99 <= 3.0 * p50),
-        (Kind::Certify, 4, 100, _) => ("3,000 a second", rate >= 3_000.0),
-        (Kind::Status, 64, _, At::Follower) => ("10,000 a second", rate >= 10_000.0),
+    let Workload { mix, clients, batch, at, .. } = workload;
+    let (target, is_met): (_, fn(&Done) -> bool) = match (mix.kind(0), clients, batch, at) {
+        (Kind::Certify, 1, 1, _) => {
+            ("under 5 / 30 ms", |it| it.latency.p50 < 5.0 && it.latency.p99 < 30.0)
+        }
+        (Kind::Certify, 256, 1, _) => {
+            ("p99 at most 3 times p50", |it| it.latency.p99 <= 3.0 * it.latency.p50)
+        }
+        (Kind::Certify, 4, 100, _) => ("3,000 a second", |it| it.per_second >= 3_000.0),
+        (Kind::Status, 64, _, At::Follower) => ("10,000 a second", |it| it.per_second >= 10_000.0),
         _ => return String::new(),
     };
-    verdict(target, reached && done.failed.is_empty())
+    let reached: Vec<_> = rounds.iter().map(|it| is_met(it) && it.failed.is_empty()).collect();
+    verdict_of(target, &reached)
 }
 
-/// Returns a table with a row for each point. `last` fills the column with the heading `last_head`.
-fn table<'a>(
-    points: impl Iterator<Item = &'a Point>,
-    last_head: &str,
-    last: impl Fn(&Workload, &Done) -> String,
-) -> String {
-    let mut table = Table::new(&[
-        "request (clients)",
-        "at",
-        "per second",
-        "p50 / p99 ms",
-        "node CPU us",
-        "fdatasync us",
-        last_head,
-    ]);
-    for point in points {
-        let cpu_us = point.nodes.iter().map(|node| node.cpu_us).fold(0.0, f64::max);
-        for done in &point.done {
-            table.row([
-                name(&point.workload),
-                at(&point.workload).to_owned(),
-                rate(done),
-                percentiles(done.latency),
-                format!("{cpu_us:.0}"),
-                format!("{:.0}", point.sync.p50_us),
-                last(&point.workload, done),
-            ]);
-        }
+/// Returns the workloads that have only transactions, or only queries of one kind.
+fn only(run: &NetworkRun, transactions: bool) -> impl Iterator<Item = &Rounds> {
+    run.points.iter().filter(move |rounds| {
+        let mix = &rounds.median().workload.mix;
+        *mix == Mix::only(mix.kind(0)) && mix.has(Kind::Certify) == transactions
+    })
+}
+
+fn table<'a>(workloads: impl Iterator<Item = &'a Rounds>) -> String {
+    let heads =
+        ["request (clients)", "at", "per second", "p50 ms", "p99 ms", "node CPU us", "target"];
+    let mut table = Table::new(&heads);
+    for rounds in workloads {
+        let point = rounds.median();
+        let done: Vec<&Done> = rounds.0.iter().flat_map(|point| &point.done).collect();
+        table.row([
+            name(&point.workload),
+            at(&point.workload).to_owned(),
+            rates(rounds),
+            latencies(rounds, |it| it.p50),
+            latencies(rounds, |it| it.p99),
+            format!("{:.0}", node_cpu_us(point)),
+            target(&point.workload, &done),
+        ]);
     }
     table.finish()
 }
 
-/// Returns whether a point has only transactions, or only queries of one kind.
-fn only(point: &Point, transactions: bool) -> bool {
-    point.done.len() == 1 && point.workload.mix.has(Kind::Certify) == transactions
-}
-
 pub(crate) fn transactions(run: &NetworkRun) -> String {
-    table(run.points.iter().filter(|point| only(point, true)), "target", target)
+    table(only(run, true))
 }
 
 pub(crate) fn queries(run: &NetworkRun) -> String {
-    table(run.points.iter().filter(|point| only(point, false)), "target", target)
+    table(only(run, false))
 }
 
-/// Returns the runs without attestation, each against its control run.
-pub(crate) fn variants(run: &NetworkRun) -> String {
-    let (controls, variants): (Vec<&Point>, Vec<&Point>) =
-        run.attestation.iter().partition(|point| point.workload.attest);
-    table(variants.into_iter(), "rate against the control run", |workload, done| {
-        let plain = Workload { attest: true, ..workload.clone() };
-        let control = controls.iter().find(|point| point.workload == plain);
-        match control.and_then(|point| point.done(done.kind)) {
-            Some(control) => format!("{:.1} times", done.per_second / control.per_second),
-            None => MISSING.to_owned(),
-        }
-    })
+/// Returns the README's sentences, from the rows of [`transactions`].
+pub(crate) fn headline(run: &NetworkRun, machine: &Machine) -> Option<String> {
+    let find = |clients, at| {
+        only(run, true).find(|rounds| {
+            let it = &rounds.median().workload;
+            (it.arrival, it.clients, it.batch, it.at) == (Arrival::Closed, clients, 1, at)
+        })
+    };
+    Some(format!(
+        "Three voters commit **{} transactions a second**, with 256 clients and one transaction per request. A lone\n\
+         client's transaction commits in {} ms at a follower. The voters and the load generator share {} cores of an\n{}.",
+        rates(find(256, At::Spread)?),
+        latencies(find(1, At::Follower)?, |it| it.p50),
+        machine.cores,
+        machine.cpu,
+    ))
 }
 
-/// Returns a row for each mix, with its transactions and its most frequent query.
+/// Returns a row for each mix, with the transactions and the most frequent query of its median round.
 pub(crate) fn mixed(run: &NetworkRun) -> String {
     let mut table =
-        Table::new(&["mix (clients)", "at", "certify", "most frequent query", "failed"]);
-    for point in run.points.iter().filter(|point| point.done.len() > 1) {
+        Table::new(&["mix (clients)", "at", "per second", "certify", "most frequent query"]);
+    for rounds in run.points.iter().filter(|rounds| rounds.median().done.len() > 1) {
+        let point = rounds.median();
         let queries = point.done.iter().filter(|done| done.kind != Kind::Certify);
         let cells = [point.done(Kind::Certify), queries.max_by_key(|done| done.done)];
         let [certify, query] = cells.map(|done| done.map(summary).unwrap_or_default());
-        let failures = failed(point.done.iter().flat_map(|done| &done.failed));
-        table.row([
-            name(&point.workload),
-            at(&point.workload).to_owned(),
-            certify,
-            query,
-            failures,
-        ]);
+        let place = at(&point.workload).to_owned();
+        table.row([name(&point.workload), place, rates(rounds), certify, query]);
     }
     table.finish()
 }
 
 /// Returns the CPU time by thread of the workload that committed the most transactions.
 pub(crate) fn threads(run: &NetworkRun) -> String {
-    let certified = run.points.iter().filter(|point| only(point, true));
-    let rate = |point: &Point| point.done[0].per_second;
-    let Some(point) = certified.max_by(|one, other| rate(one).total_cmp(&rate(other))) else {
+    let certified = only(run, true).map(Rounds::median);
+    let Some(point) = certified.max_by(|a, b| total_rate(a).total_cmp(&total_rate(b))) else {
         return MISSING.into();
     };
     let threads = point.nodes.iter().flat_map(|node| &node.threads_us);
@@ -162,10 +171,7 @@ pub(crate) fn threads(run: &NetworkRun) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use super::*;
-    use crate::results::{Latency, Mix};
 
     fn certify(clients: usize, batch: usize) -> Workload {
         Workload {
@@ -188,7 +194,7 @@ mod tests {
 
     #[test]
     fn each_workload_has_its_own_target() {
-        let of = |clients, batch, rate, p99| target(&certify(clients, batch), &done(rate, p99));
+        let of = |clients, batch, rate, p99| target(&certify(clients, batch), &[&done(rate, p99)]);
         assert_eq!(of(4, 100, 3_000.0, 99.0), "3,000 a second: reached");
         assert_eq!(of(4, 100, 2_999.0, 99.0), "3,000 a second: **not reached**");
         assert_eq!(of(256, 1, 1.0, 12.0), "p99 at most 3 times p50: reached");
@@ -200,7 +206,7 @@ mod tests {
     #[test]
     fn a_failed_request_is_shown_and_misses_the_target() {
         let done = Done { failed: [("overloaded".to_owned(), 7)].into(), ..done(4_000.0, 9.0) };
-        assert_eq!(rate(&done), "4,000 (**failed**: 7 overloaded)");
-        assert_eq!(target(&certify(4, 100), &done), "3,000 a second: **not reached**");
+        assert_eq!(failures([&done, &done].into_iter()), " (**failed**: 14 overloaded)");
+        assert_eq!(target(&certify(4, 100), &[&done]), "3,000 a second: **not reached**");
     }
 }

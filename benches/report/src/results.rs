@@ -5,6 +5,8 @@ use std::{collections::BTreeMap, fmt, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
+use crate::rounds::Rounds;
+
 /// The machine, and what was built.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Machine {
@@ -22,13 +24,30 @@ pub struct Machine {
     pub disk: String,
     /// Optimized build (`release`) or `development`.
     pub profile: String,
-    /// Commit that was built, with `+` if files differed from it.
+    /// Commit of the nodes' binary, with `-dirty` if files differed from it.
     pub commit: String,
+    /// Start of that binary's SHA-256.
+    pub binary: String,
     /// Processes that ran or wanted to when measuring began (1 minute's load average): a busy
     /// machine gives worthless figures.
     pub load_average: f64,
     /// The disk when nothing else ran.
     pub sync: SyncTime,
+}
+
+/// The field of every result file that has its [`Machine`].
+pub const MACHINE_FIELD: &str = "machine";
+
+impl Machine {
+    /// Returns what must be equal for figures to stand on one page, as a sentence.
+    pub fn identity(&self) -> String {
+        let Machine { cpu, cores, kernel, disk, profile, commit, binary, .. } = self;
+        format!(
+            "{cpu}, {cores} cores ({}), {:.1} GiB of memory, {kernel}, {disk}; {profile} build of commit {commit} (binary {binary}).",
+            self.cpu_features.join(", "),
+            self.memory_mib as f64 / 1024.0,
+        )
+    }
 }
 
 /// What a 4 KiB append with fdatasync took, microseconds.
@@ -201,6 +220,13 @@ pub struct Workload {
     pub seconds: f64,
 }
 
+impl Workload {
+    /// Whether the rate is fixed by the schedule or follows from one client's latency.
+    pub(crate) fn is_about_latency(&self) -> bool {
+        self.arrival != Arrival::Closed || self.clients == 1
+    }
+}
+
 /// A distribution of latencies, milliseconds.
 #[derive(Clone, Copy, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct Latency {
@@ -335,8 +361,8 @@ pub struct NetworkRun {
     pub quick: bool,
     /// Memory of a voter that was started a moment ago and asked nothing; the largest.
     pub fresh_rss_bytes: u64,
-    /// Transactions and queries.
-    pub points: Vec<Point>,
+    /// Transactions and queries: the rounds of each workload.
+    pub points: Vec<Rounds>,
     /// The leader is killed.
     pub failover: Failover,
     /// Lists of authorizations.
@@ -345,8 +371,6 @@ pub struct NetworkRun {
     pub records: Lists,
     /// News.
     pub news: News,
-    /// While nodes sign what they computed, beside the same while they do not.
-    pub attestation: Vec<Point>,
 }
 
 /// Bytes on a node's disk.

@@ -32,18 +32,29 @@ pub struct ScaleRun {
     pub training_bytes: u64,
     /// Time of `node backup`.
     pub backup_s: f64,
-    /// Time from a start until the node responds to a query of an authorization.
-    pub aeo_s: f64,
-    /// The same for a search.
-    pub search_s: f64,
-    /// The same for the exchange status.
-    pub exchange_s: f64,
-    /// The same for a score.
-    pub scoring_s: f64,
+    /// The restart.
+    pub restart: Restart,
     /// Peak memory of the node, before or after the restart.
     pub peak_bytes: u64,
     /// Size of the node's directory.
     pub disk_bytes: u64,
+}
+
+/// The seconds from a start until a node responds to each kind of request, which it gets all at once.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Restart {
+    /// A query of an authorization.
+    pub aeo_s: f64,
+    /// A search.
+    pub search_s: f64,
+    /// The exchange status.
+    pub exchange_s: f64,
+    /// A score.
+    pub scoring_s: f64,
+    /// Processor time of the node until the last response.
+    pub cpu_s: f64,
+    /// Peak memory of the node until then.
+    pub peak_bytes: u64,
 }
 
 impl Scale {
@@ -70,10 +81,10 @@ impl Scale {
         row("training, s", |it| it.training_s, None, true);
         row("peak memory of training, MB", |it| it.training_bytes as f64 / 1e6, None, false);
         row("backup, s", |it| it.backup_s, None, true);
-        row("restart until AEO queries, s", |it| it.aeo_s, Some(30.0), true);
-        row("restart until search, s", |it| it.search_s, Some(120.0), true);
-        row("restart until exchange status, s", |it| it.exchange_s, Some(120.0), true);
-        row("restart until scoring, s", |it| it.scoring_s, Some(120.0), true);
+        row("restart until AEO queries, s", |it| it.restart.aeo_s, Some(30.0), true);
+        row("restart until search, s", |it| it.restart.search_s, Some(120.0), true);
+        row("restart until exchange status, s", |it| it.restart.exchange_s, Some(120.0), true);
+        row("restart until scoring, s", |it| it.restart.scoring_s, Some(120.0), true);
         table.finish()
     }
 }
@@ -84,7 +95,10 @@ mod tests {
 
     #[test]
     fn a_time_must_meet_both_its_limit_and_its_growth() {
-        let run = |aeo_s, scoring_s| ScaleRun { aeo_s, scoring_s, ..ScaleRun::default() };
+        let run = |aeo_s, scoring_s| ScaleRun {
+            restart: Restart { aeo_s, scoring_s, ..Restart::default() },
+            ..ScaleRun::default()
+        };
         let table = Scale { runs: [run(2.0, 11.0), run(25.0, 121.0)] }.table();
         assert!(
             table.contains(

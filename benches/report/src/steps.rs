@@ -10,7 +10,7 @@ use serde::Deserialize;
 
 use crate::{
     tables::{MISSING, Table},
-    targets::verdict,
+    targets::{TARGET_LINE, verdict},
 };
 
 /// Separator between a step's name and its budget.
@@ -49,7 +49,7 @@ impl Step {
     }
 }
 
-/// Returns the main steps as a Markdown table. The last row names the other steps that exceed their budget.
+/// Returns the main steps as a Markdown table. The last line names the other steps that exceed their budget.
 pub(crate) fn table(steps: &[Step]) -> String {
     if steps.is_empty() {
         return MISSING.into();
@@ -58,7 +58,7 @@ pub(crate) fn table(steps: &[Step]) -> String {
     let (shown, others): (Vec<&Step>, Vec<&Step>) =
         steps.partition(|step| SHOWN.iter().any(|prefix| step.name.starts_with(*prefix)));
     let median = |step: &Step| format!("{:.2}", step.median_ns / 1e3);
-    let mut table = Table::new(&["step", "median, us", "budget"]);
+    let mut table = Table::new(&["step", "median, us", "target"]);
     for step in shown {
         let (name, budget) = step.name_and_budget();
         let mark = if step.is_within_budget() { "" } else { ": **exceeded**" };
@@ -69,12 +69,12 @@ pub(crate) fn table(steps: &[Step]) -> String {
         let (name, budget) = step.name_and_budget();
         exceeded.push(format!("{name}: {} (budget {budget})", median(step)));
     }
-    let budgets = match exceeded.len() {
-        0 => "all kept".to_owned(),
-        count => format!("{count} **exceeded**"),
-    };
-    table.row([format!("{} other steps", others.len()), exceeded.join("; "), budgets]);
-    table.finish()
+    let exceeded = if exceeded.is_empty() { "none".to_owned() } else { exceeded.join("; ") };
+    let count = others.len();
+    format!(
+        "{}\n{TARGET_LINE}of {count} other steps, these exceed theirs: {exceeded}.",
+        table.finish()
+    )
 }
 
 /// Returns a sentence that compares building a transaction's proof with verifying it.
@@ -83,7 +83,7 @@ pub(crate) fn proving(steps: &[Step]) -> String {
         |prefix| Some(steps.iter().find(|it| it.name.starts_with(prefix))?.median_ns / 1e3);
     let [Some(build), Some(verify)] = PROVING.map(median_us) else { return MISSING.into() };
     format!(
-        "Building the proof of a transaction takes {build:.0} us, and verifying it {verify:.0} us: {:.1} times ({}).",
+        "Building the proof of a transaction takes {build:.0} us, and verifying it {verify:.0} us: {:.1} times.\n{TARGET_LINE}{}.",
         build / verify,
         verdict("at most 2", build <= 2.0 * verify),
     )
@@ -164,7 +164,8 @@ mod tests {
             [
                 "| proofs/fast | 2.00 | 1 ms |",
                 "| proofs/slow | 2.00 | 1 us: **exceeded** |",
-                "| 2 other steps | log/slow: 600.00 (budget 0.5 ms) | 1 **exceeded** |",
+                "",
+                "Target: of 2 other steps, these exceed theirs: log/slow: 600.00 (budget 0.5 ms).",
             ]
         );
     }

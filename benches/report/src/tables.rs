@@ -3,7 +3,7 @@
 use std::fmt::Display;
 
 use crate::{
-    analytics::Analytics,
+    analytics::{Analytics, Recall},
     endorsement::Endorsement,
     etcd::Etcd,
     explorer::Explorer,
@@ -19,7 +19,7 @@ use crate::{
     results::{Exchange, Failover, GrowthRun, Latency, Machine, NetworkRun},
     scale::Scale,
     steps::{self, Step},
-    targets::{verdict, whole},
+    targets::{TARGET_LINE, verdict, whole},
 };
 
 /// What stands where nothing was measured.
@@ -44,6 +44,8 @@ pub struct Results {
     pub exchange: Option<Exchange>,
     /// Risk models.
     pub analytics: Option<Analytics>,
+    /// What risk models find.
+    pub recall: Option<Recall>,
     /// Searches and lists of the explorer.
     pub explorer: Option<Explorer>,
     /// The feed of current state.
@@ -66,7 +68,18 @@ pub struct Results {
     pub scale: Option<Scale>,
 }
 
+/// The names of all tables, in the order of the report.
+const NAMES: &str = "machine transactions threads endorsement overload etcd members queries mixed growth idle lag scale \
+                     failover links news lists import exchange feed analytics recall explorer training-set proving steps";
+
 impl Results {
+    /// Returns every table that was measured, with its targets.
+    pub fn report(&self) -> String {
+        let tables = NAMES.split(' ').filter_map(|name| Some((name, self.table(name)?)));
+        let measured = tables.filter(|(_, table)| table != MISSING);
+        measured.map(|(name, table)| format!("## {name}\n\n{}\n\n", table.trim())).collect()
+    }
+
     /// The table of that name, in Markdown; nothing if there is no such table.
     pub fn table(&self, name: &str) -> Option<String> {
         let network = |table: fn(&NetworkRun) -> String| or_missing(self.network.as_ref(), table);
@@ -74,7 +87,12 @@ impl Results {
             "machine" => or_missing(self.machine.as_ref(), machine),
             "transactions" => network(points::transactions),
             "threads" => network(points::threads),
-            "variants" => network(points::variants),
+            "headline" => {
+                let both = self.network.as_ref().zip(self.machine.as_ref());
+                let headline = both.and_then(|(run, machine)| points::headline(run, machine));
+                headline.unwrap_or_else(|| MISSING.to_owned())
+            }
+            "recall" => or_missing(self.recall.as_ref(), Recall::table),
             "overload" => or_missing(self.overload.as_ref(), Overload::table),
             "etcd" => or_missing(self.etcd.as_ref(), Etcd::table),
             "members" => or_missing(self.members.as_ref(), Members::table),
@@ -134,19 +152,17 @@ impl Table {
 }
 
 fn machine(machine: &Machine) -> String {
-    let Machine { cpu, cores, kernel, disk, profile, commit, load_average, sync, .. } = machine;
+    let Machine { load_average, sync, .. } = machine;
     format!(
-        "{cpu}, {cores} cores ({}), {:.1} GiB of memory, {kernel}; {profile} build of commit {commit}.\n\
-         Disk: {disk}; a 4 KiB append with fdatasync takes {:.0} us (p50) and {:.0} us (p99). Load \
-         average before the run: {load_average:.2}.",
-        machine.cpu_features.join(", "),
-        machine.memory_mib as f64 / 1024.0,
+        "{}\nA 4 KiB append with fdatasync takes {:.0} us (p50) and {:.0} us (p99). Load average before the run: \
+         {load_average:.2}.",
+        machine.identity(),
         sync.p50_us,
         sync.p99_us,
     )
 }
 
-fn ms(value: f64) -> String {
+pub(crate) fn ms(value: f64) -> String {
     match value {
         small if small < 10.0 => format!("{small:.2}"),
         middle if middle < 100.0 => format!("{middle:.1}"),
@@ -243,7 +259,7 @@ fn exchange(run: &Exchange) -> String {
 fn news(run: &NetworkRun) -> String {
     let news = &run.news;
     format!(
-        "Of {} samples at {} nodes, p50 / p99 is {} ms in queries and {} ms in event streams ({}).",
+        "Of {} samples at {} nodes, p50 / p99 is {} ms in queries and {} ms in event streams.\n{TARGET_LINE}{}.",
         news.suspensions * news.nodes,
         news.nodes,
         percentiles(news.in_answers),
@@ -266,7 +282,10 @@ mod tests {
         for table in &tables {
             assert_eq!(table.lines().nth(1), Some(MISSING), "{table}");
         }
-        assert_eq!(tables.len(), 25, "a table is missing from the document");
+        // `make bench-long` alone measures `lag` and `recall`.
+        assert_eq!(tables.len(), NAMES.split(' ').count() - 2, "the document lacks a table");
+        assert!(NAMES.split(' ').all(|name| results.table(name).is_some()));
+        assert_eq!(results.report(), "");
     }
 
     #[test]

@@ -3,6 +3,22 @@
 //! Each target is defined beside the table that shows its figure. Unless the page says otherwise, a target
 //! applies to two cores that three voters and the load generator share.
 
+/// Start of a line that has only a verdict.
+pub(crate) const TARGET_LINE: &str = "Target: ";
+
+/// Returns a table or sentences for the manual: without the columns whose heading has the word "target", and without
+/// the lines that start with [`TARGET_LINE`].
+pub fn without_targets(text: &str) -> String {
+    let heads: Vec<&str> = text.lines().next().unwrap_or_default().split('|').collect();
+    let is_kept = |column: usize| heads.get(column).is_none_or(|head| !head.contains("target"));
+    let line = |line: &str| {
+        let cells = line.split('|').enumerate();
+        let kept = cells.filter(|(column, _)| !line.starts_with('|') || is_kept(*column));
+        kept.map(|(_, cell)| cell).collect::<Vec<_>>().join("|") + "\n"
+    };
+    text.lines().filter(|line| !line.starts_with(TARGET_LINE)).map(line).collect()
+}
+
 /// Returns the mark of a target that was reached or missed.
 pub(crate) fn mark(reached: bool) -> &'static str {
     if reached { "reached" } else { "**not reached**" }
@@ -29,6 +45,14 @@ pub fn whole(value: f64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_manual_gets_the_figures_without_their_targets() {
+        let table =
+            "| what | commit target | s |\n| --- | --- | --- |\n| a | reached | 2 |\n\nTarget: x";
+        assert_eq!(without_targets(table), "| what | s |\n| --- | --- |\n| a | 2 |\n\n");
+        assert_eq!(without_targets("It takes 2 s.\nTarget: 3 s: reached."), "It takes 2 s.\n");
+    }
 
     #[test]
     fn thousands_are_set_off() {

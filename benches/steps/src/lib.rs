@@ -25,7 +25,7 @@ pub use node::{Node, committed};
 const SAMPLES: usize = 20;
 
 /// How long one step is measured, after half of that as warm-up.
-const MEASURED: Duration = Duration::from_secs(2);
+const MEASURED: Duration = Duration::from_secs(1);
 
 /// A theme of steps, with bounded times.
 pub fn theme<'c>(criterion: &'c mut Criterion, name: &str) -> BenchmarkGroup<'c, WallTime> {

@@ -258,9 +258,7 @@ impl Network {
 
     /// Takes in the node in `directory`; not started.
     pub fn adopt(&mut self, id: u64, directory: PathBuf) {
-        if !directory.join("data/modules").exists() {
-            share_compiled_contracts(&directory);
-        }
+        share_compiled_contracts(&directory);
         self.nodes.insert(id, Node::new(directory));
     }
 
@@ -443,6 +441,9 @@ fn own_address() -> Ipv4Addr {
 
 /// Links a node that has not run yet to the shared compiled contracts.
 fn share_compiled_contracts(directory: &Path) {
+    if directory.join("data/modules").exists() {
+        return;
+    }
     let shared = shared_modules();
     std::fs::create_dir_all(&shared).expect("the build's directory can be written");
     std::fs::create_dir_all(directory.join("data")).expect("the directory is ours");
