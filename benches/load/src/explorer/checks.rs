@@ -31,7 +31,7 @@ pub(super) async fn measure(network: &Network, records: usize) -> anyhow::Result
     let named = |row: usize| -> Case {
         match (row % 10, record(row)) {
             (0 | 1, n) => (misspelt(n), "similar", Some(n)),
-            (2, n) => (format!("Unknown {} Trading Ltd", name(n)), "none", None),
+            (2, n) => (format!("Unknown Shipping {n} Ltd"), "none", None),
             (_, n) => (format!("{} SA", name(n).to_uppercase()), "name", Some(n)),
         }
     };
