@@ -244,13 +244,8 @@ pub(crate) struct Chain {
 impl Chain {
     pub(crate) fn new() -> Chain {
         let (genesis, keys) = (genesis(), Arc::new(KeyCache::new()));
-        let (ledger, effects) = Ledger::from_genesis(
-            &genesis,
-            runtime(),
-            Arc::clone(&keys),
-            precinto_execution::one_by_one,
-        )
-        .expect("sound");
+        let (ledger, effects) =
+            Ledger::from_genesis(&genesis, runtime(), Arc::clone(&keys)).expect("sound");
         let mut view = MemoryView::default();
         view.apply(&effects.writes);
         assert_eq!(view.root(), effects.state_root);
