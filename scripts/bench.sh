@@ -36,7 +36,8 @@ mkdir -p "$results" "$TMPDIR"
 load() { "$bin/precinto-load" "${@:1:$#-1}" --out "${!#}"; }
 single_steps() {
   rm -rf "$CRITERION_HOME"
-  cargo bench --workspace --bench '*' -- --noplot "${@:1:$#-1}" && load machine "${!#}"
+  # The report uses only the median, so criterion's confidence intervals need few resamples.
+  cargo bench --workspace --bench '*' -- --noplot --nresamples 2000 "${@:1:$#-1}" && load machine "${!#}"
 }
 training_set() {
   PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=sdk/python/src "$python" sdk/python/tests/measure_library.py \

@@ -289,6 +289,21 @@ mod tests {
     }
 
     #[test]
+    fn the_manual_has_one_build_without_targets_and_the_readme_repeats_its_figures() {
+        assert_eq!(DOCUMENT.matches(" of commit ").count(), 1);
+        for word in [MISSING, "reached", "exceeded", "-dirty"] {
+            assert!(!DOCUMENT.contains(word), "{word}");
+        }
+        let cell = |row: &str, column: usize| {
+            let row = DOCUMENT.lines().find(|line| line.starts_with(row)).unwrap();
+            row.split('|').nth(column).unwrap().trim()
+        };
+        let readme = include_str!("../../../README.md");
+        assert!(readme.contains(&format!("**{} transactions", cell("| certify (256) | all", 3))));
+        assert!(readme.contains(&format!("in {} ms", cell("| certify (1) | follower", 4))));
+    }
+
+    #[test]
     fn the_document_has_at_most_400_lines() {
         let lines = DOCUMENT.lines().count();
         assert!(lines <= 400, "BENCHMARKS.md has {lines} lines");
