@@ -302,8 +302,7 @@ mod tests {
     #[test]
     fn parts_that_are_cut_anywhere_join_to_the_same_tree() {
         let entry = Entry::plain(b"value");
-        let mut model: BTreeMap<_, _> = (0..600).map(|number| (key(number), entry)).collect();
-        model.insert(StateKey::new(u32::MAX), entry);
+        let model: BTreeMap<_, _> = (0..600).map(|number| (key(number), entry)).collect();
         let entries: Vec<_> = model.clone().into_iter().collect();
         let probes: Vec<_> = (595..605).map(key).collect();
         let part = |preceding, entries: &[_]| Trie::part(preceding, entries.to_vec()).unwrap();
@@ -317,6 +316,10 @@ mod tests {
             check(&joined, &model, &probes);
         }
         assert!(Trie::join(&[]).unwrap().is_empty());
+        // A cut at the first bit.
+        let ends = [0, u32::MAX].map(|contract| (StateKey::new(contract), entry));
+        let joined = Trie::join(&[part(0, &ends[..1]), part(0, &ends[1..])]).unwrap();
+        assert_eq!(joined.root(), part(0, &ends).root());
         for (one, other) in [(0..9, 8..20), (0..9, 3..5), (9..20, 0..9)] {
             let parts = [part(0, &entries[one]), part(0, &entries[other])];
             assert_eq!(Trie::join(&parts).unwrap_err(), NotAscending);
