@@ -94,6 +94,19 @@ async fn a_second_member_signs_what_its_policy_asks_for() {
         assert_eq!(answer.as_ref().map(|it| (it.id, it.status)).map_err(code), expected, "{n}");
     };
     join_all((0..96).map(single)).await;
+    // The loser of a race gets the contract's code, also if the endorsers learn of the winner first.
+    let racer = async |node: u64| {
+        let (client, mut won) = (network.client(node), 0);
+        for n in 0..20 {
+            match client.endorse_and_submit(&author.certify(&format!("RACE{n}")), Some(WAIT)).await
+            {
+                Ok(answer) => won += usize::from(answer.status == Status::Committed),
+                Err(error) => assert_eq!(code(&error), "number-taken", "{error}"),
+            }
+        }
+        won
+    };
+    assert_eq!(join_all(network.ids().into_iter().map(racer)).await.iter().sum::<usize>(), 20);
     // Again, also elsewhere, it is the same transaction.
     for id in [PARAGUAY, ARGENTINA] {
         network.reached(id, first.height.unwrap()).await;

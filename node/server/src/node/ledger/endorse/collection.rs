@@ -10,6 +10,8 @@ use precinto_protocol::{
     transaction::{Endorsement, Transaction, endorsement_digest},
 };
 
+use super::endorser::REFUSED_BY_RULE;
+
 /// A node that may be asked.
 #[derive(Debug, Clone)]
 pub(super) struct Candidate {
@@ -64,6 +66,11 @@ impl EndorsementFailed {
     /// Whether it may succeed later: somebody did not answer.
     pub(in crate::node) fn retryable(&self) -> bool {
         self.members.iter().any(|missing| missing.why.is_err())
+    }
+
+    /// Whether a member refused because the call fails in its state, rather than by a rule of its own.
+    pub(super) fn call_failed(&self) -> bool {
+        self.members.iter().any(|it| it.why.as_ref().is_ok_and(|(code, _)| code != REFUSED_BY_RULE))
     }
 }
 

@@ -169,23 +169,44 @@ impl Collector {
         transactions: Vec<(Vec<u8>, bool)>,
         is_bulk: bool,
     ) -> Vec<Collected> {
-        if !is_bulk {
-            return self.ask_all(self.prepare(transactions, RUN).await).await;
+        let examine = if is_bulk { CHECK } else { RUN };
+        let mut results = self.ask_all(self.prepare(transactions.clone(), examine).await).await;
+        if is_bulk {
+            let lacks_still = |(bytes, lacks): &(Vec<u8>, bool), result: &Collected| {
+                *lacks && !result.as_ref().is_ok_and(|endorsed| endorsed != bytes)
+            };
+            self.explain(&transactions, &mut results, lacks_still).await;
         }
-        let mut results = self.ask_all(self.prepare(transactions.clone(), CHECK).await).await;
-        let lacks_still = |(at, (bytes, lacks)): &(usize, (Vec<u8>, bool))| {
-            *lacks && !results[*at].as_ref().is_ok_and(|endorsed| endorsed != bytes)
-        };
-        let (places, doubtful): (Vec<_>, Vec<_>) =
-            transactions.into_iter().enumerate().filter(lacks_still).unzip();
-        if !doubtful.is_empty() {
-            for (at, work) in places.into_iter().zip(self.prepare(doubtful, RUN).await) {
-                if let Work::Done(rejected @ Err(CollectError::Rejected { .. })) = work {
-                    results[at] = rejected;
-                }
-            }
+        // The endorsers may have executed a competing transaction before this node did.
+        let is_overtaken =
+            |it: &Collected| matches!(it, Err(CollectError::Failed(it)) if it.call_failed());
+        if results.iter().any(is_overtaken) {
+            self.parts.endorser.raft().read_barrier(ANSWER_WITHIN).await;
+            self.explain(&transactions, &mut results, |_, it| is_overtaken(it)).await;
         }
         results
+    }
+
+    /// Makes the doubtful calls, and replaces the result of each that fails at this node too.
+    async fn explain(
+        self: &Arc<Self>,
+        transactions: &[(Vec<u8>, bool)],
+        results: &mut [Collected],
+        is_doubtful: impl Fn(&(Vec<u8>, bool), &Collected) -> bool,
+    ) {
+        let indices: Vec<_> = (0..results.len())
+            .filter(|at| is_doubtful(&transactions[*at], &results[*at]))
+            .collect();
+        if indices.is_empty() {
+            return;
+        }
+        let doubtful = indices.iter().map(|at| transactions[*at].clone()).collect();
+        for (at, work) in indices.into_iter().zip(self.prepare(doubtful, RUN).await) {
+            // Admission explains a transaction that comes back as it is, such as one that is already committed.
+            if let Work::Done(own @ (Ok(_) | Err(CollectError::Rejected { .. }))) = work {
+                results[at] = own;
+            }
+        }
     }
 
     async fn ask_all(&self, mut works: Vec<Work>) -> Vec<Collected> {

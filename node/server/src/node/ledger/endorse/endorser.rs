@@ -29,7 +29,7 @@ pub(super) const PLACES: usize = 8;
 const READY_WITHIN: Duration = Duration::from_secs(1);
 
 /// Code of a refusal by the member's own rules.
-const REFUSED_BY_RULE: &str = "refused-by-rule";
+pub(super) const REFUSED_BY_RULE: &str = "refused-by-rule";
 
 /// Endorses with the node's identity, in the name of its member. Clones share everything.
 #[derive(Clone)]
@@ -60,6 +60,11 @@ impl Endorser {
     /// Places to simulate in, shared with the collector of this node.
     pub(super) fn places(&self) -> &Arc<Semaphore> {
         &self.places
+    }
+
+    /// Returns the node's replica, with which the collector catches up.
+    pub(super) fn raft(&self) -> &RaftHandle {
+        &self.raft
     }
 
     /// One answer per transaction, in order. `None` if this node cannot judge them now: it takes
