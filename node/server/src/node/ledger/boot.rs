@@ -100,6 +100,7 @@ pub fn open(
                  (`precinto node restore` or `precinto node prepare`, then `precinto node replace`)",
             )
         }
+        StorageError::InUse { .. } => anyhow::Error::new(error).context("cannot open the storage"),
         other => anyhow::Error::new(other)
             .context("cannot open the storage (run `precinto fsck` to find the cause)"),
     })?;
