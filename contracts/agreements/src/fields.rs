@@ -40,7 +40,10 @@ pub(crate) fn check_parties(parties: &[MemberId]) -> Result<()> {
 
 pub(crate) fn check_terms(terms: &Terms) -> Result<()> {
     let types: Vec<_> = terms.shares.iter().map(|it| it.record_type).collect();
-    check_set("terms.shares", 1, &types)?;
+    if types.is_empty() && terms.text.is_none() {
+        return Err(bad_argument("terms.shares", "must not be empty, unless terms.text is set"));
+    }
+    check_set("terms.shares", 0, &types)?;
     check_set("terms.purposes", 1, &terms.purposes)?;
     terms.shares.iter().try_for_each(check_share)?;
     check_validity("terms.", terms.valid_from, terms.valid_until)?;

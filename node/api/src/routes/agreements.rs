@@ -6,7 +6,7 @@ use axum::{Json, extract::State};
 use precinto_protocol::{
     agreements::{
         Agreement, AgreementPage, AgreementQuery, Asked, CONTRACT, Change, Grant, ListQuery, Party,
-        Propose, Purpose, Share, Terms, granted,
+        Propose, Purpose, Share, Terms, binds_all, granted,
     },
     cbor,
     commitment::RecordType,
@@ -41,7 +41,8 @@ const PAGE: u32 = 100;
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct TermsForm {
-    /// The records that each party shares with the other parties.
+    /// The records that each party shares with the other parties. May be empty if `text` is set: the
+    /// parties then approve only that text, such as the plan of a federated training run.
     shares: Vec<ShareForm>,
     /// Permitted purposes of use: `mutual-recognition`, `risk-model-training`, `operator-training`,
     /// `joint-operation`.
@@ -271,6 +272,11 @@ pub(crate) struct AgreementAnswer {
     terms: TermsForm,
     /// The status of each party, sorted by member.
     parties: Vec<PartyAnswer>,
+    /// `in-force` if the agreement binds all its parties now. Otherwise `not-signed`, `not-yet-valid`,
+    /// `agreement-suspended` or `agreement-ended` (left, expired or replaced). Some of the parties may
+    /// then still share records with each other. Nodes before release 0.4 omit this field.
+    #[schema(required = false)]
+    among_all: &'static str,
 }
 
 /// The status of one party to an agreement. Times are ledger time, Unix time in milliseconds.
@@ -293,13 +299,15 @@ struct PartyAnswer {
     left_ms: Option<u64>,
 }
 
-impl From<Agreement> for AgreementAnswer {
-    fn from(agreement: Agreement) -> AgreementAnswer {
+impl AgreementAnswer {
+    fn new(agreement: Agreement, all: &[Agreement]) -> AgreementAnswer {
         let party = |it: Party| {
             let Party { member, initialled_ms, signed_ms, suspended_ms, left_ms } = it;
             PartyAnswer { member, initialled_ms, signed_ms, suspended_ms, left_ms }
         };
         AgreementAnswer {
+            among_all: binds_all(all, &agreement, now_ms())
+                .map_or_else(|it| it.name(), |()| "in-force"),
             id: agreement.id,
             terms: agreement.terms.into(),
             parties: agreement.parties.into_iter().map(party).collect(),
@@ -322,7 +330,8 @@ pub(crate) struct AgreementsAnswer {
 pub(crate) async fn list(
     State(node): State<Arc<dyn NodePort>>,
 ) -> Result<Json<AgreementsAnswer>, ApiError> {
-    let agreements = all(&*node).await?.into_iter().map(AgreementAnswer::from).collect();
+    let all = all(&*node).await?;
+    let agreements = all.iter().map(|it| AgreementAnswer::new(it.clone(), &all)).collect();
     Ok(Json(AgreementsAnswer { agreements }))
 }
 
@@ -342,25 +351,35 @@ async fn all(node: &dyn NodePort) -> Result<Vec<Agreement>, ApiError> {
     }
 }
 
+/// Options of the query for one agreement.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ShowParams {
+    /// With `linearizable`, the response reflects every change that was committed before the request.
+    #[serde(default)]
+    #[param(inline)]
+    consistency: ConsistencyParam,
+}
+
 /// Returns an agreement.
 #[utoipa::path(
     get, path = "/v1/agreements/{id}", operation_id = "show_agreement", tag = "agreements",
-    params(("id" = String, Path, description = "Id of the agreement")),
+    params(("id" = String, Path, description = "Id of the agreement"), ShowParams),
     responses((status = 200, description = "The agreement", body = AgreementAnswer)),
 )]
 pub(crate) async fn show(
     State(node): State<Arc<dyn NodePort>>,
     ApiPath(id): ApiPath<String>,
+    ApiQuery(params): ApiQuery<ShowParams>,
 ) -> Result<Json<AgreementAnswer>, ApiError> {
     let query =
         AgreementQuery { id: bounded("id", &id).map_err(Wrong::parameter)?.into(), from: 0 };
-    let local = ConsistencyParam::default();
     let (found, _): (Option<Agreement>, _) =
-        ask_contract(&*node, (CONTRACT, "agreement"), &query, local).await?;
+        ask_contract(&*node, (CONTRACT, "agreement"), &query, params.consistency).await?;
     let unknown =
         || ApiError::new(codes::UNKNOWN_AGREEMENT, format!("agreement {id:?} does not exist"));
-    let former = node.former_members().await?;
-    found.map(|it| Json(it.after_removals(&former).into())).ok_or_else(unknown)
+    let found = found.ok_or_else(unknown)?.after_removals(&node.former_members().await?);
+    Ok(Json(AgreementAnswer::new(found, &all(&*node).await?)))
 }
 
 /// Who would have whose records.

@@ -67,6 +67,8 @@ pub enum AgreementCommand {
     },
 }
 
+const NO_RECORDS: &str = "no records";
+
 /// Terms of an agreement. They never change; a new agreement can replace an old one.
 #[derive(Debug, Args)]
 pub struct Propose {
@@ -76,8 +78,11 @@ pub struct Propose {
     #[arg(long = "party", required = true, value_name = "MEMBER")]
     parties: Vec<String>,
     /// Record type that each party shares with the others; may be repeated
-    #[arg(long = "share", required = true, value_name = "TYPE", value_parser = Named(&FILED, RecordType::name))]
+    #[arg(long = "share", required_unless_present = "no_records", value_name = "TYPE", value_parser = Named(&FILED, RecordType::name))]
     shared: Vec<RecordType>,
+    /// Share no records: the parties approve only the text of --text, such as the plan of a federated training run
+    #[arg(long, requires = "text", conflicts_with_all = ["shared", "withhold", "keep"])]
+    no_records: bool,
     /// Field to withhold, including all nested fields, as a JSON pointer such as /author or /lines/*/value; may be
     /// repeated
     #[arg(long, value_name = "POINTER")]
@@ -246,6 +251,9 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     for share in &terms.shares {
         row("shared", in_words(share));
     }
+    if terms.shares.is_empty() {
+        row("shared", NO_RECORDS.into());
+    }
     row("purposes", terms.purposes.join(", "));
     row("onward transfer", terms.onward.unwrap_or_else(|| "not allowed".into()));
     row("from", terms.valid_from);
@@ -262,11 +270,24 @@ async fn show(client: &Client, id: &str, json: bool) -> anyhow::Result<()> {
     if terms.two_persons {
         row("approval", "four-eyes approval by each party".into());
     }
+    row("status", status(&agreement.json).into());
     for party in &parties {
         row(&format!("party {}", party.member), stands(party));
     }
     output::table(&table);
     Ok(())
+}
+
+/// Returns the node's status of an agreement among all its parties, in words.
+fn status(agreement: &serde_json::Value) -> &str {
+    match agreement["among_all"].as_str().unwrap_or("-") {
+        "in-force" => "in force",
+        "not-signed" => "not signed by all",
+        "not-yet-valid" => "not yet valid",
+        "agreement-suspended" => "suspended by a party",
+        "agreement-ended" => "expired, replaced, or left by a party",
+        other => other,
+    }
 }
 
 /// How a party stands to an agreement.
@@ -315,8 +336,9 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         output::json(&answer);
         return Ok(());
     }
-    let mut table = Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES"]);
-    for Agreement { id, terms, parties } in answer.value.agreements {
+    let mut table =
+        Table::new(["AGREEMENT", "SHARED", "FROM (UTC)", "UNTIL (UTC)", "PARTIES", "STATUS"]);
+    for (at, Agreement { id, terms, parties }) in answer.value.agreements.into_iter().enumerate() {
         let party = |it: &Party| match it {
             Party { left_ms: Some(_), .. } => format!("{} (left)", it.member),
             Party { suspended_ms: Some(_), .. } => format!("{} (suspended)", it.member),
@@ -326,10 +348,11 @@ async fn list(client: &Client, json: bool) -> anyhow::Result<()> {
         let types: Vec<&str> = terms.shares.iter().map(|it| it.record_type.as_str()).collect();
         table.row([
             id,
-            types.join("+"),
+            if types.is_empty() { NO_RECORDS.into() } else { types.join("+") },
             terms.valid_from,
             terms.valid_until.unwrap_or_else(|| "-".into()),
             parties.iter().map(party).collect::<Vec<_>>().join(", "),
+            status(&answer.json["agreements"][at]).into(),
         ]);
     }
     output::table(&table);

@@ -140,10 +140,39 @@ pub fn retention_end(agreements: &[Agreement], asked: &Asked<'_>, at_ms: u64) ->
     Some(recorded_ms + longest.unwrap_or_else(|| periods(true).flatten().min())?)
 }
 
+/// Checks that an agreement is in force between every two of its parties, and that none of `agreements` has replaced it.
+///
+/// # Errors
+/// The [`Obstacle`]. An end comes first, because it is permanent.
+pub fn binds_all(
+    agreements: &[Agreement],
+    agreement: &Agreement,
+    at_ms: u64,
+) -> Result<(), Obstacle> {
+    let members = || agreement.parties.iter().map(|it| it.member.as_str());
+    let pairs = members().flat_map(|one| members().map(move |other| [one, other]));
+    let obstacles = pairs.filter_map(|[one, other]| {
+        if one != other && is_replaced_between(agreements, agreement, [one, other], at_ms) {
+            return Some(Obstacle::Ended);
+        }
+        agreement.is_in_force(one, other, at_ms).err()
+    });
+    obstacles.min_by_key(|it| (*it != Obstacle::Ended, *it)).map_or(Ok(()), Err)
+}
+
 /// Whether another one took its place, for ever: it must not be back when that one is suspended.
 fn is_replaced(agreements: &[Agreement], old: &Agreement, asked: &Asked<'_>, at_ms: u64) -> bool {
+    is_replaced_between(agreements, old, [asked.owner, asked.receiver], at_ms)
+}
+
+fn is_replaced_between(
+    agreements: &[Agreement],
+    old: &Agreement,
+    [one, other]: [&str; 2],
+    at_ms: u64,
+) -> bool {
     agreements.iter().any(|newer| {
-        let began_ms = newer.began_ms(asked.owner, asked.receiver);
+        let began_ms = newer.began_ms(one, other);
         newer.terms.replaces.as_ref() == Some(&old.id)
             && began_ms.is_some_and(|began_ms| began_ms <= at_ms)
     })
@@ -285,6 +314,29 @@ mod tests {
         let record_type = RecordType::ControlResult;
         let asked = Asked { owner: "uy", receiver: "br", record_type, facts };
         granted(agreements, &asked, at_ms).map(|grant| grant.agreement.id.as_str())
+    }
+
+    #[test]
+    fn one_party_or_one_replacement_keeps_an_agreement_from_binding_all() {
+        let now_ms = FIRST.start_ms();
+        let mut three = agreement("a", &[]);
+        three.parties.push(Party::new("za".into()));
+        assert_eq!(binds_all(&[], &three, now_ms), Err(Obstacle::NotSigned));
+        assert_eq!(binds_all(&[], &three, LAST.end_ms()), Err(Obstacle::Ended));
+        three.parties[2].signed_ms = Some(1);
+        assert_eq!(binds_all(&[], &three, now_ms), Ok(()));
+        assert_eq!(binds_all(&[], &three, now_ms - 1), Err(Obstacle::NotYetValid));
+
+        let mut newer = [agreement("b", &[])];
+        newer[0].terms.replaces = Some("a".into());
+        assert_eq!(binds_all(&newer, &three, now_ms), Err(Obstacle::Ended));
+        newer[0].parties[1].signed_ms = None;
+        assert_eq!(binds_all(&newer, &three, now_ms), Ok(()), "a proposal replaces nothing");
+
+        three.parties[2].suspended_ms = Some(2);
+        assert_eq!(binds_all(&[], &three, now_ms), Err(Obstacle::Suspended));
+        three.parties[0].left_ms = Some(2);
+        assert_eq!(binds_all(&[], &three, now_ms), Err(Obstacle::Ended));
     }
 
     #[test]

@@ -28,7 +28,7 @@ pub mod terms;
 pub use copy::{CopyFacts, CopyState};
 pub use destruction::{Destroyed, Destruction, RecordRef};
 pub use erasure::{EraseCopies, EraseReplaced, ReplacedDestroyed};
-pub use grant::{Asked, Grant, Obstacle, ScopeFacts, covering, granted, retention_end};
+pub use grant::{Asked, Grant, Obstacle, ScopeFacts, binds_all, covering, granted, retention_end};
 pub use query::{AgreementPage, AgreementQuery, ListQuery};
 pub use reading::{Reading, ReadingList, Reads, ToldList};
 pub use terms::{Onward, Purpose, Share, Terms};

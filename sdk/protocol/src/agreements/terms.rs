@@ -40,7 +40,7 @@ named! {
 /// What was agreed. Never changes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Terms {
-    /// The records that each party gives to the others: sorted by type, each once, not empty.
+    /// The records that each party gives to the others: sorted by type, each once. Empty only if `text` is set.
     #[n(0)]
     pub shares: Vec<Share>,
     /// What they may be used for: sorted, unique, not empty.

@@ -187,6 +187,9 @@ fn terms_are_checked(mut ledger: MockLedger) {
     assert!(refused(&both, &share(|it| it.record_type = RecordType::Aeo)).contains("(aeo)"));
     assert!(refused(&both, &share(|it| it.aeo_types = vec![AeoType::S])).contains("aeo_types"));
     assert!(refused(&both, &share(|it| it.record_type = RecordType::Model)).contains("models"));
+
+    let text = Some(precinto_protocol::hash::sha256(&[b"a plan"]));
+    propose(&mut ledger, &both, Terms { shares: Vec::new(), text, ..terms() }).unwrap();
 }
 
 fn who_destroyed_a_record_is_on_record(mut ledger: MockLedger) {
