@@ -1,6 +1,6 @@
 //! The card of an image classifier, and reading a card of either kind.
 //!
-//! `schemas/records/model/2.json` is the schema. The Python SDK trains the classifier; a node only registers it.
+//! `schemas/records/model/4.json` is the schema. The Python SDK trains the classifier; a node only registers it.
 
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
@@ -40,6 +40,44 @@ pub struct Classifier {
     pub labels: Vec<Label>,
     /// Results on validation images.
     pub results: Vec<Validation>,
+    /// The federated run that trained the classifier. The manifest then lists only the member's own scans.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub federation: Option<Federation>,
+}
+
+/// A run in which members trained one classifier without sharing their scans.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Federation {
+    /// The agreement with which the supervisors approved the run.
+    pub agreement: String,
+    /// SHA-256 of the run's plan, which is the agreement's text.
+    pub plan: String,
+    /// Whether each participant masked its sums.
+    pub secure_aggregation: bool,
+    /// The contributions, sorted by member.
+    pub participants: Vec<Contribution>,
+}
+
+/// The training data that one participant declared.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Contribution {
+    /// The participant.
+    pub member: String,
+    /// Training scans.
+    pub scans: u64,
+    /// Training images.
+    pub images: u64,
+    /// The labels that these images show.
+    pub labels: Vec<ContributedLabel>,
+}
+
+/// A label with the number of a participant's training images that show it.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ContributedLabel {
+    /// The label.
+    pub label: String,
+    /// Training images.
+    pub train: u64,
 }
 
 /// A pretrained network.
@@ -111,12 +149,13 @@ impl Classifier {
     /// Returns the classifier's mean AUC over the labels on all validation images, if it was evaluated.
     pub fn auc(&self) -> Option<Estimate> {
         let mut means = self.results.iter().filter(|it| it.label.is_none());
+        let owner = if self.federation.is_some() { "own" } else { "all" };
         let overall =
-            means.find(|it| it.method == "pooled" && it.owner == "all" && it.nature == "all");
+            means.find(|it| it.method == "pooled" && it.owner == owner && it.nature == "all");
         overall.map(|it| it.auc)
     }
 
-    /// Returns the number of training and validation images.
+    /// Returns the number of images in the sources: for training and, unless the run was federated, for validation.
     pub fn images(&self) -> u64 {
         let counts = self.sources.iter().flat_map(|it| [it.real, it.staged, it.synthetic]);
         counts.fold(0, u64::saturating_add)
@@ -178,6 +217,14 @@ impl AnyCard {
         match self {
             AnyCard::Risk(card) => &card.manifest,
             AnyCard::Classifier(card) => &card.manifest,
+        }
+    }
+
+    /// Returns the federated run that trained the model, if any.
+    pub fn federation(&self) -> Option<&Federation> {
+        match self {
+            AnyCard::Risk(_) => None,
+            AnyCard::Classifier(card) => card.classifier.federation.as_ref(),
         }
     }
 

@@ -58,6 +58,7 @@ impl Schema {
         schema!(Model, "model", 1, "pooled"),
         schema!(Model, "model", 2, "pooled"),
         schema!(Model, "model", 3, "pooled"),
+        schema!(Model, "model", 4, "pooled"),
     ];
 
     /// The version that new records of a type are written under.

@@ -1,6 +1,6 @@
 //! An image classifier in the registry, and the library commands.
 
-use std::{fs, path::Path};
+use std::{fs, path::Path, process::Stdio};
 
 use precinto_cluster_tests::{Network, PATIENCE, WAIT, eventually};
 use serde_json::{Value, json};
@@ -68,7 +68,19 @@ async fn a_classifier_is_registered_shown_and_traced() {
     assert_fails(&network, &register, 1, &[&theirs, "[unknown-record]"]);
 
     write_model(directory, "test", 1, &record);
-    assert!(text(&network, &register).contains("Model images/1 (candidate)"));
+    let start = |_| {
+        let mut command = network.program().command(register);
+        command
+            .args(["--at", "uy-dna", "--dir"])
+            .arg(network.directory())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap()
+    };
+    let concurrent = [(); 2].map(start).map(|it| it.wait_with_output().unwrap().stdout).concat();
+    let printed = String::from_utf8(concurrent).unwrap();
+    assert!(printed.contains("Model images/1 (candidate)"), "{printed}");
+    assert!(printed.contains("already registered as images/1"), "{printed}");
     assert!(text(&network, &register).contains("already registered as images/1"));
     assert_eq!(json(&network, &["model", "list"])["models"].as_array().unwrap().len(), 1);
     assert!(text(&network, &["model", "list"]).contains("200 images"));
@@ -91,6 +103,9 @@ async fn a_classifier_is_registered_shown_and_traced() {
 
     let chief = network.node(1).client("supervisor");
     chief.change_agreement("pool", "suspend", Some(WAIT)).await.unwrap();
+    for command in [&["agreement", "show", "pool"][..], &["agreement", "list"]] {
+        assert!(text(&network, command).contains("suspended by a party"), "{command:?}");
+    }
     assert_eq!(json(&network, &["model", "show", "images/1"])["changes"]["unusable"], 1);
     write_model(directory, "test", 2, &record);
     assert_fails(&network, &register, 1, &["risk-model-training", "[agreement-ended]"]);

@@ -44,7 +44,7 @@ impl UsableScans {
 
 /// Prints the main parts of a card.
 pub(super) fn print(card: &ClassifierCard, status: &str) {
-    let Classifier { backbone, taxonomy, sources, labels, results } = &card.classifier;
+    let Classifier { backbone, taxonomy, sources, labels, results, federation } = &card.classifier;
     let summary = format!(
         "Image classifier on {} ({}), with labels of {} {}.",
         backbone.name, card.engine, taxonomy.table, taxonomy.version
@@ -57,6 +57,7 @@ pub(super) fn print(card: &ClassifierCard, status: &str) {
         table.row([it.member.clone(), agreement, real, staged, synthetic]);
     }
     output::table(&table);
+    federation.iter().for_each(super::federation::print);
 
     output::line(format_args!("\nImages by label:"));
     let mut table = Table::new(["LABEL", "TRAINING", "VALIDATION"]);

@@ -4,6 +4,7 @@ mod card;
 mod classifier;
 pub(crate) mod data;
 pub(crate) mod evaluate;
+mod federation;
 pub(crate) mod health;
 mod import;
 mod monitor;

@@ -20,6 +20,7 @@ use serde_json::{Value, json, value::to_raw_value};
 
 use super::{
     classifier::{self, UsableScans},
+    federation,
     registry::{self, MODEL, Registered},
     trace::SCANS,
 };
@@ -80,29 +81,34 @@ impl Register {
 
         registry::check_can_register(client).await?;
         let card = self.check_card(client, named(format!("{}/0", self.name))).await?;
-        if let Some(model) = find_same(client, &card, &manifest, json).await? {
-            let name = model.card.reference();
-            output::result(
-                json,
-                &model,
-                format_args!("This model is already registered as {name} ({}).", model.status),
-            );
-            return Ok(());
+        // A concurrent registration of the same model takes one of these names, and the next attempt finds that model.
+        for (attempt, name) in
+            registry::next_names(client, &self.name).await?.into_iter().enumerate()
+        {
+            if let Some(model) = find_same(client, &card, &manifest, json).await? {
+                let (name, status) = (model.card.reference(), &model.status);
+                let text = format!("This model is already registered as {name} ({status}).");
+                output::result(json, &model, format_args!("{text}"));
+                return Ok(());
+            }
+            if attempt == 0 {
+                if let Some(run) = &card.classifier.federation {
+                    federation::check_manifest(
+                        run,
+                        &client.status().await?.member,
+                        &manifest.records,
+                    )
+                    .map_err(|cause| invalid(&self.directory.join(RECORDS), &cause.to_string()))?;
+                    federation::check_approved(client, run).await?;
+                }
+                check_records(client, &manifest.records, json).await?;
+                registry::store(client, &weights, &manifest, json).await?;
+            }
+            if let Some(model) = registry::file_card(client, named(name)).await? {
+                return print(model, json);
+            }
         }
-        check_records(client, &manifest.records, json).await?;
-        let model =
-            registry::register(client, &self.name, (&weights, &manifest), named, json).await?;
-        if json {
-            output::json(&model);
-        } else {
-            let card: ClassifierCard = serde_json::from_value(model.card)?;
-            classifier::print(&card, &model.status);
-            output::line(format_args!(
-                "\nTrace a scan with: precinto model trace {} RECORD --proof FILE",
-                card.reference
-            ));
-        }
-        Ok(())
+        Err(registry::names_taken(&self.name))
     }
 
     /// Reads and parses a file of the directory.
@@ -123,11 +129,16 @@ impl Register {
         let document = [to_raw_value(&card)?];
         let checked = client.file_records(MODEL, &document, BatchMode::Check, None).await?;
         let faults = &checked.results.first().context("the node returned no result")?.faults;
-        if faults.iter().any(|it| it.pointer == "/classifier" && it.code == "unknown-field") {
-            let message =
-                "the node files model cards under the schema model/1, which has no classifiers";
-            let hint =
-                "upgrade the node; if a table schema-model is in force, publish model/2 in it";
+        let (kind, schema) = match card["classifier"].get("federation") {
+            Some(_) => ("federated classifiers", "model/4"),
+            None => ("classifiers", "model/2"),
+        };
+        let is_newer = |pointer: &str| matches!(pointer, "/classifier" | "/classifier/federation");
+        if faults.iter().any(|it| is_newer(&it.pointer) && it.code == "unknown-field") {
+            let message = format!("the node files model cards under a schema that has no {kind}");
+            let hint = format!(
+                "upgrade the node; if a table schema-model is in force, publish {schema} in it"
+            );
             return Err(Failure::failed("invalid-model", message, hint).into());
         }
         let path = self.directory.join(CARD);
@@ -136,8 +147,21 @@ impl Register {
     }
 }
 
-const HINT: &str =
-    "specify the directory that `python -m precinto.training train` wrote, unchanged";
+fn print(model: Registered<Value>, json: bool) -> anyhow::Result<()> {
+    if json {
+        output::json(&model);
+    } else {
+        let card: ClassifierCard = serde_json::from_value(model.card)?;
+        classifier::print(&card, &model.status);
+        output::line(format_args!(
+            "\nTrace a scan with: precinto model trace {} RECORD --proof FILE",
+            card.reference
+        ));
+    }
+    Ok(())
+}
+
+const HINT: &str = "specify the directory that `precinto.training train` or `precinto.federation join` wrote, unchanged";
 
 fn invalid(path: &Path, cause: &str) -> Failure {
     Failure::failed("invalid-model", output::plain(&format!("{}: {cause}", path.display())), HINT)

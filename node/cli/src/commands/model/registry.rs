@@ -145,8 +145,13 @@ impl Unregistered {
         json: bool,
     ) -> anyhow::Result<Registered<Card>> {
         let card = self.card(String::new())?;
-        let named = |reference| Card { reference, ..card.clone() };
-        register(client, family, (&self.file, &self.manifest), named, json).await
+        store(client, &self.file, &self.manifest, json).await?;
+        for reference in next_names(client, family).await? {
+            if let Some(model) = file_card(client, Card { reference, ..card.clone() }).await? {
+                return Ok(model);
+            }
+        }
+        Err(names_taken(family))
     }
 }
 
@@ -159,43 +164,55 @@ pub(super) fn listed(content: &[u8], media_type: &str) -> File {
     }
 }
 
-/// Stores a model's files at the node, and files the card that `named` returns for `<family>/<next number>`.
-pub(super) async fn register<C: Serialize>(
+/// Stores a model's files at the node.
+pub(super) async fn store(
     client: &Client,
-    family: &str,
-    (file, manifest): (&[u8], &Manifest),
-    named: impl Fn(String) -> C,
+    file: &[u8],
+    manifest: &Manifest,
     json: bool,
-) -> anyhow::Result<Registered<C>> {
-    let manifest = cbor::encode(manifest);
-    for content in [file, manifest.as_slice()] {
+) -> anyhow::Result<()> {
+    for content in [file, cbor::encode(manifest).as_slice()] {
         upload(&mut std::io::Cursor::new(content), client, json).await?;
     }
+    Ok(())
+}
+
+/// Returns the names to try in turn, from `<family>/<next number>` on.
+pub(super) async fn next_names(client: &Client, family: &str) -> anyhow::Result<Vec<String>> {
     let number = |it: &Registered| {
         it.card.reference().strip_prefix(family)?.strip_prefix('/')?.parse::<u32>().ok()
     };
     let last = u64::from(all(client).await?.iter().filter_map(number).max().unwrap_or(0));
-    for number in last + 1..=last + NAME_ATTEMPTS {
-        let card = named(format!("{family}/{number}"));
-        let document = [serde_json::value::to_raw_value(&card)?];
-        let filed = client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
-        let filing = filed.results.into_iter().next().context("the node returned no result")?;
-        match filing.error {
-            Some(taken) if ["record-exists", "record-withdrawn"].contains(&&*taken.code) => {
-                continue;
-            }
-            Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
-            None => {}
+    Ok((last + 1..=last + NAME_ATTEMPTS).map(|it| format!("{family}/{it}")).collect())
+}
+
+/// Returns the error for a family whose [`next_names`] are all taken.
+pub(super) fn names_taken(family: &str) -> anyhow::Error {
+    anyhow::anyhow!("the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name")
+}
+
+/// Files a card whose files are stored. Returns `None` if its name is taken.
+pub(super) async fn file_card<C: Serialize>(
+    client: &Client,
+    card: C,
+) -> anyhow::Result<Option<Registered<C>>> {
+    let document = [serde_json::value::to_raw_value(&card)?];
+    let filed = client.file_records(MODEL, &document, BatchMode::Strict, Some(WAIT)).await?;
+    let filing = filed.results.into_iter().next().context("the node returned no result")?;
+    match filing.error {
+        Some(taken) if ["record-exists", "record-withdrawn"].contains(&&*taken.code) => {
+            return Ok(None);
         }
-        let faults = describe_faults(&filing.faults);
-        let id = filing.id.with_context(|| {
-            format!("the node refused the model card: {faults}. The node must know the schema model/3, and a table schema-model must publish it")
-        })?;
-        filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
-        let (status, member) = (ModelStatus::Candidate.to_string(), client.status().await?.member);
-        return Ok(Registered { id, status, card, member });
+        Some(problem) => return Err(ClientError::from(Box::new(problem)).into()),
+        None => {}
     }
-    anyhow::bail!("the next {NAME_ATTEMPTS} numbers of {family} are taken; choose another --name")
+    let faults = describe_faults(&filing.faults);
+    let id = filing.id.with_context(|| {
+        format!("the node refused the model card: {faults}. The node must know the schema model/3, and a table schema-model must publish it")
+    })?;
+    filing.transaction.as_ref().map_or(Ok(()), tx::check_final)?;
+    let (status, member) = (ModelStatus::Candidate.to_string(), client.status().await?.member);
+    Ok(Some(Registered { id, status, card, member }))
 }
 
 /// Returns the validation errors of a card as one line.

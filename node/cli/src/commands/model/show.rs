@@ -4,20 +4,21 @@ use std::path::PathBuf;
 
 use clap::Args;
 use precinto_analytics::classifier::AnyCard;
-use precinto_client::{Client, ClientError, types::ModelHealth};
+use precinto_client::{Client, ClientError, ProofOf, types::ModelHealth};
 use serde::Serialize;
 
 use super::{
     card,
     classifier::{self, UsableScans},
     data::Changes,
-    health,
-    registry::{self, Registered},
+    federation, health,
+    registry::{self, MODEL, Registered},
     report, write_file,
 };
 use crate::{
     exit::Failure,
     output::{self, Table},
+    proof,
 };
 
 /// Options of `model show`.
@@ -31,6 +32,9 @@ pub struct Show {
     /// Write the model file: a risk model's trees as XGBoost JSON, or a classifier's weights as safetensors
     #[arg(long, value_name = "FILE")]
     model_file: Option<PathBuf>,
+    /// Write a proof of the registration, which discloses the model's name, the digest of its file, and its federated run
+    #[arg(long, value_name = "FILE")]
+    proof: Option<PathBuf>,
 }
 
 /// What happened to a model and its data after training.
@@ -44,6 +48,9 @@ pub(super) struct Life {
     /// `None` for a withdrawn model and for a classifier.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) health: Option<ModelHealth>,
+    /// For a federated model that is not withdrawn: `in-force`, or why its agreement does not bind all participants.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    agreement: Option<String>,
 }
 
 #[derive(Serialize)]
@@ -73,6 +80,13 @@ impl Show {
         if let Some(path) = &self.model_file {
             write_file(path, &model.fetch(client, model.card.file(), json).await?)?;
         }
+        if let Some(path) = &self.proof {
+            let run = model.card.federation().map_or("", |_| ",/classifier/federation");
+            let (member, id, fields) =
+                (&model.member, &model.id, &format!("/reference,/file/sha256{run}"));
+            let of = ProofOf::Record { record_type: MODEL, member, id, version: None, fields };
+            write_file(path, &proof::fetch(client, of).await?.encode())?;
+        }
         if json {
             #[derive(Serialize)]
             struct Shown<'a> {
@@ -90,6 +104,9 @@ impl Show {
             output::line(format_args!("\nRecord {}", model.id));
             output::table(&life.table());
             life.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
+            if let Some((run, status)) = model.card.federation().zip(life.agreement.as_ref()) {
+                federation::print_status(run, status);
+            }
             if let Some(it) = life.health.as_ref().and_then(|it| it.since_training.as_ref()) {
                 output::line(format_args!("Since training: {}", it.summary));
             }
@@ -127,7 +144,7 @@ impl Life {
             }
         }
         if model.status == "withdrawn" {
-            return Ok(Life { history, changes: None, health: None });
+            return Ok(Life { history, changes: None, health: None, agreement: None });
         }
         let records = model.manifest(client, json).await?.records;
         let changes = match model.card {
@@ -143,7 +160,11 @@ impl Life {
                 Err(error) => return Err(error),
             },
         };
-        Ok(Life { history, changes, health: health::of(client, model).await? })
+        let agreement = match model.card.federation() {
+            Some(run) => Some(federation::status(client, run).await?),
+            None => None,
+        };
+        Ok(Life { history, changes, health: health::of(client, model).await?, agreement })
     }
 
     pub(super) fn table(&self) -> Table {

@@ -63,6 +63,19 @@ impl Trace {
     pub(super) async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let model = registry::find(client, Some(&self.model)).await?;
         let owner = self.member.as_deref().unwrap_or(&model.member);
+        let manifest = model.manifest(client, json).await?;
+        // A federated model's manifest lacks the partners' scans, so a proof of absence would be wrong.
+        if let AnyCard::Classifier(card) = &model.card
+            && owner != model.member
+            && card.classifier.sources.iter().any(|it| it.member == owner)
+            && !manifest.records.iter().any(|it| it.owner == owner)
+        {
+            let message =
+                format!("only {owner} knows which scans it contributed to {}", self.model);
+            let hint =
+                format!("ask {owner} to trace the scan in its own registration of the model");
+            return Err(Failure::failed("invalid-model", message, hint).into());
+        }
         let kind = match model.card {
             AnyCard::Risk(_) => RESULTS,
             AnyCard::Classifier(_) => SCANS,
@@ -73,7 +86,7 @@ impl Trace {
             proof::fetch(client, of).await
         };
         let record = bundle(kind.record_type, owner, &id.to_string(), "").await?;
-        let membership = model.manifest(client, json).await?.prove(owner, &id);
+        let membership = manifest.prove(owner, &id);
         let trace = trace::Trace {
             model: bundle(MODEL, &model.member, &model.id, &format!("/reference,{ROOT_POINTER}"))
                 .await?,

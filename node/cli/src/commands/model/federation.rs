@@ -1,0 +1,91 @@
+//! Federated classifiers: their participants, and the agreement that approves their run.
+
+use anyhow::{Context, bail, ensure};
+use precinto_analytics::classifier::Federation;
+use precinto_client::Client;
+use precinto_protocol::proof::trace::TrainingRecord;
+
+use crate::{
+    exit::Failure,
+    output::{self, Table, plain, received::Receive},
+};
+
+const IN_FORCE: &str = "in-force";
+
+/// Returns the node's status of the run's agreement, or `no-agreement` if that agreement is about another run.
+pub(super) async fn status(client: &Client, run: &Federation) -> anyhow::Result<String> {
+    let agreement = client.agreement(&run.agreement).received().await?;
+    let parties = agreement.value.parties.iter().map(|it| &it.member);
+    if agreement.value.terms.text.as_ref() != Some(&run.plan)
+        || parties.ne(run.participants.iter().map(|it| &it.member))
+    {
+        return Ok("no-agreement".into());
+    }
+    let status = agreement.json["among_all"].as_str();
+    Ok(status.context("the node does not report an agreement's status; upgrade the node")?.into())
+}
+
+/// Refuses a registration unless all participants still approve the run.
+pub(super) async fn check_approved(client: &Client, run: &Federation) -> anyhow::Result<()> {
+    let status = status(client, run).await?;
+    let message = format!("nothing was registered: {}", not_approved(run, &status));
+    let hint = format!("check `precinto agreement show {}`", run.agreement);
+    ensure!(status == IN_FORCE, Failure::failed("agreement-ended", message, hint));
+    Ok(())
+}
+
+/// Refuses a manifest that is not the member's contribution, because its proofs of absence would be wrong.
+pub(super) fn check_manifest(
+    run: &Federation,
+    member: &str,
+    records: &[TrainingRecord],
+) -> anyhow::Result<()> {
+    if let Some(other) = records.iter().find(|it| it.owner != member) {
+        bail!("has scans of {}; each participant registers its own directory", other.owner);
+    }
+    let declared = run.participants.iter().find(|it| it.member == member).map_or(0, |it| it.scans);
+    let listed = records.len() as u64;
+    ensure!(listed == declared, "has {listed} scans, but {member} contributed {declared}");
+    Ok(())
+}
+
+fn not_approved(run: &Federation, status: &str) -> String {
+    let cause = match status {
+        "no-agreement" => "is about another plan or other participants",
+        "agreement-suspended" => "is suspended",
+        "agreement-ended" => "has expired, or was left or replaced",
+        _ => "is not in force among all participants",
+    };
+    plain(&format!("the run's agreement {} {cause}", run.agreement))
+}
+
+/// Prints each participant's contribution.
+pub(super) fn print(run: &Federation) {
+    let secure = if run.secure_aggregation { "with" } else { "without" };
+    output::line(format_args!(
+        "\nFederated run {}, {secure} secure aggregation. Training data, as each participant declared:",
+        plain(&run.agreement)
+    ));
+    let mut table = Table::new(["PARTICIPANT", "SCANS", "IMAGES", "IMAGES BY LABEL"]);
+    for it in &run.participants {
+        let labels: Vec<_> =
+            it.labels.iter().map(|it| format!("{} {}", it.label, it.train)).collect();
+        table.row([
+            it.member.clone(),
+            it.scans.to_string(),
+            it.images.to_string(),
+            labels.join(", "),
+        ]);
+    }
+    output::table(&table);
+}
+
+/// Prints the limits of what the node knows about the partners' data.
+pub(super) fn print_status(run: &Federation, status: &str) {
+    output::line(format_args!(
+        "Only your own scans are checked. Each partner sees the changes to its scans."
+    ));
+    if status != IN_FORCE {
+        output::line(format_args!("warning: {}.", not_approved(run, status)));
+    }
+}
