@@ -82,7 +82,8 @@ class Transport:
             headers={"authorization": f"Bearer {token}", "user-agent": "precinto-python"},
             timeout=httpx.Timeout(READ_SECONDS, connect=CONNECT_SECONDS),
             transport=http,
-            verify=_authorities(ca_file) if uses_tls else True,
+            # Loading the default authorities is slow, so a client without TLS trusts none.
+            verify=_authorities(ca_file) if uses_tls else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT),
             # What HTTP_PROXY says must not send an administration's token elsewhere.
             trust_env=False,
         )
