@@ -5,6 +5,13 @@ each image into a vector, and a linear head (`fitting`) scores each label. `eval
 classifier with one trained on own images only and with a grey-value histogram.
 """
 
+import sys
+
 
 class TrainingError(Exception):
     """A set, a backbone, a model or an image cannot be used. The message names the cause."""
+
+
+def say(line: str) -> None:
+    """Prints a line of progress to standard error."""
+    print(line, file=sys.stderr, flush=True)

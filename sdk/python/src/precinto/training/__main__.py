@@ -9,10 +9,12 @@ import argparse
 import io
 import json
 import sys
+from collections.abc import Callable
 from contextlib import suppress
 from importlib.util import find_spec
 from pathlib import Path
 
+from precinto.errors import PrecintoError
 from precinto.training import TrainingError
 
 BACKBONE = "timm/resnet18.a1_in1k"
@@ -20,19 +22,24 @@ MIN_MEGAPIXELS, MAX_MEGAPIXELS = 0.01, 4
 _MODULES = ("huggingface_hub", "numpy", "safetensors", "sklearn", "timm", "torch", "torchvision")
 _INSTALL = """Install PyTorch's CPU build first, which saves gigabytes of CUDA libraries, then the extra:
   pip install torch torchvision --index-url https://download.pytorch.org/whl/cpu
-  pip install './sdk/python[training]'"""
+  pip install './sdk/python[{extra}]'"""
 
 
 def main(arguments: list[str]) -> int:
     """Runs the command."""
     asked = _parser().parse_args(arguments)
-    if missing := [it for it in _MODULES if find_spec(it) is None]:
-        print(f"The extra precinto[training] is needed; missing: {', '.join(missing)}.", file=sys.stderr)
-        print(_INSTALL, file=sys.stderr)
+    return run(lambda: _train(asked) if asked.command == "train" else _predict(asked), "training")
+
+
+def run(command: Callable[[], int], extra: str, *modules: str) -> int:
+    """Runs a command whose extra has `modules` beside those of training, and reports its failure."""
+    if missing := [it for it in (*_MODULES, *modules) if find_spec(it) is None]:
+        print(f"The extra precinto[{extra}] is needed; missing: {', '.join(missing)}.", file=sys.stderr)
+        print(_INSTALL.format(extra=extra), file=sys.stderr)
         return 1
     try:
-        return _train(asked) if asked.command == "train" else _predict(asked)
-    except TrainingError as error:
+        return command()
+    except (TrainingError, PrecintoError) as error:
         print(error, file=sys.stderr)
     except OSError as error:
         print(f"{error.filename}: {error.strerror}" if error.filename else error, file=sys.stderr)
@@ -100,20 +107,7 @@ def _parser() -> argparse.ArgumentParser:
     add("set", type=Path, metavar="SET", help="directory that `python -m precinto.library build` wrote")
     # argparse accepts the released spelling, --out, as an abbreviation.
     add("--output", required=True, type=Path, metavar="DIR", help="new or empty directory for the model")
-    add(
-        "--backbone",
-        default=BACKBONE,
-        metavar="NAME|DIR",
-        help="pretrained convolutional network of timm: a name on the Hugging Face Hub, or a directory with"
-        f" config.json and model.safetensors (default: {BACKBONE})",
-    )
-    add(
-        "--megapixels",
-        type=_megapixels,
-        default=0.5,
-        metavar="N",
-        help="shrink larger images to this size; more shows smaller objects and is slower (default: 0.5)",
-    )
+    add_features(add)
     add("--json", action="store_true", help="print the model card as JSON")
     add = commands.add_parser(
         "predict",
@@ -133,6 +127,24 @@ def _parser() -> argparse.ArgumentParser:
     add("--backbone", metavar="NAME|DIR", help="source of the backbone (default: the name in the model)")
     add("--json", action="store_true", help="print one JSON document for each image")
     return parser
+
+
+def add_features(add: Callable[..., object]) -> None:
+    """Adds the options that determine an image's features."""
+    add(
+        "--backbone",
+        default=BACKBONE,
+        metavar="NAME|DIR",
+        help="pretrained convolutional network of timm: a name on the Hugging Face Hub, or a directory with"
+        f" config.json and model.safetensors (default: {BACKBONE})",
+    )
+    add(
+        "--megapixels",
+        type=_megapixels,
+        default=0.5,
+        metavar="N",
+        help="shrink larger images to this size; more shows smaller objects and is slower (default: 0.5)",
+    )
 
 
 def _megapixels(text: str) -> float:

@@ -34,6 +34,11 @@ class Backbone:
     """The values of config.json that affect the features."""
     network: Any
 
+    @property
+    def width(self) -> int:
+        """The number of an image's features."""
+        return len(self.features(np.zeros((1, MIN_SIDE, MIN_SIDE), np.float32)))
+
     def features(self, pixels: Floats) -> Floats:
         """Returns the maximum and the mean of each channel, at each stage of the network.
 

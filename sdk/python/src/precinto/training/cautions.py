@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from precinto.training.dataset import Case, TrainingSet
 from precinto.training.evaluation import MIN_SCANS, Comparison
@@ -70,21 +70,40 @@ def of_data(
     found: TrainingSet, labels: Sequence[str], train: Sequence[Case], val: Sequence[Case]
 ) -> Cautions:
     """Warns of what the images cannot teach or show, and of their terms."""
-    counts = [(Counter(label for it in part for label in it.labels), len(part)) for part in (train, val)]
+    yield from of_counts(labels, [tally(train), tally(val)])
+    yield from of_natures(val, trained_on_real=any(it.scan.nature == "real" for it in train))
+    if len(labels) < len(found.classes):
+        yield "labels-not-learnt", f"The classifier does not predict every label: {unlearnt(found, train)}."
+    yield from of_terms(unreviewed=found.unreviewed, research=found.research)
+
+
+def tally(cases: Sequence[Case]) -> tuple[Mapping[str, int], int]:
+    """Returns the number of images by label, and of all images."""
+    return Counter(label for it in cases for label in it.labels), len(cases)
+
+
+def of_counts(labels: Sequence[str], counts: Sequence[tuple[Mapping[str, int], int]]) -> Cautions:
+    """Warns of labels with few images. `counts` has the `tally` of each split."""
     if few := [it for it in labels if any(min(n[it], total - n[it]) < FEW for n, total in counts)]:
         yield (
             "too-few-cases",
             f"Training or validation has fewer than {FEW} images with, or without, {listed(few)}."
             " These results are unreliable, and their intervals are too narrow.",
         )
+
+
+def of_natures(val: Sequence[Case], *, trained_on_real: bool) -> Cautions:
+    """Warns unless real images validate the classifier."""
     if not any(it.scan.nature == "real" for it in val):
-        which = "validation image" if any(it.scan.nature == "real" for it in train) else "image"
+        which = "validation image" if trained_on_real else "image"
         yield "no-real-images", f"No {which} is real, so the results do not predict operational use."
-    if len(labels) < len(found.classes):
-        yield "labels-not-learnt", f"The classifier does not predict every label: {unlearnt(found, train)}."
-    if found.unreviewed:
+
+
+def of_terms(*, unreviewed: bool, research: bool) -> Cautions:
+    """Warns of the options with which a set was built."""
+    if unreviewed:
         yield "unreviewed-annotations", "The set includes annotations that no second person reviewed."
-    if found.research:
+    if research:
         yield "research-licence", "The set includes images whose licence allows only research and teaching."
 
 

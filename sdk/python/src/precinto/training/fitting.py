@@ -38,11 +38,14 @@ def learnable(truth: Flags) -> Flags:
     return np.asarray(truth.any(axis=0) & ~truth.all(axis=0))
 
 
+def with_floor(spread: Floats) -> Floats:
+    """Raises standard deviations, so that a feature that hardly varies cannot dominate on other images."""
+    return np.asarray(spread + (0.1 * spread.mean() + 1e-3))
+
+
 def fit_head(features: Floats, truth: Flags) -> Head:
     """Fits each label. A label that cannot be learnt gets the same score on every image."""
-    mean, spread = features.mean(axis=0), features.std(axis=0)
-    # The floor keeps a feature that hardly varies in training from dominating on other images.
-    spread += 0.1 * spread.mean() + 1e-3
+    mean, spread = features.mean(axis=0), with_floor(features.std(axis=0))
     # This scaling equals the regularization parameter, whose name differs between releases of scikit-learn.
     spread /= _INVERSE_PENALTY**0.5
     scaled = features - mean

@@ -17,6 +17,9 @@ def report(card: dict[str, Any], out: Path) -> str:
         f"Trained a classifier on the backbone {classifier['backbone']['name']}. Images by label:",
         _table([["LABEL", "TRAINING", "VALIDATION"], *counts]),
     ]
+    if run := classifier.get("federation"):
+        rows = [[it["member"], str(it["scans"]), str(it["images"])] for it in run["participants"]]
+        parts.append(_table([["PARTICIPANT", "TRAINING SCANS", "IMAGES"], *rows]))
     if classifier["results"]:
         parts.append("AUC on validation images (95 % intervals; card.json has each label by nature):")
         parts.append(_results(classifier["results"]))

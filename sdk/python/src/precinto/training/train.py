@@ -3,49 +3,68 @@
 from __future__ import annotations
 
 import json
-import sys
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
 from precinto.library.pixels import BYTE_BITS, WORD_BITS
 from precinto.records.progress import shown
 from precinto.records.staging import staged
-from precinto.training import TrainingError, cautions
+from precinto.training import TrainingError, cautions, say
 from precinto.training.dataset import NATURES, Case, TrainingSet, read_set
 from precinto.training.evaluation import Comparison, compare, scans_of, truth_of
 from precinto.training.fitting import baseline_scores, fit_head, learnable
 from precinto.training.images import Floats, read_image
 from precinto.training.model import FILE, Model
 
+if TYPE_CHECKING:
+    from precinto.training.backbone import Backbone
+
 MAX_LABELS, MAX_RESULTS = 500, 2000
 """Limits of the card's schema."""
+
+
+@dataclass(frozen=True, slots=True)
+class CheckedImages:
+    """The images that can be decoded, and the card's warnings about the files."""
+
+    histograms: dict[Case, Floats]
+    warnings: list[tuple[str, str]]
+
+    def split(self) -> tuple[list[Case], list[Case]]:
+        """Returns the training images and the validation images."""
+        cases = self.histograms
+        return [it for it in cases if not it.scan.is_validation], [
+            it for it in cases if it.scan.is_validation
+        ]
+
+    def baseline(self, labels: Sequence[str]) -> Floats:
+        """Returns the histogram's scores of the validation images, for labels that can be learnt."""
+        training, validation = self.split()
+        seen, held_out = (np.stack([self.histograms[it] for it in part]) for part in (training, validation))
+        return baseline_scores(seen, truth_of(training, labels), scans_of(training), held_out)
 
 
 def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
     """Trains on the set `root` with the backbone `source`, writes the model, and returns its card."""
     found = read_set(root)
-    _check_empty(out)
-    histograms, unreadable, doubtful = _check_images(found.cases, pixels)
-    training = [it for it in histograms if not it.scan.is_validation]
-    validation = [it for it in histograms if it.scan.is_validation]
+    check_empty(out)
+    images = check_images(found.cases, pixels)
+    training, validation = images.split()
     labels = _labels(found, training)
-    from precinto.training.backbone import ENGINE, load_backbone  # noqa: PLC0415 - takes seconds
+    from precinto.training.backbone import load_backbone  # noqa: PLC0415 - takes seconds
 
-    _say(f"Loading the backbone {source}")
+    say(f"Loading the backbone {source}")
     backbone = load_backbone(source)
     out.mkdir(parents=True, exist_ok=True)
-    _say(f"Computing the features of {len(training)} training and {len(validation)} validation images")
-    cases = [*training, *validation]
-    decoded = (read_image(it.path, pixels, it.bit_depth) for it in shown("images", cases, len(cases)))
-    features = np.stack([backbone.features(it.pixels) for it in decoded])
-    known, unseen = features[: len(training)], features[len(training) :]
+    known, unseen = features_of(images, backbone, pixels)
 
-    _say("Fitting the classifier and its baselines")
+    say("Fitting the classifier and its baselines")
     truth = truth_of(training, labels)
     head = fit_head(known, truth)
     own = np.array([it.scan.member == found.member for it in training])
@@ -55,40 +74,26 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
         scores = {"pooled": head.logits(unseen)}
         if local and not own.all():
             scores["local"] = fit_head(known[own], truth[own]).logits(unseen)
-        seen, held_out = (np.stack([histograms[it] for it in part]) for part in (training, validation))
-        scores["histogram"] = baseline_scores(seen, truth, scans_of(training), held_out)
+        scores["histogram"] = images.baseline(labels)
         comparisons = compare(validation, found.member, labels, scores)
 
-    results, omitted = _results(comparisons)
     warnings = [
         *cautions.of_baseline(comparisons),
         *cautions.of_pooling(comparisons, has_partners=not own.all(), labels=labels, local=local),
         *cautions.of_data(found, labels, training, validation),
+        *images.warnings,
     ]
-    if unreadable:
-        warnings.append(("unreadable-images", f"Images left out: {cautions.listed(unreadable, '; ', 10)}."))
-    if doubtful:
-        message = f"The values of {len(doubtful)} images do not match the recorded bit depth"
-        warnings.append(("doubtful-bit-depth", f"{message}: {cautions.listed(doubtful, '; ', 5)}."))
-    if omitted:
-        warnings.append(
-            ("results-omitted", f"The card has no room for {omitted} results of single labels.")
-        )
-    card = {
-        "trained": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
-        "engine": f"precinto.training, {ENGINE}",
-        "classifier": {
-            "backbone": {"name": backbone.name, "sha256": backbone.sha256},
-            "taxonomy": found.taxonomy,
-            "sources": _sources(cases),
-            "labels": [
-                {"label": it, "train": _count(training, it), "validation": _count(validation, it)}
-                for it in labels
-            ],
-            "results": results,
-        },
-        "warnings": [{"code": code, "message": message} for code, message in warnings],
+    cases = [*training, *validation]
+    classifier = {
+        "backbone": {"name": backbone.name, "sha256": backbone.sha256},
+        "taxonomy": found.taxonomy,
+        "sources": sources_of(cases),
+        "labels": [
+            {"label": it, "train": count(training, it), "validation": count(validation, it)}
+            for it in labels
+        ],
     }
+    card = card_of("precinto.training", classifier, comparisons, warnings)
     model = Model(
         head=head,
         labels=labels,
@@ -96,41 +101,80 @@ def train(root: Path, out: Path, source: str, pixels: int) -> dict[str, Any]:
         backbone=backbone.name if backbone.is_from_hub else None,
         backbone_sha256=backbone.sha256,
         backbone_settings=backbone.settings,
-        bit_depths=sorted({it.bit_depth for it in training if BYTE_BITS < it.bit_depth <= WORD_BITS}),
+        bit_depths=depths_of(training),
     )
-    _write(out, model, cases, card)
+    write(out, model, cases, card)
     return card
 
 
-def _say(line: str) -> None:
-    print(line, file=sys.stderr, flush=True)
+def features_of(images: CheckedImages, backbone: Backbone, pixels: int) -> tuple[Floats, Floats]:
+    """Returns the features of the training images, and those of the validation images."""
+    training, validation = images.split()
+    say(f"Computing the features of {len(training)} training and {len(validation)} validation images")
+    cases = [*training, *validation]
+    decoded = (read_image(it.path, pixels, it.bit_depth) for it in shown("images", cases, len(cases)))
+    features = np.stack([backbone.features(it.pixels) for it in decoded])
+    return features[: len(training)], features[len(training) :]
 
 
-def _check_empty(out: Path) -> None:
+def card_of(
+    trainer: str,
+    classifier: dict[str, Any],
+    comparisons: Sequence[Comparison],
+    warnings: Sequence[tuple[str, str]],
+) -> dict[str, Any]:
+    """Returns a card, with as many results as its schema allows."""
+    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - takes seconds
+
+    results, omitted = _results(comparisons)
+    if omitted:
+        message = f"The card has no room for {omitted} results of single labels."
+        warnings = [*warnings, ("results-omitted", message)]
+    return {
+        "trained": datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"),
+        "engine": f"{trainer}, {ENGINE}",
+        "classifier": {**classifier, "results": results},
+        "warnings": [{"code": code, "message": message} for code, message in warnings],
+    }
+
+
+def depths_of(cases: Sequence[Case]) -> list[int]:
+    """Returns the recorded bit depths above 8."""
+    return sorted({it.bit_depth for it in cases if BYTE_BITS < it.bit_depth <= WORD_BITS})
+
+
+def check_empty(out: Path) -> None:
+    """Refuses an output directory that has files."""
     if out.exists() and any(out.iterdir()):
         raise TrainingError(f"{out}: is not empty; specify a new or empty directory with --output")
 
 
-def _check_images(cases: Sequence[Case], pixels: int) -> tuple[dict[Case, Floats], list[str], list[str]]:
-    """Returns the usable images' histograms, why the others cannot be decoded, and doubtful bit depths.
+def check_images(cases: Sequence[Case], pixels: int) -> CheckedImages:
+    """Verifies and decodes each file.
 
     An authentic file that cannot be decoded is left out, because only its owner can replace it.
     """
-    _say(f"Checking {len(cases)} images")
+    say(f"Checking {len(cases)} images")
     histograms, unreadable, doubtful = {}, [], []
     for case in shown("images", cases, len(cases)):
         case.check_digest()
         try:
             image = read_image(case.path, pixels, case.bit_depth)
         except TrainingError as error:
-            _say(f"warning: left out {case.path}: {error}")
+            say(f"warning: left out {case.path}: {error}")
             unreadable.append(f"{case.sha256} of {case.scan.member} {str(error)[:200]}")
             continue
         histograms[case] = image.histogram
         if case.bit_depth and image.depth and (image.depth != case.bit_depth or image.is_dark):
             depths = f"recorded {case.bit_depth}, values of {image.estimate}, read as {image.depth} bits"
             doubtful.append(f"record {case.scan.id} of {case.scan.member} ({depths})")
-    return histograms, unreadable, doubtful
+    warnings = []
+    if unreadable:
+        warnings.append(("unreadable-images", f"Images left out: {cautions.listed(unreadable, '; ', 10)}."))
+    if doubtful:
+        message = f"The values of {len(doubtful)} images do not match the recorded bit depth"
+        warnings.append(("doubtful-bit-depth", f"{message}: {cautions.listed(doubtful, '; ', 5)}."))
+    return CheckedImages(histograms, warnings)
 
 
 def _labels(found: TrainingSet, training: Sequence[Case]) -> list[str]:
@@ -149,11 +193,13 @@ def _labels(found: TrainingSet, training: Sequence[Case]) -> list[str]:
     return labels
 
 
-def _count(cases: Sequence[Case], label: str) -> int:
+def count(cases: Sequence[Case], label: str) -> int:
+    """Returns the number of images that show a label."""
     return sum(label in it.labels for it in cases)
 
 
-def _sources(cases: Sequence[Case]) -> list[dict[str, Any]]:
+def sources_of(cases: Sequence[Case]) -> list[dict[str, Any]]:
+    """Returns the card's counts by member and agreement."""
     counts = Counter((it.scan.member, it.scan.agreement or "", it.scan.nature) for it in cases)
     return [
         {
@@ -173,7 +219,8 @@ def _results(comparisons: Sequence[Comparison]) -> tuple[list[dict[str, Any]], i
     return results[:room], len(results[room:])
 
 
-def _write(out: Path, model: Model, cases: Sequence[Case], card: dict[str, Any]) -> None:
+def write(out: Path, model: Model, cases: Sequence[Case], card: dict[str, Any]) -> None:
+    """Writes the model's directory."""
     records = "".join(
         json.dumps({name: getattr(it, name) for name in ("member", "id", "version", "commitment")}) + "\n"
         for it in dict.fromkeys(case.scan for case in cases)
@@ -184,7 +231,7 @@ def _write(out: Path, model: Model, cases: Sequence[Case], card: dict[str, Any])
         "records.jsonl": records.encode(),
         "card.json": json.dumps(card).encode(),
     }
-    _check_empty(out)
+    check_empty(out)
     for name, content in files.items():
         with staged(out / name) as path:
             path.write_bytes(content)
