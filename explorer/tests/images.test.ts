@@ -12,6 +12,7 @@ const NARROW = { width: 360, height: 800 };
 const sha256 = (bytes: Buffer): string => createHash("sha256").update(bytes).digest("hex");
 const file = (name: string, buffer: Buffer) => ({ name, buffer, mimeType: "application/octet-stream" });
 const tiles = (page: Page): Locator => page.getByRole("list", { name: "Scans" }).getByRole("listitem");
+const supervise = (at: string, ...args: string[]) => cli("--at", at, "--account", "supervisor", "agreement", ...args);
 const json = async (page: Page, path: string) => (await page.request.get(path)).json();
 
 /** A 16-bit image of noise, which needs two chunks. Its text chunk makes the file new to the node. */
@@ -210,18 +211,28 @@ story("the X-ray library is browsed, counted and extended", async ({ open, step 
   });
 
   await step("an image classifier has a card, and is neither activated nor offered for scoring", async () => {
-    const { scans } = await json(brazil, "/v1/library/training?limit=1");
-    const { id, card } = await register(scans[0].record);
+    const { records } = await json(
+      brazil,
+      "/v1/records/reference-data?member=br-rfb&purpose=risk-model-training&limit=1",
+    );
+    const { id, card } = await register(records[0]);
     const supervisor = await open("br-rfb", "supervisor", "/analytics");
     await supervisor.getByRole("link", { name: card.reference, exact: true }).waitFor();
     await inspect(supervisor, "images-models");
     await supervisor.getByRole("link", { name: card.reference, exact: true }).click();
     await see(supervisor, "Its mean AUC is 0.90, against 0.88 for a grey-value histogram.");
     await see(supervisor, MARKUP);
-    await see(supervisor.getByRole("row", { name: "All administrations · Real" }), "0.70 (0.60–0.80)");
+    await see(supervisor.getByRole("row", { name: "Own images · Real" }), "0.70 (0.60–0.80)");
     await supervisor.getByRole("button", { name: "Retire" }).waitFor();
     assert.equal(await supervisor.getByRole("button", { name: "Activate" }).count(), 0);
+    await see(supervisor.getByRole("row", { name: "Uruguay" }).first(), "narcotics.bricks (16)");
+    assert.equal(await supervisor.getByText("no longer in force").count(), 0);
+    const { agreement } = card.classifier.federation;
+    await supervise("br-rfb", "leave", agreement);
+    await see(supervisor, "no longer in force among all participants");
     await inspect(supervisor, "images-classifier");
+    await supervisor.getByRole("link", { name: agreement }).click();
+    await see(supervisor, "The parties share no records.");
     await supervisor.getByRole("link", { name: "Today" }).click();
     await see(supervisor, /awaits? your decision/);
     assert.equal(await supervisor.locator(`a[href$="${id}"]`, { hasText: "Review" }).count(), 0);
@@ -466,9 +477,16 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
 async function register({ member, id, version, public: { commitment } }: Schemas["RecordAnswer"]) {
   const result = (method: string, nature: string, auc: number, label?: string) => {
     const [low, value, high] = [auc - 0.1, auc, auc + 0.1].map((it) => it.toFixed(2));
-    return { method, owner: "all", nature, label, cases: 20, positives: 8, auc: { value, low, high } };
+    return { method, owner: "own", nature, label, cases: 20, positives: 8, auc: { value, low, high } };
   };
+  const [agreement, plan] = [`run-${unique()}`, sha256(Buffer.of())];
+  const terms = `--party br-rfb --party uy-dna --no-records --text ${plan} --purpose risk-model-training --from 2026-01-01`;
+  await supervise("uy-dna", "propose", agreement, ...terms.split(" "));
+  await supervise("br-rfb", "sign", agreement);
+  const labels = [{ label: "narcotics.bricks", train: 16 }];
+  const participants = ["br-rfb", "uy-dna"].map((member) => ({ member, scans: 1, images: 40, labels }));
   const classifier = {
+    federation: { agreement, plan, secure_aggregation: false, participants },
     backbone: { name: "timm/resnet18.a1_in1k", sha256: sha256(Buffer.of()) },
     taxonomy: { table: "common/cargo-labels", version: "2026-1" },
     sources: [{ member, real: 30, staged: 0, synthetic: 70 }],

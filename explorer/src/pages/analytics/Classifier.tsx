@@ -7,6 +7,7 @@ import { Member } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { type Column, Table } from "../../ui/tables";
 import { aucOf, type Classifier, NATURES, useFigures } from "./card";
+import { FederatedRun } from "./FederatedRun";
 import { AgreementLink, Interval } from "./parts";
 
 const METHODS = ["pooled", "local", "histogram"];
@@ -21,6 +22,7 @@ export function ClassifierSections({ of }: { of: Classifier }): ReactElement {
   ];
   return (
     <>
+      {of.federation && <FederatedRun of={of.federation} />}
       <Results of={of} />
       <Section title={c("labels")}>
         <Table

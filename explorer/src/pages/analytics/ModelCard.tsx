@@ -28,6 +28,7 @@ import {
 } from "./card";
 import { Activate, Retire } from "./Changes";
 import { ClassifierSections } from "./Classifier";
+import { RunWarning } from "./FederatedRun";
 import { Recovered, Threats } from "./Heads";
 import { AgreementLink } from "./parts";
 import { Importance, Performance } from "./Performance";
@@ -89,6 +90,7 @@ export default function ModelCard({ id }: { id: string }): ReactElement {
                 <Verdict tone={TONES[status]}>
                   {t(`verdict.${status}`, { day: format.day(newest.recorded_ms) })}
                 </Verdict>
+                {card?.classifier?.federation && <RunWarning of={card.classifier.federation} />}
                 {card ? <ModelWarnings model={{ id, status, card }} /> : <Note>{t("noCard")}</Note>}
                 {result && (
                   <p>

@@ -1,4 +1,4 @@
-/** Model cards (schemas/records/model/3.json). A card holds its fractions as decimal text. */
+/** Model cards (schemas/records/model/4.json). A card holds its fractions as decimal text. */
 import { api, ok, type Schemas } from "../../api/client";
 import { useFormat } from "../../text";
 import type { Tone } from "../../ui/marks";
@@ -98,7 +98,15 @@ export const findingsUnit = (card: RiskCard): "rows" | "results" => (card.featur
 
 export const NATURES = ["real", "staged", "synthetic"] as const;
 
+export interface Federation {
+  agreement: string;
+  plan: string;
+  secure_aggregation: boolean;
+  participants: { member: string; scans: number; images: number; labels: { label: string; train: number }[] }[];
+}
+
 export interface Classifier {
+  federation?: Federation;
   backbone: { name: string; sha256: string };
   taxonomy: { table: string; version: string };
   sources: ({ member: string; agreement?: string } & Record<(typeof NATURES)[number], number>)[];
@@ -125,8 +133,11 @@ export const imagesOf = ({ sources }: Classifier): number =>
   sources.reduce((sum, it) => sum + it.real + it.staged + it.synthetic, 0);
 
 /** A method's result on all validation images: for one label, or the mean over the labels. */
-export const aucOf = ({ results }: Classifier, method: string, label?: string): Estimate | undefined =>
-  results.find((it) => it.method === method && it.label === label && it.owner === "all" && it.nature === "all")?.auc;
+export const aucOf = ({ results, federation }: Classifier, method: string, label?: string): Estimate | undefined =>
+  results.find(
+    (it) =>
+      it.method === method && it.label === label && it.owner === (federation ? "own" : "all") && it.nature === "all",
+  )?.auc;
 
 /** `registered` is a candidate on the ledger: an image classifier, which awaits no activation. */
 export type ModelStatus = "candidate" | "registered" | "active" | "retired" | "withdrawn";

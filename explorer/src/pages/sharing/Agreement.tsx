@@ -23,6 +23,7 @@ import { FormDialog } from "../../ui/forms";
 import { Actions, Columns, Facts, Page, Section, Stack } from "../../ui/layout";
 import { Member, Status, Time, useMembers, Verdict } from "../../ui/marks";
 import { AgreementLink, Terms } from "./parts";
+import css from "./sharing.module.css";
 
 export function Agreement({ id }: { id: string }): ReactElement {
   const t = useText("sharing");
@@ -41,7 +42,7 @@ export function Agreement({ id }: { id: string }): ReactElement {
                 <Steps agreement={agreement} />
               </Stack>
               <Section title={t("terms")}>
-                <p>{t("termsLead")}</p>
+                <p>{t(agreement.terms.shares.length > 0 ? "termsLead" : "textLead")}</p>
                 <Terms terms={agreement.terms} />
               </Section>
             </Columns>
@@ -138,7 +139,12 @@ function Steps({ agreement }: { agreement: Found }): ReactElement | null {
           onSubmit={() => submit(open)}
           onClose={() => setOpen(undefined)}
         >
-          <p>{t(`effect.${open}`)}</p>
+          <p>{t(agreement.terms.shares.length > 0 || open === "initial" ? `effect.${open}` : `textEffect.${open}`)}</p>
+          {signs(open) && agreement.terms.text && (
+            <p className={css.digest}>
+              {t("legalText")}: {agreement.terms.text}
+            </p>
+          )}
         </FormDialog>
       )}
     </Actions>

@@ -47,7 +47,10 @@ export function Agreements(): ReactElement {
                   </div>
                 ),
               },
-              { title: t("records"), text: (it) => it.terms.shares.map(({ type }) => t.code("type", type)).join(", ") },
+              {
+                title: t("records"),
+                text: (it) => it.terms.shares.map(({ type }) => t.code("type", type)).join(", ") || t("sharesNothing"),
+              },
               { title: t("period"), cell: (it) => <Period terms={it.terms} /> },
             ]}
           />

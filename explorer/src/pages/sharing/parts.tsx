@@ -19,13 +19,14 @@ export function Period({ terms }: Pick<Agreement, "terms">): string {
 
 export function Terms({ terms }: Pick<Agreement, "terms">): ReactElement {
   const t = useText("sharing", "common");
+  const retention = terms.keep_days ? t("keepDays", { count: terms.keep_days }) : t("keepOpen");
   return (
     <Facts
       items={[
         ...terms.shares.map((it): [string, ReactElement] => [t.code("type", it.type), <Share share={it} />]),
         [t("purposes"), terms.purposes.map((it) => <p key={it}>{t.code("purpose", it)}</p>)],
         [t("period"), <Period terms={terms} />],
-        [t("retention"), terms.keep_days ? t("keepDays", { count: terms.keep_days }) : t("keepOpen")],
+        [t("retention"), terms.shares.length > 0 && retention],
         [t("onward"), t.code("onward", terms.onward ?? "none")],
         [t("signing"), t(terms.two_persons ? "twoPersons" : "onePerson")],
         [t("replaces"), terms.replaces && <AgreementLink id={terms.replaces} />],

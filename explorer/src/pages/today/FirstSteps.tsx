@@ -48,7 +48,9 @@ function Steps({ onHide }: { onHide: (isHidden: true) => void }): ReactElement |
     ),
     list: own && own.authorizations.length > 0,
     arrangement: useQuery(ARRANGEMENTS).data?.some((it) => it.acceptances.some((it) => it.member === member)),
-    agreement: useQuery(AGREEMENTS).data?.some((it) => it.parties.some((it) => it.member === member && it.signed_ms)),
+    agreement: useQuery(AGREEMENTS).data?.some(
+      (it) => it.terms.shares.length > 0 && it.parties.some((it) => it.member === member && it.signed_ms),
+    ),
   };
   // Only an administrator can read the accounts.
   const steps = STEPS.filter((it) => it.name !== "accounts" || can("admin"));

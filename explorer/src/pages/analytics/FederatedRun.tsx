@@ -1,0 +1,49 @@
+/** The participants of a federated classifier, and whether all of them still approve its run. */
+import { useQuery } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { AGREEMENTS } from "../../shared/agreements";
+import { useFormat, useText } from "../../text";
+import { Loaded, Note } from "../../ui/feedback";
+import { Section } from "../../ui/layout";
+import { Member } from "../../ui/marks";
+import { Table } from "../../ui/tables";
+import type { Federation } from "./card";
+import { AgreementLink } from "./parts";
+
+export function RunWarning({ of }: { of: Federation }): ReactElement {
+  const [t, agreements] = [useText("analytics"), useQuery(AGREEMENTS)];
+  return (
+    <Loaded query={agreements}>
+      {(all) =>
+        all.find((it) => it.id === of.agreement)?.among_all !== "in-force" && (
+          <Note tone="suspended">
+            {t("federationEnded")} <AgreementLink id={of.agreement} />
+          </Note>
+        )
+      }
+    </Loaded>
+  );
+}
+
+export function FederatedRun({ of }: { of: Federation }): ReactElement {
+  const [t, c, format] = [useText("analytics"), useText("common"), useFormat()];
+  return (
+    <Section title={t("federation")}>
+      <p>{t(of.secure_aggregation ? "federationSecure" : "federationPlain")}</p>
+      <Table
+        label={c("parties")}
+        rows={of.participants}
+        empty=""
+        columns={[
+          { title: c("administration"), cell: (it) => <Member id={it.member} /> },
+          { title: t("trainingScans"), numeric: true, text: (it) => format.number(it.scans) },
+          { title: t("trainingImages"), numeric: true, text: (it) => format.number(it.images) },
+          {
+            title: c("labels"),
+            text: (it) => it.labels.map(({ label, train }) => `${label} (${format.number(train)})`).join(", ") || "–",
+          },
+        ]}
+      />
+    </Section>
+  );
+}
