@@ -15,7 +15,7 @@ use precinto_bench_report::{
 };
 use precinto_client::{
     Client,
-    types::{CertifyRequest, ScoreOptions},
+    types::{CertifyRequest, ScoreOptions, Share},
 };
 use precinto_cluster_tests::{NODES, Network, eventually};
 use serde_json::{Value, value::RawValue};
@@ -25,6 +25,18 @@ use crate::{drive, exchange, lists, process, say};
 
 const TYPE: &str = "control-result";
 const WAIT: Duration = Duration::from_secs(120);
+
+/// The fields that the manual's agreement without operators withholds.
+const WITHHELD: [&str; 8] = [
+    "/operators",
+    "/identifiers",
+    "/author",
+    "/lines/*/description",
+    "/lines/*/checked",
+    "/irregularities/*/goods",
+    "/irregularities/*/note",
+    "/irregularities/*/drug/packaging",
+];
 
 /// Declarations of each sample.
 const DECLARATIONS: usize = 50_000;
@@ -41,7 +53,7 @@ const COMMITTED_WITHIN: Duration = Duration::from_secs(20);
 /// Pause between two commits.
 const PAUSE: Duration = Duration::from_millis(20);
 
-/// Measures quality on ten small networks.
+/// Measures quality on fifteen small networks.
 pub(crate) async fn recall_of_seeds() -> anyhow::Result<Recall> {
     let mut quality = [Quality::default(); 5];
     for (seed, quality) in (1..).zip(&mut quality) {
@@ -85,7 +97,7 @@ pub(crate) async fn measure(results: usize) -> anyhow::Result<Analytics> {
 }
 
 async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
-    let (network, plain) = pooling(seed, "").await?;
+    let (network, plain) = pooling(seed, "", &[]).await?;
     let cards = train_all(&network, &plain).await?;
     let of_method = |name| {
         move |card: &Value| {
@@ -104,7 +116,11 @@ async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
     };
     drop(network);
 
-    let (network, shaped) = pooling(seed, " --shape all").await?;
+    let (network, plain) = pooling(seed, "", &WITHHELD).await?;
+    let withheld = mean(&train_all(&network, &plain).await?, of_method("pooled"))?;
+    drop(network);
+
+    let (network, shaped) = pooling(seed, " --shape all", &[]).await?;
     for (node, sample) in NODES.into_iter().zip(&shaped) {
         let options = "table publish --name exchange-rates --kind exchange-rates --label 2025 --from 2025-01-01";
         let mut publish = command(&network, node, "officer");
@@ -114,6 +130,7 @@ async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
     Ok(Quality {
         local,
         pooled,
+        withheld,
         shaped: mean(&train_all(&network, &shaped).await?, of_method("pooled"))?,
         narcotics_single: narcotics("single")?,
         narcotics_head: narcotics("metrics")?,
@@ -121,9 +138,16 @@ async fn measure_quality(seed: u64) -> anyhow::Result<Quality> {
 }
 
 /// Starts a network whose members pool every fifth of their 5,000 results; returns it with the samples.
-async fn pooling(seed: u64, shapes: &str) -> anyhow::Result<(Network, Vec<PathBuf>)> {
+async fn pooling(
+    seed: u64,
+    shapes: &str,
+    withheld: &[&str],
+) -> anyhow::Result<(Network, Vec<PathBuf>)> {
     let network = Network::start().await;
-    network.pool(TYPE, &NODES).await;
+    let withheld = withheld.iter().map(ToString::to_string).collect();
+    network
+        .pool_shares(vec![Share { record_type: TYPE.into(), withheld, ..Share::default() }], &NODES)
+        .await;
     let samples = samples(&network, (seed, shapes), 5_000).await?;
     fill(&network, &samples, |at| at % 5 == 0, 1_000).await?;
     Ok((network, samples))

@@ -42,7 +42,9 @@ pub struct Quality {
     pub local: f64,
     /// At 5 %, of a model of all members' results.
     pub pooled: f64,
-    /// The same, on samples with all shapes.
+    /// The same, if partners withhold operators, consignment identifiers and free text.
+    pub withheld: f64,
+    /// The same as `pooled`, on samples with all shapes.
     pub shaped: f64,
     /// Of narcotics at 1 %, by the overall score.
     pub narcotics_single: f64,
@@ -86,7 +88,7 @@ impl Recall {
         let of = |figure: fn(Quality) -> f64| mean(self.quality.map(figure));
         let (pooled, local, shaped) = (of(|it| it.pooled), of(|it| it.local), of(|it| it.shaped));
         let (single, head) = (of(|it| it.narcotics_single), of(|it| it.narcotics_head));
-        let gain = of(|it| it.pooled - it.local);
+        let (gain, kept) = (of(|it| it.pooled - it.local), of(|it| it.withheld - it.local));
         let interval = |(mean, half): (f64, f64)| format!("{mean:.3} ± {half:.3}");
         table([
             (
@@ -96,6 +98,11 @@ impl Recall {
             ),
             ("recall at 5 %, own data only".into(), interval(local), None),
             ("gain from pooling".into(), interval(gain), Some(("at least 0.08", gain.0 >= 0.08))),
+            (
+                "gain without operators".into(),
+                format!("{}, or {:.0} % of the gain", interval(kept), 100.0 * kept.0 / gain.0),
+                None,
+            ),
             (
                 "recall at 5 %, pooled, with all shapes".into(),
                 format!("{}, or {:.0} % of plain", interval(shaped), 100.0 * shaped.0 / pooled.0),

@@ -28,8 +28,13 @@ impl Network {
     /// The same for several types, in one agreement.
     pub async fn pool_all(&self, record_types: &[&str], nodes: &[u64]) {
         let share = |it: &&str| Share { record_type: (*it).into(), ..Share::default() };
+        self.pool_shares(record_types.iter().map(share).collect(), nodes).await;
+    }
+
+    /// The same with the specified limits and withheld fields.
+    pub async fn pool_shares(&self, shares: Vec<Share>, nodes: &[u64]) {
         let mut terms = terms(Share::default());
-        terms.shares = record_types.iter().map(share).collect();
+        terms.shares = shares;
         let agreement = NewAgreement {
             id: "pool".into(),
             parties: nodes.iter().map(|node| self.member(*node).to_owned()).collect(),
