@@ -3,7 +3,7 @@
 # started from the built program.
 #
 #   python.sh              runs all tests except those of training; arguments go to pytest
-#   python.sh --training   only tests the extra `training`; further arguments go to pytest
+#   python.sh --training   only tests the extras `training` and `federation`; further arguments go to pytest
 #   python.sh --lint       only checks formatting, style, types and the wheel
 #   python.sh --venv       only makes the environment and prints where it is
 #   python.sh --measure    measures a list of 10,000 authorizations instead
@@ -42,7 +42,7 @@ test_training() {
   make_venv "$venv-training" requirements-training.txt /usr/bin/python3 --system-site-packages --without-pip
   # The system's packages bring pytest plugins. The images are too small for several threads.
   PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 OMP_NUM_THREADS=1 "$venv-training/bin/python" -m pytest -q \
-    -c pyproject.toml -p no:cacheprovider tests/test_training.py "$@"
+    -c pyproject.toml -p no:cacheprovider tests/test_training.py tests/test_federation.py "$@"
 }
 
 # Runs in sdk/python.

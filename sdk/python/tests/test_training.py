@@ -34,8 +34,8 @@ PISTOL, BRICKS, PALLET, DRILL = "weapon.pistol", "narcotics.bricks", "cargo.pall
 OWN, PARTNER = "uy-dna", "br-rfb"
 SHAPES = {PISTOL: [(0, 0, 3, 12), (3, 0, 7, 4)], BRICKS: [(0, 0, 8, 8)], None: [(0, 0, 2, 32)]}
 """Rectangles (top, left, height, width) of 64 pixels in total, for each label and for harmless cargo."""
-SCHEMAS = [json.loads((ROOT / f"schemas/records/model/{it}.json").read_text()) for it in (2, 3)]
-"""A node files a classifier's card under either, depending on the table `schema-model`."""
+SCHEMAS = [json.loads((ROOT / f"schemas/records/model/{it}.json").read_text()) for it in (2, 3, 4)]
+"""A node files a classifier's card under any of them, depending on the table `schema-model`."""
 
 
 def draw(rng, label, grey=20):

@@ -13,6 +13,7 @@ from precinto.decode import read
 from precinto.errors import PrecintoError, Retry
 from precinto.library.types import (
     AgreedTerms,
+    Agreement,
     LibraryReport,
     Scan,
     ScanOutline,
@@ -63,6 +64,12 @@ class Library:
     def terms(self, agreement: str) -> AgreedTerms:
         """Returns the purposes and withheld fields of an agreement that `Record.sharing` names."""
         return read(AgreedTerms, self._transport.get("v1", "agreements", agreement)["terms"])
+
+    def agreement(self, id: str) -> Agreement:
+        """Returns an agreement with every committed change. A node that is cut off refuses the query."""
+        return read(
+            Agreement, self._transport.get("v1", "agreements", id, query={"consistency": "linearizable"})
+        )
 
     def file_chunks(
         self, id: str, sha256: str, *, member: str | None = None, training: bool = False

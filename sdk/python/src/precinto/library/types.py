@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from datetime import datetime
 from enum import StrEnum
 from typing import TypedDict
 
@@ -202,3 +203,25 @@ class AgreedTerms:
 
     purposes: tuple[str, ...]
     shares: tuple[AgreedShare, ...]
+    text: str | None = None
+    """SHA-256 of the legal text, or of a federated run's plan."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class AgreedParty:
+    """The status of one party to an agreement."""
+
+    member: str
+    signed: datetime | None = None
+    suspended: datetime | None = None
+    left: datetime | None = None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Agreement:
+    """An agreement with its present status."""
+
+    terms: AgreedTerms
+    parties: tuple[AgreedParty, ...]
+    among_all: str | None = None
+    """`in-force`, or why the agreement does not bind all parties. Nodes before 0.4 do not report it."""

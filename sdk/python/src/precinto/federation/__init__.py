@@ -1,0 +1,16 @@
+"""Trains one image classifier among members that share no scans (extra `precinto[federation]`).
+
+The interface is the command `python -m precinto.federation`. Supervisors approve a `plan` on the `ledger`.
+Each `participant` selects the scans that its sums hide (`hiding`), and the coordinator fits the classifier
+from the total of these `sums`. `rounds` is the order of the messages. Flower carries them (`server`,
+`connection`) and adds the sums (`aggregation`).
+"""
+
+import os
+
+MIN_SCANS = 10
+"""The smallest number of scans among which a plan may hide one."""
+
+# Flower reads these at its import. By default, it reports its use to its vendor.
+os.environ["FLWR_TELEMETRY_ENABLED"] = "0"
+os.environ.setdefault("FLWR_LOG_LEVEL", "CRITICAL")

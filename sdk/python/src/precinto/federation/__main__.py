@@ -1,0 +1,125 @@
+"""Trains one image classifier among members that share no scans.
+
+The exit status is 0 on success, 1 on failure, 2 for a usage error, and 130 after an interruption.
+"""
+
+from __future__ import annotations
+
+import argparse
+import io
+import sys
+import warnings
+from collections.abc import Callable
+from importlib import import_module
+from pathlib import Path
+
+from precinto import CutOffWarning
+from precinto.federation import MIN_SCANS
+from precinto.records.options import add_node, seconds
+from precinto.training.__main__ import add_features, run
+
+_WAIT = 12 * 3600
+"""Another participant may need hours for its features."""
+
+
+def main(arguments: list[str]) -> int:
+    """Runs the command."""
+    asked = _parser().parse_args(arguments)
+
+    def command() -> int:
+        getattr(import_module("precinto.federation.commands"), asked.command)(asked)
+        return 0
+
+    return run(command, "federation", "flwr")
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="python -m precinto.federation",
+        description="Train an X-ray classifier together, sharing no scan (docs/using/FEDERATION.md).",
+    )
+    commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
+
+    def command(name: str, summary: str, *, of_plan: bool = True) -> Callable[..., object]:
+        added = commands.add_parser(name, help=summary, description=f"{summary.capitalize()}.")
+        if of_plan:
+            added.add_argument("plan", type=Path, metavar="PLAN", help="the plan of the run")
+            add_node(added)
+        return added.add_argument
+
+    add = command("key", "create your member's key directory", of_plan=False)
+    add(
+        "directory", type=Path, metavar="DIR", help="new directory, which will also list your contributions"
+    )
+    add("--member", required=True, help="id of your member")
+
+    plan = add = command("plan", "write the plan of a run that your member coordinates", of_plan=False)
+    add("name", metavar="NAME", help="name of the run, and id of its agreement")
+    add(
+        "--participants",
+        required=True,
+        nargs="+",
+        action="extend",
+        type=Path,
+        metavar="FILE",
+        help="public.json of each partner",
+    )
+    add(
+        "--labels",
+        required=True,
+        nargs="+",
+        action="extend",
+        metavar="LABEL",
+        help="codes of the label table",
+    )
+    add("--address", required=True, metavar="HOST:PORT", help="where participants reach the coordinator")
+    add("--output", required=True, type=Path, metavar="FILE", help="new file for the plan")
+    add(
+        "--min-scans",
+        type=int,
+        default=MIN_SCANS,
+        metavar="N",
+        help=f"hide each scan among this many (default and minimum: {MIN_SCANS})",
+    )
+    add_features(add)
+
+    add = command("review", "show a plan, and compare it with your key and with its agreement")
+    add("--public-key", required=True, type=Path, metavar="FILE", help="public.json of your own member")
+
+    coordinate = command("coordinate", "add the participants' sums, and fit the classifier")
+    coordinate("--listen", metavar="HOST:PORT", help="local address (default: the address in the plan)")
+
+    join = add = command("join", "contribute sums over your own scans, and write the model")
+    add("set", type=Path, metavar="SET", help="directory that `python -m precinto.library build` wrote")
+    add("--output", required=True, type=Path, metavar="DIR", help="new or empty directory for the model")
+    add("--backbone", metavar="NAME|DIR", help="source of the backbone (default: the name in the plan)")
+    add("--json", action="store_true", help="print the model card as JSON")
+
+    add = command("verify", "check that all participants registered the same weights")
+    add(
+        "proofs",
+        type=Path,
+        nargs="+",
+        metavar="PROOF",
+        help="each one's file of `precinto model show --proof`",
+    )
+
+    for add in (plan, coordinate, join):
+        add("--key", required=True, type=Path, metavar="DIR", help="your member's key directory")
+    for add in (coordinate, join):
+        add(
+            "--wait",
+            type=seconds,
+            default=_WAIT,
+            metavar="SECONDS",
+            help="wait this long for the others to start (default: 12 hours)",
+        )
+    return parser
+
+
+if __name__ == "__main__":
+    if isinstance(sys.stdout, io.TextIOWrapper):
+        sys.stdout.reconfigure(errors="backslashreplace")
+    # A node that is cut off refuses the check of the agreement, with a clearer message.
+    warnings.simplefilter("ignore", CutOffWarning)
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,117 @@
+"""Adds the participants' vectors: with Flower's SecAgg+ among three or more, and directly between two."""
+
+from __future__ import annotations
+
+import hashlib
+import math
+from collections.abc import Sequence
+from importlib import import_module
+from typing import TYPE_CHECKING
+
+import numpy as np
+from flwr.app import ArrayRecord, ConfigRecord, Context, Message, MessageType, RecordDict
+from flwr.client.mod import secaggplus_mod
+from flwr.common import Code, FitRes, Status, ndarrays_to_parameters, parameters_to_ndarrays
+from flwr.common.secure_aggregation.secaggplus_constants import RECORD_KEY_CONFIGS, Key, Stage
+from flwr.compat.common import recorddict_compat as compat
+from flwr.server import LegacyContext
+from flwr.server.compat.grid_client_proxy import GridClientProxy
+from flwr.server.strategy import FedAvg
+from flwr.server.workflow import SecAggPlusWorkflow, constant
+from flwr.server.workflow.default_workflows import default_fit_workflow
+
+from precinto.federation.plan import MAX_PARTICIPANTS, Plan
+from precinto.federation.sums import Vector, length
+from precinto.training import TrainingError
+from precinto.training.fitting import Numbers
+
+if TYPE_CHECKING:
+    from precinto.federation.server import Fleet
+
+_PART = 750_000
+"""Values of one round, 6 MB. Flower discards an upload that takes over three minutes."""
+_STEPS = 1 << 30
+"""Flower rounds to signed integers of 32 bits."""
+_MODULUS = 2 * MAX_PARTICIPANTS * _STEPS
+
+
+def _masks(seed: bytes, modulus: int, shapes: Sequence[tuple[int, ...]]) -> list[Numbers]:
+    """Expands a secret into masks. Flower's own function keeps 32 bits of it, which can be searched."""
+    streams = (
+        hashlib.shake_256(n.to_bytes(4) + seed).digest(8 * math.prod(it)) for n, it in enumerate(shapes)
+    )
+    return [
+        np.frombuffer(it, "<i8").reshape(shape) % modulus for it, shape in zip(streams, shapes, strict=True)
+    ]
+
+
+for _user in (secaggplus_mod, SecAggPlusWorkflow):
+    vars(import_module(_user.__module__))["pseudo_rand_gen"] = _masks
+
+
+def _context() -> Context:
+    return Context(run_id=0, node_id=0, node_config={}, state=RecordDict(), run_config={})
+
+
+class Addend:
+    """One participant's vector, between -1 and 1, which replies to the messages of `add`."""
+
+    def __init__(self, plan: Plan, vector: Vector) -> None:
+        self._plan, self._context = plan, _context()
+        self._parts = [vector[it : it + _PART] for it in range(0, len(vector), _PART)]
+
+    def reply(self, message: Message) -> Message:
+        """Returns the reply. The plan, not the coordinator, decides whether it is masked."""
+        if not self._plan.is_secure:
+            return self._next_part(message, self._context)
+        asked, count = message.content.config_records.get(RECORD_KEY_CONFIGS, {}), len(self._plan.members)
+        agreed = {
+            Key.SHARE_NUMBER: count,
+            Key.THRESHOLD: count,
+            Key.TARGET_RANGE: _STEPS,
+            Key.MOD_RANGE: _MODULUS,
+        }
+        is_weaker = asked.get(Key.STAGE) == Stage.SETUP and any(
+            asked.get(it) != agreed[it] for it in agreed
+        )
+        # The key shares of a participant that is called dead would remove its masks.
+        if (
+            not asked
+            or is_weaker
+            or asked.get(Key.DEAD_NODE_ID_LIST)
+            or message.metadata.message_type != MessageType.TRAIN
+        ):
+            raise TrainingError(
+                "the coordinator asked for sums without secure aggregation among all participants"
+            )
+        return secaggplus_mod(message, self._context, self._next_part)
+
+    def _next_part(self, message: Message, _: Context) -> Message:
+        result = FitRes(Status(Code.OK, ""), ndarrays_to_parameters([self._parts.pop(0)]), 1, {})
+        return Message(compat.fitres_to_recorddict(result, keep_input=False), reply_to=message)
+
+
+def add(fleet: Fleet, plan: Plan) -> Vector:
+    """Returns the sum of all participants' vectors."""
+    count, parts = len(plan.members), []
+    context = LegacyContext(_context(), strategy=FedAvg(min_fit_clients=count, min_available_clients=count))
+    for node in fleet.members:
+        context.client_manager.register(GridClientProxy(node, fleet, fleet.run_id))
+    # Every participant shares keys with all others, and all are needed to unmask the total.
+    secure = SecAggPlusWorkflow(
+        1.0, 1.0, max_weight=1.0, clipping_range=1.0, quantization_range=_STEPS, modulus_range=_MODULUS
+    )
+    workflow = secure if plan.is_secure else default_fit_workflow
+    for number in range(math.ceil(length(plan) / _PART)):
+        context.state[constant.MAIN_CONFIGS_RECORD] = ConfigRecord({constant.Key.CURRENT_ROUND: number + 1})
+        context.state[constant.MAIN_PARAMS_RECORD] = ArrayRecord()
+        workflow(fleet, context)
+        mean = compat.arrayrecord_to_parameters(context.state[constant.MAIN_PARAMS_RECORD], keep_input=True)
+        parts += parameters_to_ndarrays(mean)
+    total = np.concatenate([np.zeros(0), *parts]) * count
+    # Masks that do not cancel leave values far outside the range.
+    if total.shape != (length(plan),) or not (np.abs(total) <= 1 + 1e-6).all():
+        raise TrainingError(
+            "the participants' sums do not add up; all must use the same release of Precinto"
+        )
+    return total

@@ -1,0 +1,110 @@
+"""A participant's card: every contribution, and a comparison on the participant's own validation images."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from importlib.metadata import version
+from itertools import compress
+from typing import Any
+
+import numpy as np
+
+from precinto.federation.plan import Plan
+from precinto.federation.rounds import Outcome
+from precinto.training import cautions
+from precinto.training.dataset import NATURES, Case, TrainingSet
+from precinto.training.evaluation import compare, truth_of
+from precinto.training.fitting import fit_head, learnable
+from precinto.training.images import Floats
+from precinto.training.train import CheckedImages, card_of, count, sources_of
+
+
+@dataclass(frozen=True, slots=True)
+class OwnData:
+    """What a participant has prepared before the run."""
+
+    found: TrainingSet
+    images: CheckedImages
+    contributed: list[Case]
+    unseen: Floats
+    """The features of the validation images."""
+    baselines: dict[str, Floats]
+
+
+def baselines(
+    images: CheckedImages, labels: Sequence[str], known: Floats, unseen: Floats
+) -> dict[str, Floats]:
+    """Scores the validation images with models of own images. Other labels count as guessing."""
+    truth = truth_of(images.split()[0], labels)
+    local, histogram = learnable(truth), np.zeros((len(unseen), len(labels)), np.float32)
+    if not (local.any() and len(unseen)):
+        return {"histogram": histogram}
+    histogram[:, local] = images.baseline(list(compress(labels, local)))
+    return {"local": fit_head(known, truth).logits(unseen), "histogram": histogram}
+
+
+def card_of_run(plan: Plan, own: OwnData, outcome: Outcome) -> dict[str, Any]:
+    """Evaluates the model, and returns the card."""
+    (training, validation), member = own.images.split(), own.found.member
+    labels, counts, learnt = outcome.model.labels, outcome.totals.counts, outcome.totals.learnt(plan.labels)
+    columns = [plan.labels.index(it) for it in labels]
+    scores = {"pooled": outcome.model.head.logits(own.unseen)}
+    scores |= {method: it[:, columns] for method, it in own.baselines.items()}
+    comparisons = compare(validation, member, labels, scores)
+    local = list(compress(labels, learnable(truth_of(training, labels))))
+    declared = counts.values()
+    warnings = [
+        *cautions.of_baseline(comparisons),
+        *cautions.of_pooling(comparisons, has_partners=True, labels=labels, local=local),
+        *cautions.of_counts(
+            labels, [(learnt, sum(it.images for it in declared)), cautions.tally(validation)]
+        ),
+        *cautions.of_natures(
+            validation, trained_on_real=any(it.natures[NATURES.index("real")] for it in declared)
+        ),
+        *cautions.of_terms(
+            unreviewed=any(it.unreviewed for it in declared), research=any(it.research for it in declared)
+        ),
+        *own.images.warnings,
+    ]
+    positives = dict(zip(plan.labels, outcome.totals.sizes[1:], strict=True))
+    for which, is_shown in (("No", False), ("Every", True)):
+        if missing := [it for it in plan.labels if it not in labels and (positives[it] > 0) == is_shown]:
+            cause = f"{which} contributed image shows {cautions.listed(missing)}"
+            warnings.append(("labels-not-learnt", f"{cause}, so the classifier does not predict that."))
+    partners = [
+        {"member": name, "agreement": plan.name, **dict(zip(NATURES, it.natures, strict=True))}
+        for name, it in counts.items()
+        if name != member
+    ]
+    participants = [
+        {
+            "member": name,
+            "scans": it.scans,
+            "images": it.images,
+            "labels": [
+                {"label": label, "train": n}
+                for label, n in zip(plan.labels, it.positives, strict=True)
+                if n
+            ],
+        }
+        for name, it in counts.items()
+    ]
+    classifier = {
+        "backbone": {"name": plan.backbone.name, "sha256": plan.backbone.sha256},
+        "taxonomy": own.found.taxonomy,
+        "federation": {
+            "agreement": plan.name,
+            "plan": plan.digest,
+            "secure_aggregation": plan.is_secure,
+            "participants": participants,
+        },
+        "sources": [*sources_of(own.contributed), *partners],
+        "labels": [
+            {"label": it, "train": n, "validation": count(validation, it)} for it, n in learnt.items()
+        ],
+    }
+    # All validation images are the member's own, so the results of `all` would only repeat these.
+    results = [it for it in comparisons if it.owner == "own"]
+    return card_of(f"precinto.federation, flwr {version('flwr')}", classifier, results, warnings)

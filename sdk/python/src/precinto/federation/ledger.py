@@ -1,0 +1,142 @@
+"""Checks a run against the ledger: its approval, its scans, and the registrations of its model."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+
+from precinto import Client, PrecintoError
+from precinto.federation.documents import read_file
+from precinto.federation.plan import Plan
+from precinto.library.types import Agreement
+from precinto.training import TrainingError
+from precinto.training.cautions import listed
+from precinto.training.dataset import Case
+from precinto.verify import MAX_BYTES, ProofError, Trust, verify
+
+_RUN = "/classifier/federation/"
+
+
+def proposal(plan: Plan) -> str:
+    """Returns the command with which a supervisor proposes the run."""
+    parties = " ".join(f"--party {it}" for it in plan.members)
+    return (
+        f"precinto agreement propose {plan.name} {parties} --no-records --text {plan.digest}"
+        f" --purpose risk-model-training --from {datetime.now(UTC).date()}"
+    )
+
+
+def agreement_of(client: Client, plan: Plan) -> Agreement | None:
+    """Returns the plan's agreement, if it was proposed. Refuses an agreement about anything else."""
+    try:
+        agreement = client.library.agreement(plan.name)
+    except PrecintoError as error:
+        if error.code == "unknown-agreement":
+            return None
+        raise
+    if agreement.among_all is None:
+        raise TrainingError("the node does not report an agreement's status; upgrade the node")
+    if agreement.terms.text != plan.digest:
+        raise TrainingError(
+            f"agreement {plan.name} is not about this plan, whose digest is {plan.digest};"
+            " a changed plan needs a new name"
+        )
+    if [it.member for it in agreement.parties] != plan.members:
+        raise TrainingError(f"the parties of agreement {plan.name} are not the participants of the plan")
+    if agreement.terms.shares:
+        raise TrainingError(f"agreement {plan.name} also shares records; a run needs one with --no-records")
+    return agreement
+
+
+def obstacle(agreement: Agreement | None) -> str | None:
+    """Returns why the node does not count the agreement as in force among all parties."""
+    if agreement is None:
+        return "no supervisor has proposed its agreement"
+    if agreement.among_all == "in-force":
+        return None
+    parties = agreement.parties
+    unsigned = ", ".join(it.member for it in parties if not it.signed)
+    suspended = ", ".join(it.member for it in parties if it.suspended)
+    left = ", ".join(it.member for it in parties if it.left)
+    return {
+        "not-signed": f"its agreement lacks the signature of {unsigned}",
+        "not-yet-valid": "the first day of its agreement has not come",
+        "agreement-suspended": f"{suspended} suspended its agreement",
+        "agreement-ended": f"{left} left its agreement"
+        if left
+        else "its agreement has expired or was replaced",
+    }.get(agreement.among_all or "", f"its agreement is not in force ({agreement.among_all})")
+
+
+def check_approved(client: Client, plan: Plan) -> None:
+    """Refuses unless a supervisor of every participant approves the run now."""
+    if cause := obstacle(agreement_of(client, plan)):
+        raise TrainingError(f"the run {plan.name} is not approved: {cause}")
+
+
+def check_scans(client: Client, member: str, cases: Sequence[Case]) -> None:
+    """Refuses a set that is out of date, because sums cannot be recalled."""
+    found = client.reference_data.find(outline=True, member=member, purpose="risk-model-training")
+    current = {(it.id, it.commitment) for it in found if not it.withdrawn}
+    if stale := sorted({it.scan.id for it in cases if (it.scan.id, it.scan.commitment) not in current}):
+        raise TrainingError(
+            f"scans of the set are withdrawn, corrected or not on the ledger: {listed(stale, limit=3)};"
+            " run `python -m precinto.library build` again"
+        )
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Registration:
+    """A member's record of the model."""
+
+    name: str
+    sha256: str
+    status: str
+    """On the ledger now."""
+    run: dict[str, object]
+    """The fields of the card that describe the run."""
+
+
+def registrations(client: Client, plan: Plan, proofs: Sequence[Path]) -> dict[str, Registration]:
+    """Verifies proofs of `precinto model show --proof`, and returns their models by member."""
+    trust, found = Trust.from_json(client.trust_file()), {}
+    for path in proofs:
+        try:
+            disclosed = verify(read_file(path, MAX_BYTES), trust).disclosed
+        except ProofError as error:
+            raise TrainingError(f"{path}: {error}") from None
+        fields = disclosed.disclosure.fields if disclosed else {}
+        if not disclosed or fields.get(f"{_RUN}plan") != plan.digest or "/file/sha256" not in fields:
+            raise TrainingError(f"{path}: is not the proof of a model of the run {plan.name}")
+        version = disclosed.version
+        if version.member in found or version.member not in plan.members:
+            raise TrainingError(f"{path}: is of {version.member}; specify one proof for each participant")
+        newest = client.analytics.models.records.show(version.id, member=version.member)
+        if newest.commitment != version.commitment:
+            raise TrainingError(f"{path}: the ledger has another card for this model")
+        found[version.member] = Registration(
+            name="".join(filter(str.isprintable, str(fields.get("/reference", version.id)))),
+            sha256=str(fields["/file/sha256"]),
+            status="withdrawn" if newest.withdrawn else str(newest.status),
+            run={name: it for name, it in fields.items() if name.startswith(_RUN)},
+        )
+    return found
+
+
+def check_same(plan: Plan, found: dict[str, Registration]) -> None:
+    """Refuses unless every participant has registered the same model, and none has withdrawn it."""
+    if missing := [it for it in plan.members if it not in found]:
+        raise TrainingError(f"there is no proof of {', '.join(missing)}")
+    first = found[plan.coordinator]
+    if others := [
+        member for member, it in found.items() if (it.sha256, it.run) != (first.sha256, first.run)
+    ]:
+        raise TrainingError(
+            f"{', '.join(others)} registered other weights or counts than {plan.coordinator}"
+        )
+    if withdrawn := [member for member, it in found.items() if it.status == "withdrawn"]:
+        raise TrainingError(
+            f"all registered the same weights, but {', '.join(withdrawn)} withdrew the model"
+        )

@@ -1,0 +1,148 @@
+"""The plan of a run: everything that the supervisors approve."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from cryptography import x509
+
+from precinto.federation import MIN_SCANS
+from precinto.federation.documents import decode, encode, read_file
+from precinto.federation.keys import Participant
+from precinto.training import TrainingError
+from precinto.training.images import MAX_SHRUNK_PIXELS, MIN_SIDE
+
+FORMAT = "precinto/federation-plan/1"
+"""Other messages or other sums need another number."""
+MAX_PARTICIPANTS = 16
+"""The limit of an agreement."""
+MAX_LABELS = 100
+MAX_FEATURES = 3200
+"""The sums grow with the square of this number, and stay below 50 MB."""
+_SECURE_FROM = 3
+_MAX_PORT = 65535
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PlannedBackbone:
+    """The network with which every participant computes features."""
+
+    name: str
+    is_from_hub: bool
+    sha256: str
+    settings: dict[str, Any]
+    features: int
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Plan:
+    """The participants, the backbone and the labels of a run."""
+
+    format: str
+    name: str
+    """Also the id of the agreement that approves the plan."""
+    participants: tuple[Participant, ...]
+    """Sorted by member."""
+    labels: tuple[str, ...]
+    min_scans: int
+    """Number of scans among which each contributed scan is hidden."""
+    backbone: PlannedBackbone
+    pixels: int
+    coordinator: str
+    address: str
+    certificate: str
+    """The only TLS certificate that participants trust."""
+
+    def __post_init__(self) -> None:
+        members, labels, features = self.members, self.labels, self.backbone.features
+        rules = {
+            f"the format must be {FORMAT}": self.format == FORMAT,
+            "the name must be 1 to 32 lower-case letters, digits and hyphens": re.fullmatch(
+                r"[a-z0-9][a-z0-9-]{0,31}", self.name
+            ),
+            f"a run has 2 to {MAX_PARTICIPANTS} participants": 1 < len(members) <= MAX_PARTICIPANTS,
+            "each member must be listed once, in alphabetical order": members == sorted(set(members)),
+            "two participants have the same key": len({it.key for it in self.participants}) == len(members),
+            "the coordinator must be a participant": self.coordinator in members,
+            f"a run has 1 to {MAX_LABELS} different labels": 0
+            < len(set(labels))
+            == len(labels)
+            <= MAX_LABELS,
+            "a label must be a code of the label table": all(
+                re.fullmatch(r"[A-Za-z0-9./_:-]{1,64}", it) for it in labels
+            ),
+            f"a scan must be hidden among at least {MIN_SCANS}": self.min_scans >= MIN_SCANS,
+            f"the backbone has {features} features, and the limit is {MAX_FEATURES}": 0
+            < features
+            <= MAX_FEATURES,
+            "the backbone's name is not plain text": (
+                self.backbone.name + self.backbone.sha256
+            ).isprintable(),
+            "the image size is out of range": MIN_SIDE**2 <= self.pixels <= MAX_SHRUNK_PIXELS,
+        }
+        if broken := [rule for rule, holds in rules.items() if not holds]:
+            raise ValueError(broken[0])
+        split_address(self.address)
+        owner = self.participants[members.index(self.coordinator)]
+        if (
+            x509.load_pem_x509_certificate(self.certificate.encode("ascii")).public_key()
+            != owner.public_key()
+        ):
+            raise ValueError("the certificate does not have the coordinator's key")
+
+    @classmethod
+    def read(cls, path: Path) -> Plan:
+        """Reads and validates a plan."""
+        return decode(cls, read_file(path), f"{path}: is not a valid plan")
+
+    @property
+    def digest(self) -> str:
+        """SHA-256 of the file as it was written. Other line endings or spacing do not change it."""
+        return hashlib.sha256(encode(self)).hexdigest()
+
+    @property
+    def members(self) -> list[str]:
+        """The ids of the participants."""
+        return [it.member for it in self.participants]
+
+    @property
+    def is_secure(self) -> bool:
+        """Whether sums are masked. Of two members, each can subtract its own from the total."""
+        return len(self.participants) >= _SECURE_FROM
+
+    def check_participant(self, own: Participant) -> None:
+        """Refuses a plan that lacks the member, or lets another key speak for it."""
+        if own.member not in self.members:
+            raise TrainingError(f"{own.member} is not a participant of the run {self.name}")
+        if own not in self.participants:
+            raise TrainingError(
+                f"the plan has another key for {own.member}; do not approve or join this run"
+            )
+
+    def describe(self) -> str:
+        """Returns the plan in words."""
+        rows = {
+            "Run": self.name,
+            "Participants": ", ".join(self.members),
+            "Coordinator": f"{self.coordinator} at {self.address}",
+            "Labels": ", ".join(self.labels),
+            "Backbone": f"{self.backbone.name} ({self.backbone.sha256}), {self.pixels / 1e6:g} megapixels",
+            "Sums": f"over at least {self.min_scans} scans",
+            "Aggregation": "secure"
+            if self.is_secure
+            else "NOT secure: the coordinator sees its partner's sums",
+            "Digest": self.digest,
+        }
+        return "\n".join(f"{name:<14}{value}" for name, value in rows.items())
+
+
+def split_address(address: str) -> tuple[str, int]:
+    """Returns the host and the port."""
+    found = re.fullmatch(r"([A-Za-z0-9.-]{1,253}|\[[0-9A-Fa-f:]+\]):([0-9]{1,5})", address)
+    if not found or not 0 < int(found[2]) <= _MAX_PORT:
+        raise ValueError(f"the address {address!r} is not of the form HOST:PORT")
+    return found[1].strip("[]"), int(found[2])

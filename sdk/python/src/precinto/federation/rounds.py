@@ -1,0 +1,188 @@
+"""The order of a run's messages, for the coordinator and for a participant.
+
+| Step | The coordinator sends | A participant replies |
+|---|---|---|
+| `counts` | the plan's digest | its `Counts` |
+| `totals` | all participants' counts | nothing, after its last checks |
+| | the rounds of `aggregation` | its share of the moments |
+| `model` | the heads | the digest of its model file |
+| `end` | nothing, or the cause of a failure | |
+
+Only an `end` without a failure lets a participant keep the model. A participant that fails only
+disconnects, because its error may name a scan.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+
+import numpy as np
+from flwr.app import ConfigRecord, Message, MessageType, RecordDict
+
+from precinto.errors import PrecintoError
+from precinto.federation.aggregation import Addend, add
+from precinto.federation.connection import Connection, connect
+from precinto.federation.documents import decode, encode
+from precinto.federation.keys import Key
+from precinto.federation.plan import Plan
+from precinto.federation.server import STEP_SECONDS, Fleet, serve
+from precinto.federation.sums import Counts, Sums, Totals, fit
+from precinto.training import TrainingError, say
+from precinto.training.fitting import Head
+from precinto.training.model import Model
+
+_RECORD = "precinto"
+_FAREWELL_SECONDS = 30
+
+
+@dataclass(frozen=True, slots=True)
+class Outcome:
+    """The result of a run, which is the same for every participant."""
+
+    model: Model
+    totals: Totals
+
+    @classmethod
+    def of(cls, plan: Plan, totals: Totals, heads: bytes) -> Outcome:
+        """Completes the heads, each of which is a label's weights and its bias."""
+        labels, backbone, values = (
+            list(totals.learnt(plan.labels)),
+            plan.backbone,
+            np.frombuffer(heads, "<f4"),
+        )
+        if len(values) != len(labels) * (backbone.features + 1) or not np.isfinite(values).all():
+            raise TrainingError("the coordinator's weights are not valid")
+        rows = values.reshape(len(labels), -1)
+        model = Model(
+            head=Head(rows[:, :-1].copy(), rows[:, -1].copy()),
+            labels=labels,
+            pixels=plan.pixels,
+            backbone=backbone.name if backbone.is_from_hub else None,
+            backbone_sha256=backbone.sha256,
+            backbone_settings=backbone.settings,
+            bit_depths=sorted({depth for it in totals.counts.values() for depth in it.bit_depths}),
+        )
+        return cls(model, totals)
+
+    @property
+    def digest(self) -> str:
+        """SHA-256 of the model file."""
+        return hashlib.sha256(self.model.encode()).hexdigest()
+
+
+def coordinate(plan: Plan, key: Key, *, listen: str, wait: float, check: Callable[[], None]) -> Outcome:
+    """Leads one run. `check` raises an error if the run is no longer approved."""
+    with serve(plan, key, listen) as fleet:
+        failure = "the coordinator stopped; the output of its command has the cause"
+        try:
+            fleet.await_all(wait)
+            check()
+            outcome = _lead(fleet, plan)
+            check()
+            failure = ""
+        except TrainingError as error:
+            failure = str(error)
+            raise TrainingError(f"the run ended without a model: {error}") from None
+        finally:
+            fleet.dismiss(_messages(fleet.online(), "end", failure.encode()), _FAREWELL_SECONDS)
+    return outcome
+
+
+def _lead(fleet: Fleet, plan: Plan) -> Outcome:
+    def ask(step: str, body: bytes) -> dict[str, bytes]:
+        replies = fleet.send_and_receive(_messages(fleet.members, step, body))
+        return dict(sorted((fleet.members[it.metadata.src_node_id], _body(it)) for it in replies))
+
+    declared = ask("counts", plan.digest.encode()).items()
+    totals = Totals(
+        counts={member: decode(Counts, it, f"{member} sent invalid counts") for member, it in declared}
+    )
+    _check_totals(plan, totals)
+    ask("totals", encode(totals))
+    say(f"Adding the sums of {totals.sizes[0]:.0f} images")
+    head = fit(add(fleet, plan), totals, plan.backbone.features)
+    heads = np.column_stack([head.weight, head.bias]).astype("<f4").tobytes()
+    outcome = Outcome.of(plan, totals, heads)
+    if others := [member for member, it in ask("model", heads).items() if it != outcome.digest.encode()]:
+        raise TrainingError(f"{', '.join(others)} would write another model file; use the same releases")
+    return outcome
+
+
+def _check_totals(plan: Plan, totals: Totals) -> None:
+    if list(totals.counts) != plan.members:
+        raise TrainingError("the counts are not those of the plan's participants")
+    if wrong := [member for member, it in totals.counts.items() if not it.fits(plan)]:
+        raise TrainingError(f"the counts of {', '.join(wrong)} do not fit the plan")
+    if not totals.learnt(plan.labels):
+        raise TrainingError(
+            "no label can be learnt: the participants must contribute scans with and without it"
+        )
+
+
+@dataclass(slots=True, kw_only=True)
+class Contributor:
+    """A participant's side of one run. An error of either callback ends the run for everyone."""
+
+    plan: Plan
+    counts: Counts
+    sums: Sums
+    before_sending: Callable[[], None]
+    before_accepting: Callable[[Outcome], None]
+
+    def run(self, key: Key, wait: float) -> Outcome:
+        """Takes part, and returns the outcome once every participant has accepted it."""
+        with connect(self.plan, key, wait) as connection:
+            say("Connected; waiting for the other participants")
+            try:
+                return self._follow(connection, key.public.member, wait)
+            except (TrainingError, PrecintoError) as error:
+                raise TrainingError(f"the run ended without a model: {error}") from None
+
+    def _follow(self, connection: Connection, member: str, wait: float) -> Outcome:
+        message = _receive(connection, wait)
+
+        def reply(body: bytes) -> Message:
+            connection.send(Message(_content("reply", body), reply_to=message))
+            return _receive(connection)
+
+        if _body(message, "counts") != self.plan.digest.encode():
+            raise TrainingError("the coordinator runs another plan")
+        message = reply(encode(self.counts))
+        totals = decode(Totals, _body(message, "totals"), "the coordinator sent invalid counts")
+        _check_totals(self.plan, totals)
+        if totals.counts[member] != self.counts:
+            raise TrainingError("the coordinator has changed the counts")
+        self.before_sending()
+        say(f"Sending the sums of {self.counts.scans} scans")
+        addend = Addend(self.plan, self.sums.share(totals))
+        message = reply(b"")
+        while message.metadata.message_type == MessageType.TRAIN:
+            connection.send(addend.reply(message))
+            message = _receive(connection)
+        outcome = Outcome.of(self.plan, totals, _body(message, "model"))
+        self.before_accepting(outcome)
+        _body(reply(outcome.digest.encode()), "end")
+        return outcome
+
+
+def _receive(connection: Connection, seconds: float = STEP_SECONDS + _FAREWELL_SECONDS) -> Message:
+    message = connection.receive(seconds)
+    if failure := message.content.config_records.get(_RECORD, {}).get("end"):
+        raise TrainingError("".join(filter(str.isprintable, failure[:1000].decode(errors="replace"))))
+    return message
+
+
+def _content(step: str, body: bytes) -> RecordDict:
+    return RecordDict({_RECORD: ConfigRecord({step: body})})
+
+
+def _messages(nodes: Iterable[int], step: str, body: bytes) -> list[Message]:
+    return [Message(_content(step, body), it, MessageType.QUERY) for it in nodes]
+
+
+def _body(message: Message, step: str = "reply") -> bytes:
+    if not isinstance(body := message.content.config_records.get(_RECORD, {}).get(step), bytes):
+        raise TrainingError(f"expected the message `{step}`; all must use the same release of Precinto")
+    return body
