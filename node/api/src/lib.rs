@@ -29,6 +29,7 @@ mod access;
 mod clock;
 pub mod codes;
 mod error;
+mod event_source;
 mod feed;
 mod http;
 mod idempotency;

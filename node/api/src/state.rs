@@ -9,6 +9,7 @@ use tokio::sync::{Semaphore, watch};
 
 use crate::{
     access::{accounts::Accounts, audit::Trail, reading::FilesRead, sso::Sso},
+    feed::StateFeed,
     http::{
         channels::{FurtherChannels, Siblings},
         limits::{MAX_CHECKS, MAX_EVENT_STREAMS, MAX_PREVIEWS, MAX_REQUESTS, MAX_STRANGERS},
@@ -20,7 +21,7 @@ use crate::{
         analytics::AnalyticsPort, governance::GovernancePort, library::LibraryPort, port::NodePort,
         records::RecordsPort, search::SearchPort, tlog::TlogPort,
     },
-    routes::{feed::StateFeed, mappings::Mappings},
+    routes::mappings::Mappings,
     training::Trainer,
     watching::Watching,
     webhooks::Webhooks,

@@ -35,7 +35,7 @@ use crate::{
     },
     codes,
     error::ApiError,
-    feed::{Feed, is_of_topic},
+    event_source::{Feed, is_of_topic},
     http::{
         extract::ApiQuery,
         limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, LOGIN_CHECK, SLOW_CLIENT},

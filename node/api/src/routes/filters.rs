@@ -19,7 +19,7 @@ pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiErr
 }
 
 /// Returns the removals of members. Read them after the data that they apply to, so that none is missed.
-pub(super) async fn removals(node: &dyn NodePort) -> Result<Removals, ApiError> {
+pub(crate) async fn removals(node: &dyn NodePort) -> Result<Removals, ApiError> {
     Ok(Removals::new(node.former_members().await?))
 }
 

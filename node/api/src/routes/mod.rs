@@ -1,6 +1,6 @@
 //! The router: one file per resource.
 
-mod aeo;
+pub(crate) mod aeo;
 mod agreements;
 mod analytics;
 mod audit;
@@ -16,9 +16,9 @@ mod downloads;
 mod events;
 mod evidence;
 mod exchange;
-pub(crate) mod feed;
+mod feed;
 mod files;
-mod filters;
+pub(crate) mod filters;
 mod governance;
 mod health;
 mod idempotency;
@@ -31,8 +31,8 @@ mod network;
 mod problems;
 mod proof_paths;
 mod receipts;
-mod records;
-mod register;
+pub(crate) mod records;
+pub(crate) mod register;
 mod search;
 mod session;
 mod sso;

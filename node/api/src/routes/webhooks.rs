@@ -5,12 +5,13 @@ use precinto_protocol::{agreements::Purpose, identity::Role};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{feed::Selection, topics::Topics};
+use super::topics::Topics;
 use crate::{
     access::auth::Caller,
     clock::now_ms,
     codes,
     error::ApiError,
+    feed::Selection,
     http::extract::{ApiJson, ApiPath},
     ports::port::Cursor,
     state::AppState,

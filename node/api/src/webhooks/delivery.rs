@@ -18,10 +18,11 @@ use crate::{
     access::audit::Trail,
     clock::now_ms,
     codes,
-    feed::{Feed, is_of_topic},
+    event_source::{Feed, is_of_topic},
+    feed::StateFeed,
     http::{limits::EVENT_PAGE, outbound::Outbound},
     ports::port::{Cursor, EventView, NodeError},
-    routes::{EventData, feed::StateFeed},
+    routes::EventData,
 };
 
 /// Events of one delivery: a list that is being imported does not become thousands of requests, and

@@ -28,13 +28,13 @@ use crate::{
     clock::now_ms,
     codes,
     error::ApiError,
-    feed::Feed,
+    event_source::Feed,
+    feed::StateFeed,
     http::{limits::MAX_WEBHOOKS, outbound::Outbound},
     ports::{
         port::{Cursor, NodePort},
         records::RecordsPort,
     },
-    routes::feed::StateFeed,
 };
 pub(crate) use delivery::DeliveryState;
 use delivery::{Delivery, Progress};

@@ -14,8 +14,8 @@ use crate::{
     access::audit::{Act, Kind, Trail},
     clock::now_ms,
     error::ApiError,
+    feed::{FeedPage, Selection, StateFeed},
     http::limits::MAX_WAIT,
-    routes::feed::{FeedPage, Selection, StateFeed},
 };
 
 /// Items of one delivery, which then stays under a mebibyte.

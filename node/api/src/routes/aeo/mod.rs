@@ -13,7 +13,7 @@ pub(super) mod guarding;
 pub(super) mod history;
 pub(super) mod list;
 pub(super) mod mras;
-pub(super) mod names;
+pub(crate) mod names;
 pub(super) mod pending;
 mod proving;
 pub(super) mod queries;

@@ -32,7 +32,7 @@ pub(crate) struct OperatorDetailsAnswer {
 
 /// The details that one response contains.
 #[derive(Default)]
-pub(in crate::routes) struct Names(BTreeMap<(MemberId, String), OperatorDetails>);
+pub(crate) struct Names(BTreeMap<(MemberId, String), OperatorDetails>);
 
 impl FromIterator<OperatorDetails> for Names {
     fn from_iter<I: IntoIterator<Item = OperatorDetails>>(details: I) -> Names {

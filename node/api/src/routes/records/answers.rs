@@ -200,7 +200,7 @@ impl RecordAnswer {
     }
 
     /// Returns a record without its document, but with the two fields by which a person picks it from a list.
-    pub(in crate::routes) fn outline(mut kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
+    pub(crate) fn outline(mut kept: KeptRecord) -> Result<RecordAnswer, ApiError> {
         #[derive(Default, Deserialize)]
         struct Outline {
             reference: Option<String>,

@@ -71,7 +71,7 @@ pub(super) fn authors(record_type: RecordType) -> &'static [Role] {
 }
 
 /// Refuses whom records of this type do not concern.
-pub(super) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(), ApiError> {
+pub(crate) fn check_reader(caller: &Caller, record_type: RecordType) -> Result<(), ApiError> {
     const OTHERS: [Role; 3] = [Role::Analyst, Role::Supervisor, Role::Auditor];
     // Everyone who may ask for a score may read the card of the model behind it.
     let like =

@@ -12,7 +12,6 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
-    findings::FindingAnswer,
     notices::{open_arrangements, open_changes, open_findings},
     rows::{AuthorizationRow, DecisionAnswer, Rows},
     watch,
@@ -20,6 +19,7 @@ use super::{
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
+    feed::findings::FindingAnswer,
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},

@@ -10,13 +10,13 @@ use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
-    findings::FindingAnswer,
     rows::{CheckedAnswer, Rows, audited, shown},
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
+    feed::findings::FindingAnswer,
     http::{
         extract::{ApiJson, ApiQuery},
         limits::INDEX_WAIT,

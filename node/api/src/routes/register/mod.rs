@@ -4,12 +4,11 @@ pub(super) mod changes;
 pub(super) mod check;
 pub(super) mod declarations;
 pub(super) mod dismissing;
-pub(super) mod findings;
 pub(super) mod firms;
 pub(super) mod list;
 pub(super) mod missing;
 pub(super) mod notices;
-pub(super) mod rows;
+pub(crate) mod rows;
 pub(super) mod watch;
 
 use std::sync::Arc;

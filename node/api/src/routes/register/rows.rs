@@ -108,10 +108,10 @@ pub(crate) struct CheckedAnswer {
 }
 
 /// What the rows of one response share.
-pub(in crate::routes) struct Rows {
-    pub(in crate::routes) names: Names,
-    pub(in crate::routes) removals: Removals,
-    pub(in crate::routes) as_of: AsOf,
+pub(crate) struct Rows {
+    pub(crate) names: Names,
+    pub(crate) removals: Removals,
+    pub(crate) as_of: AsOf,
 }
 
 impl Rows {
@@ -141,10 +141,7 @@ impl Rows {
     }
 
     /// Returns the authorization of a verdict, and its decision.
-    pub(in crate::routes) fn verdict(
-        &self,
-        verdict: Verdict,
-    ) -> (AuthorizationRow, DecisionAnswer) {
+    pub(crate) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
         let (eligible, reason) = (verdict.is_due(), verdict.reason());
         let arrangements = verdict.arrangements.into_iter().map(Into::into).collect();
         (

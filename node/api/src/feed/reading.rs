@@ -11,7 +11,7 @@ use precinto_protocol::cbor;
 use precinto_register::{View, fingerprint};
 use tokio::time::{Instant, sleep};
 
-use super::{FINDING, FeedPage, Selection, items::FeedItem};
+use super::{FINDING, FeedPage, Selection, findings::Linker, items::FeedItem};
 use crate::{
     codes,
     error::ApiError,
@@ -20,14 +20,10 @@ use crate::{
         feed::ChangesQuestion, port::NodePort, reader::Reader, records::RecordsPort,
         search::SearchPort,
     },
-    routes::{
-        aeo::names::Names,
-        filters::removals,
-        register::{findings::Linker, rows::Rows},
-    },
+    routes::{aeo::names::Names, filters::removals, register::rows::Rows},
 };
 
-/// Pause between two looks of a waiting request, and its longest wait for an index: a change of status must not queue
+/// Interval between the checks of a waiting request, and its longest wait for an index: a change of status must not queue
 /// behind a pass over all records.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
@@ -67,16 +63,17 @@ struct Filling<'a> {
     place: Place,
     items: Vec<FeedItem>,
     /// Number of further items with a key that fit.
-    room: usize,
+    remaining: usize,
     more: bool,
 }
 
 impl Filling<'_> {
     /// Adds an item if it fits, and returns whether it did.
     fn add(&mut self, item: impl FnOnce() -> FeedItem) -> bool {
-        let fits = self.room > 0;
+        let fits = self.remaining > 0;
         self.items.extend(fits.then(item));
-        (self.room, self.more) = (self.room.saturating_sub(1), self.more || !fits);
+        self.remaining = self.remaining.saturating_sub(1);
+        self.more |= !fits;
         fits
     }
 }
@@ -112,7 +109,7 @@ impl StateFeed {
         let place = place.filter(|it| it.feed == feed);
         let items = Vec::from_iter(place.is_none().then(|| FeedItem::mark("reset")));
         let place = place.unwrap_or(Place { feed, ..Place::default() });
-        let mut page = Filling { wanted, place, items, room: limit, more: false };
+        let mut page = Filling { wanted, place, items, remaining: limit, more: false };
         let (until, heights) = (Instant::now() + wait, self.node.heights());
         loop {
             // Read first: the items are at least this new.
@@ -193,14 +190,14 @@ impl StateFeed {
     }
 
     async fn add_records(&self, page: &mut Filling<'_>) -> Result<(), ApiError> {
-        if page.wanted.records.is_empty() || (page.more && page.room == 0) {
+        if page.wanted.records.is_empty() || (page.more && page.remaining == 0) {
             return Ok(());
         }
         let question = ChangesQuestion {
             after: page.place.records,
             types: page.wanted.records.clone(),
             purpose: page.wanted.purpose,
-            limit: page.room,
+            limit: page.remaining,
             within: LOOK_EVERY,
         };
         let found = self.records.changes(question).await?;

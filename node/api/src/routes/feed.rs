@@ -1,21 +1,13 @@
-//! The feed of current state: what a national system stores to keep a copy right, without the ledger's rules.
-//!
-//! Authorizations, records and findings each have a journal in memory that orders their last changes. A cursor is a
-//! position in each of them, and an item is the present state of a key. Nothing is stored, so a restart resets all cursors.
+//! The route of the [feed](crate::feed).
 
-mod items;
-mod reading;
-
-use std::{collections::BTreeSet, time::Duration};
+use std::time::Duration;
 
 use axum::{Json, extract::State};
-use precinto_protocol::{agreements::Purpose, hash::Hash, identity::Role};
-use precinto_records::{NOTARIZED, RecordType};
+use precinto_records::RecordType;
 use serde::Deserialize;
 use serde_json::json;
 use utoipa::IntoParams;
 
-pub(crate) use self::{items::FeedPage, reading::StateFeed};
 use super::{
     records::{check_reader, finding::read},
     register::watch,
@@ -23,54 +15,13 @@ use super::{
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
+    feed::{FeedPage, Selection},
     http::{
         extract::ApiQuery,
         limits::{MAX_BATCH, MAX_WAIT},
     },
     state::AppState,
 };
-
-const AUTHORIZATION: &str = "authorization";
-const FINDING: &str = "finding";
-
-/// The items that a consumer wants.
-#[derive(Clone, Debug)]
-pub(crate) struct Selection {
-    authorizations: bool,
-    findings: bool,
-    records: Vec<RecordType>,
-    purpose: Option<Purpose>,
-    /// The operators whose findings are wanted besides those of own AEOs.
-    watched: BTreeSet<Hash>,
-    /// The roles under which findings are reported as reads.
-    roles: Vec<Role>,
-}
-
-impl Selection {
-    /// Reads the names of types; none stands for all.
-    ///
-    /// # Errors
-    /// The reason why a name is not a type.
-    pub(crate) fn new(
-        types: &[impl AsRef<str>],
-        purpose: Option<Purpose>,
-        roles: Vec<Role>,
-    ) -> Result<Selection, String> {
-        let known = [&[AUTHORIZATION, FINDING][..], &NOTARIZED.map(RecordType::name)].concat();
-        if let Some(name) = types.iter().map(AsRef::as_ref).find(|it| !known.contains(it)) {
-            return Err(format!("{name:?} is not one of {}", known.join(", ")));
-        }
-        let has = |name: &str| types.is_empty() || types.iter().any(|it| it.as_ref() == name);
-        Ok(Selection {
-            authorizations: has(AUTHORIZATION),
-            findings: has(FINDING),
-            records: NOTARIZED.into_iter().filter(|it| has(it.name())).collect(),
-            purpose,
-            watched: BTreeSet::new(),
-            roles,
-        })
-    }
-}
 
 /// The position and the items of a consumer.
 #[derive(Deserialize, IntoParams)]

@@ -5,17 +5,14 @@ use precinto_register::{Finding, FindingKey, Named};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::{AUTHORIZATION, FINDING};
+use super::{AUTHORIZATION, FINDING, findings::FindingAnswer};
 use crate::{
     error::ApiError,
     model::AsOf,
     ports::feed::ShownRecord,
     routes::{
         records::answers::RecordAnswer,
-        register::{
-            findings::FindingAnswer,
-            rows::{AuthorizationRow, DecisionAnswer, Rows},
-        },
+        register::rows::{AuthorizationRow, DecisionAnswer, Rows},
     },
 };
 

@@ -71,17 +71,17 @@ pub(crate) struct Linker {
 }
 
 /// The links at one state of the ledger.
-pub(in crate::routes) struct Linking<'a> {
-    pub(in crate::routes) links: &'a FindingLinks,
-    pub(in crate::routes) checker: &'a Checker<'a>,
+pub(crate) struct Linking<'a> {
+    pub(crate) links: &'a FindingLinks,
+    pub(crate) checker: &'a Checker<'a>,
     /// This node's member.
-    pub(in crate::routes) party: &'a str,
-    pub(in crate::routes) now: aeo::AsOf,
+    pub(crate) party: &'a str,
+    pub(crate) now: aeo::AsOf,
 }
 
 impl Linking<'_> {
     /// Returns the own authorizations and those of watched operators that a finding names.
-    pub(in crate::routes) fn concerned(&self, it: &Linked, watched: &BTreeSet<Hash>) -> Vec<Named> {
+    pub(crate) fn concerned(&self, it: &Linked, watched: &BTreeSet<Hash>) -> Vec<Named> {
         let concerns = |it: &&Named| it.member == self.party || watched.contains(&it.operator);
         it.named.iter().filter(concerns).cloned().collect()
     }
@@ -100,7 +100,7 @@ impl Linker {
     ///
     /// # Errors
     /// `index-incomplete` if the findings or the names are not current `within` that time.
-    pub(in crate::routes) async fn read<T>(
+    pub(crate) async fn read<T>(
         &self,
         within: Duration,
         read: impl FnOnce(&Linking<'_>) -> T,
@@ -126,7 +126,7 @@ impl Linker {
     }
 
     /// Counts the recent serious findings on the firm of each entry, and reports them as reads. A name never matches.
-    pub(super) async fn count(
+    pub(crate) async fn count(
         &self,
         caller: &Caller,
         entries: &[Checked],
@@ -155,7 +155,7 @@ impl Linker {
     }
 
     /// Counts one read of each finding for its owner's access report.
-    pub(in crate::routes) async fn report(
+    pub(crate) async fn report(
         &self,
         reader: Reader,
         findings: Vec<Arc<Finding>>,
