@@ -90,6 +90,17 @@ pub enum Retry {
 }
 
 impl ClientError {
+    /// Turns `unknown-path` into `node-outdated`, for a route that an earlier release lacks.
+    pub(crate) fn or_outdated(mut self) -> ClientError {
+        if let ClientError::Problem(problem) = &mut self
+            && problem.code == "unknown-path"
+        {
+            problem.code = "node-outdated".into();
+            problem.hint = "Upgrade the node, or use a client of the node's release.".into();
+        }
+        self
+    }
+
     /// What to do about it: whether to send the same request again, and when.
     pub fn retry(&self) -> Retry {
         match self {

@@ -42,6 +42,7 @@ mod proxy;
 mod records;
 mod register;
 mod rights;
+mod route;
 mod search;
 mod signer;
 mod sse;
@@ -62,5 +63,7 @@ pub use events::{EventFilter, EventStream};
 pub use files::CHUNK_BYTES;
 pub use json::with_json;
 pub use proof::{ProofOf, ProofOptions};
+#[doc(hidden)]
+pub use route::Request;
 pub use signer::{NewCall, Signer};
 pub use users::AuditKind;

@@ -15,20 +15,43 @@ use syn::{
     Visibility, punctuated::Punctuated,
 };
 
-use crate::modules::{ItemPath, Modules, child, imports, named};
+use crate::modules::{ItemPath, Modules, attributes, child, imports, named};
 
 /// The members of a type that programs cannot construct or match exhaustively.
 const OPEN: &str = "{ .. }";
+
+/// Whether an API includes the items that are marked `#[doc(hidden)]`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Hidden {
+    /// All that compiles. A recorded item is still checked after it has become hidden.
+    Included,
+    /// All that a release promises.
+    Omitted,
+}
+
+impl Hidden {
+    fn omits(self, attributes: &[Attribute]) -> bool {
+        self == Hidden::Omitted && attributes.iter().any(|it| text(&it.meta) == "doc(hidden)")
+    }
+
+    /// Whether the item that is defined at `path`, or a module around it, is omitted.
+    fn omits_item(self, modules: &Modules, path: &[String]) -> bool {
+        let Some((name, parent)) = path.split_last() else { return false };
+        let siblings = modules.0.get(parent).into_iter().flatten();
+        let mut same = siblings.filter(|it| named(it).is_some_and(|(_, ident)| ident == name));
+        same.any(|it| self.omits(attributes(it))) || self.omits_item(modules, parent)
+    }
+}
 
 /// Returns the public API of `sdk/client`, `sdk/contract` and `sdk/protocol`.
 ///
 /// # Errors
 /// If a source cannot be parsed, or defines public names through an unknown macro or a glob import.
-pub fn sdk_api(checkout: &Path) -> Result<BTreeSet<String>> {
+pub fn sdk_api(checkout: &Path, hidden: Hidden) -> Result<BTreeSet<String>> {
     let mut lines = BTreeSet::new();
     for name in ["client", "contract", "protocol"] {
         let modules = Modules::read(&checkout.join("sdk").join(name).join("src"))?;
-        lines.extend(crate_api(&format!("precinto_{name}"), &modules)?);
+        lines.extend(crate_api(&format!("precinto_{name}"), &modules, hidden)?);
     }
     Ok(lines)
 }
@@ -38,9 +61,9 @@ pub fn is_exhaustive_type(line: &str) -> bool {
     matches!(line.split([' ', '<']).nth(1), Some("struct" | "enum")) && !line.ends_with(OPEN)
 }
 
-fn crate_api(name: &str, modules: &Modules) -> Result<Vec<String>> {
-    let mut exports = Exports { modules, paths: BTreeMap::new(), lines: Vec::new() };
-    exports.add(&[], name)?;
+fn crate_api(name: &str, modules: &Modules, hidden: Hidden) -> Result<Vec<String>> {
+    let mut exports = Exports { modules, hidden, paths: BTreeMap::new(), lines: Vec::new() };
+    exports.add(&[], name, false)?;
     let Exports { mut paths, mut lines, .. } = exports;
     let items = || modules.0.iter().flat_map(|(at, items)| items.iter().map(move |it| (at, it)));
 
@@ -53,6 +76,9 @@ fn crate_api(name: &str, modules: &Modules) -> Result<Vec<String>> {
         let Some((Visibility::Public(_), ident)) = named(item) else { continue };
         // Without a public path, a `pub` type is still reachable through a field: the lint `unreachable_pub` says so.
         let defined = child(module, &ident.to_string());
+        if hidden.omits_item(modules, &defined) {
+            continue;
+        }
         let unnamed = vec![format!("{name}::{}", defined.join("::"))];
         for path in paths.entry(defined).or_insert(unnamed) {
             lines.extend(facts(item)?.iter().map(|fact| format!("{path}{fact}")));
@@ -63,7 +89,7 @@ fn crate_api(name: &str, modules: &Modules) -> Result<Vec<String>> {
         let Type::Path(own) = &*block.self_ty else { continue };
         let own: ItemPath = own.path.segments.iter().map(|it| it.ident.to_string()).collect();
         for path in modules.resolve(module, &own).and_then(|it| paths.get(&it)).unwrap_or(&vec![]) {
-            lines.extend(implemented(block).iter().map(|fact| format!("{path}{fact}")));
+            lines.extend(implemented(block, hidden).iter().map(|fact| format!("{path}{fact}")));
         }
     }
     Ok(lines)
@@ -72,6 +98,7 @@ fn crate_api(name: &str, modules: &Modules) -> Result<Vec<String>> {
 /// The names that a crate exports.
 struct Exports<'a> {
     modules: &'a Modules,
+    hidden: Hidden,
     /// The public paths of the crate's own items, by the paths of their definitions.
     paths: BTreeMap<ItemPath, Vec<String>>,
     /// The lines of items that are re-exported from other crates.
@@ -79,16 +106,23 @@ struct Exports<'a> {
 }
 
 impl Exports<'_> {
-    /// Adds the names in `module`, whose public path is `public`.
-    fn add(&mut self, module: &[String], public: &str) -> Result<()> {
+    /// Adds the names in `module`, whose public path is `public`. An `omitted` module gives its items no path.
+    fn add(&mut self, module: &[String], public: &str, omitted: bool) -> Result<()> {
         for item in self.modules.0.get(module).into_iter().flatten() {
             if let Some((Visibility::Public(_), name)) = named(item) {
-                self.export(child(module, &name.to_string()), format!("{public}::{name}"))?;
+                self.export(
+                    child(module, &name.to_string()),
+                    format!("{public}::{name}"),
+                    omitted,
+                )?;
             } else if matches!(item, Item::Use(it) if is_public(&it.vis)) {
                 for (name, path) in imports(item) {
                     ensure!(name != "*", "cannot list the names of `pub use *` in {public}");
                     match self.modules.resolve(module, &path) {
-                        Some(defined) => self.export(defined, format!("{public}::{name}"))?,
+                        Some(defined) => {
+                            self.export(defined, format!("{public}::{name}"), omitted)?
+                        }
+                        None if omitted => {}
                         None => self.lines.push(format!("{public}::{name} = {}", path.join("::"))),
                     }
                 }
@@ -97,9 +131,10 @@ impl Exports<'_> {
         Ok(())
     }
 
-    fn export(&mut self, defined: ItemPath, public: String) -> Result<()> {
-        self.add(&defined, &public)?;
-        self.paths.entry(defined).or_default().push(public);
+    fn export(&mut self, defined: ItemPath, public: String, omitted: bool) -> Result<()> {
+        let omitted = omitted || self.hidden.omits_item(self.modules, &defined);
+        self.add(&defined, &public, omitted)?;
+        self.paths.entry(defined).or_default().extend((!omitted).then_some(public));
         Ok(())
     }
 }
@@ -184,7 +219,10 @@ fn derived(attributes: &[Attribute]) -> Result<Vec<String>> {
 }
 
 /// Returns the facts that an `impl` block adds to its type.
-fn implemented(block: &ItemImpl) -> Vec<String> {
+fn implemented(block: &ItemImpl, hidden: Hidden) -> Vec<String> {
+    if hidden.omits(&block.attrs) {
+        return Vec::new();
+    }
     if let Some((_, name, _)) = &block.trait_ {
         // `impl<C> Encode<C>` is the same fact as `#[derive(Encode)]`.
         let name = text(name);
@@ -192,10 +230,10 @@ fn implemented(block: &ItemImpl) -> Vec<String> {
         return vec![format!(" impl {}", generic.map_or(&*name, |(bare, _)| bare))];
     }
     let fact = |member: &ImplItem| match member {
-        ImplItem::Fn(it) if is_public(&it.vis) => {
+        ImplItem::Fn(it) if is_public(&it.vis) && !hidden.omits(&it.attrs) => {
             Some(format!("::{}{}", it.sig.ident, signature(&it.sig)))
         }
-        ImplItem::Const(it) if is_public(&it.vis) => {
+        ImplItem::Const(it) if is_public(&it.vis) && !hidden.omits(&it.attrs) => {
             Some(format!("::{} const {}", it.ident, text(&it.ty)))
         }
         _ => None,

@@ -6,4 +6,4 @@
 mod api;
 mod modules;
 
-pub use api::{is_exhaustive_type, sdk_api};
+pub use api::{Hidden, is_exhaustive_type, sdk_api};

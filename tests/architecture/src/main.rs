@@ -7,10 +7,11 @@ use std::{
 };
 
 use anyhow::{Context, Result};
+use precinto_architecture_tests::{Hidden, sdk_api};
 
 fn main() -> Result<()> {
     let checkout = env::args_os().nth(1).context("usage: precinto-rust-api CHECKOUT")?;
-    for line in precinto_architecture_tests::sdk_api(Path::new(&checkout))? {
+    for line in sdk_api(Path::new(&checkout), Hidden::Omitted)? {
         writeln!(io::stdout(), "{line}")?;
     }
     Ok(())

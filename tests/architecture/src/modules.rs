@@ -107,6 +107,21 @@ pub(crate) fn named(item: &Item) -> Option<(&Visibility, &Ident)> {
     })
 }
 
+/// Returns the attributes of an item that defines a name.
+pub(crate) fn attributes(item: &Item) -> &[Attribute] {
+    match item {
+        Item::Const(it) => &it.attrs,
+        Item::Enum(it) => &it.attrs,
+        Item::Fn(it) => &it.attrs,
+        Item::Mod(it) => &it.attrs,
+        Item::Static(it) => &it.attrs,
+        Item::Struct(it) => &it.attrs,
+        Item::Trait(it) => &it.attrs,
+        Item::Type(it) => &it.attrs,
+        _ => &[],
+    }
+}
+
 /// Returns the names that a `use` item defines, each with the path that it stands for. A glob has the name `*`.
 pub(crate) fn imports(item: &Item) -> Vec<(String, ItemPath)> {
     fn flatten(prefix: &[String], tree: &UseTree) -> Vec<(String, ItemPath)> {

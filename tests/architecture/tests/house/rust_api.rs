@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fs, path::PathBuf};
 
-use precinto_architecture_tests::{is_exhaustive_type, sdk_api};
+use precinto_architecture_tests::{Hidden, is_exhaustive_type, sdk_api};
 
 use crate::cargo::root;
 
@@ -13,6 +13,9 @@ const EXEMPT: &[(&str, &str)] = &[
     ("8103445", "precinto_client::types::Reads struct "),
     ("8103445", "precinto_client::types::RecordsAnswer struct "),
 ];
+
+/// The public items that the next release will freeze, by the start of their lines. A comment names the users of each.
+const NEEDED: &[&str] = &[];
 
 type Api = BTreeSet<String>;
 
@@ -27,7 +30,7 @@ fn releases() -> Vec<(String, Api)> {
         (name, text.lines().map(str::to_owned).collect())
     };
     let releases: Vec<_> = kits.filter(|it| it.join("expected.json").exists()).map(read).collect();
-    assert!(releases.len() >= 3, "the kits are not where this test looks");
+    assert!(releases.len() >= 4, "the kits are not where this test looks");
     releases
 }
 
@@ -39,7 +42,7 @@ fn new_exhaustive_types<'a>(released: &Api, now: &'a Api) -> Vec<&'a String> {
 
 #[test]
 fn the_api_of_every_release_still_exists() {
-    let now = sdk_api(&root()).unwrap();
+    let now = sdk_api(&root(), Hidden::Included).unwrap();
     for (release, released) in releases() {
         let mut lost: Vec<&String> = released.difference(&now).collect();
         for (_, start) in EXEMPT.iter().filter(|(kit, _)| *kit == release) {
@@ -51,9 +54,15 @@ fn the_api_of_every_release_still_exists() {
 }
 
 #[test]
-fn new_public_types_are_non_exhaustive() {
+fn new_public_items_are_needed_and_can_grow() {
     let released = releases().into_iter().flat_map(|(_, api)| api).collect();
-    let now = sdk_api(&root()).unwrap();
+    let now = sdk_api(&root(), Hidden::Omitted).unwrap();
+    let is_needed = |line: &&String| NEEDED.iter().any(|start| line.starts_with(start));
+    let unneeded: Vec<_> = now.difference(&released).filter(|line| !is_needed(line)).collect();
+    assert!(
+        unneeded.is_empty(),
+        "mark these #[doc(hidden)], or list them in NEEDED: {unneeded:#?}"
+    );
     let new = new_exhaustive_types(&released, &now);
     assert!(new.is_empty(), "these new types need #[non_exhaustive]: {new:#?}");
 }
@@ -78,13 +87,17 @@ const SAMPLE: &str = r#"
 
 /// Returns the API of an SDK whose crates consist of `source`.
 fn api_of(source: &str) -> anyhow::Result<Api> {
+    api_with(source, Hidden::Omitted)
+}
+
+fn api_with(source: &str, hidden: Hidden) -> anyhow::Result<Api> {
     let checkout = tempfile::tempdir()?;
     for name in ["client", "contract", "protocol"] {
         let src = checkout.path().join("sdk").join(name).join("src");
         fs::create_dir_all(&src)?;
         fs::write(src.join("lib.rs"), source)?;
     }
-    sdk_api(checkout.path())
+    sdk_api(checkout.path(), hidden)
 }
 
 fn changed(from: &str, to: &str) -> Api {
@@ -149,6 +162,23 @@ fn only_a_new_type_that_cannot_grow_is_reported() {
     ] {
         let now = api_of(&format!("{SAMPLE} {added}")).unwrap();
         assert_eq!(!new_exhaustive_types(&released, &now).is_empty(), reported, "{added}");
+    }
+}
+
+#[test]
+fn a_hidden_item_is_not_recorded_but_can_be_checked() {
+    let released = api_of(SAMPLE).unwrap();
+    for added in [
+        "#[doc(hidden)] pub fn new() {}",
+        "#[doc(hidden)] pub mod new { pub struct New; }",
+        "mod new { #[doc(hidden)] pub struct New; impl New { pub fn get() {} } } pub use new::New;",
+        "mod new { pub struct New; } #[doc(hidden)] pub mod macros { pub use crate::new::New; }",
+        "impl Closed { #[doc(hidden)] pub fn new() {} }",
+        "#[doc(hidden)] impl Closed { pub fn new() {} }",
+    ] {
+        let source = format!("{SAMPLE} {added}");
+        assert_eq!(api_of(&source).unwrap(), released, "{added}");
+        assert!(api_with(&source, Hidden::Included).unwrap().len() > released.len(), "{added}");
     }
 }
 

@@ -1,0 +1,44 @@
+//! Requests whose types this crate does not define. The CLI reaches new routes this way, so they add no public name.
+
+use reqwest::Method;
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::{
+    client::{Client, answer_with_retries},
+    error::ClientError,
+};
+
+/// The kind of a request, which decides its method and its repetitions.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Request<'a, B = ()> {
+    /// A query without a body.
+    Get,
+    /// A query with a body, or a change at the node alone. It is repeated only after `overloaded`.
+    Post(&'a B),
+    /// A write that the node signs. It has an idempotency key, and is also repeated after a lost response.
+    Signed(&'a B),
+}
+
+impl Client {
+    /// Sends a request to the path of these segments, and decodes the JSON response.
+    ///
+    /// # Errors
+    /// `node-outdated` if the node lacks the route; see [`ClientError`].
+    #[doc(hidden)]
+    pub async fn call<B: Serialize, T: DeserializeOwned>(
+        &self,
+        request: Request<'_, B>,
+        path: &[&str],
+        query: &(impl Serialize + ?Sized),
+    ) -> Result<T, ClientError> {
+        let start = |method| self.request(method, path).query(query);
+        let response = match request {
+            Request::Get => self.get(path, query).await,
+            Request::Post(body) => answer_with_retries(start(Method::POST).json(body)).await,
+            Request::Signed(body) => self.send_write(start(Method::POST).json(body)).await,
+        };
+        response.map_err(ClientError::or_outdated)
+    }
+}
