@@ -55,7 +55,9 @@ def first_run(tmp_path_factory):
     [("README.md", False, 6), ("docs/TOUR.md", True, 90), ("docs/using/AEO.md", False, 17)],
 )
 def test_the_commands_of_a_page(first_run, tmp_path, page, shows_output, least):
-    steps = [it for it in commands((ROOT / page).read_text()) if not it[0].startswith(("make ", "#"))]
+    # The test starts the network itself.
+    skipped = ("make ", "#", "precinto network run --samples")
+    steps = [it for it in commands((ROOT / page).read_text()) if not it[0].startswith(skipped)]
     assert len(steps) >= least
     shutil.copytree(first_run, tmp_path / "network", symlinks=True)
     with terminal_in(tmp_path) as terminal:

@@ -115,14 +115,7 @@ pub struct Verify {
     /// Write a trust file; later verifications with that file refuse anything that contradicts this proof or is older
     #[arg(long, value_name = "FILE")]
     remember: Option<PathBuf>,
-    /// Exit with code 5 unless the answer to the stored question is yes. Each option replaces its part of that question; with
-    /// options but no time, the answer must also be yes at the time of the proof. For a file without a question, exit with
-    /// code 5 unless an authorization, or the document, is in force. If you name an operator, only that
-    /// operator's own authorizations count, not those of operators reached through an alias. For a proof from `model
-    /// trace`, exit with code 5 unless the record is in the training set. For an exported record, exit with code 5
-    /// unless the record is the newest version and is not withdrawn. For a proof with an arrangement, exit with code 5
-    /// unless the operator is eligible at some party; aliases count as in `aeo benefit`. For the proof of a list, exit with
-    /// code 5 unless every row is proven and eligible, whether or not its entry is tied to the authorization
+    /// Exit with code 5 unless the answer is yes; docs/using/PROOFS.md defines that for each kind of file
     #[arg(long)]
     check: bool,
 }
