@@ -51,7 +51,7 @@ story("a transaction is found, read and proven", async ({ open, step }) => {
       ...it,
       nodes: it.nodes.map((node: object) => ({ ...node, history_from: 1200 })),
     }));
-    await page.route(/proof=/, (route) => route.fulfill({ status: 503, json: { code: "not-attested" } }));
+    await page.route(/\/proof(\?|$)/, (route) => route.fulfill({ status: 503, json: { code: "not-attested" } }));
     await page.reload();
     for (const text of ["their nodes: Chile.", "(Peru and Chile) can", "No node holds the whole", "From block 1,200"])
       await see(page, text);

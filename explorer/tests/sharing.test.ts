@@ -25,7 +25,7 @@ const VERIFIED = "Verified in this browser";
 /** Changes fields in the node's responses at `path`, but not in its proofs. The seal must notice. */
 async function refusesChange(page: Page, path: string, fields: object): Promise<void> {
   await page.route(
-    (url) => url.pathname === path && !url.searchParams.has("proof"),
+    (url) => url.pathname === path,
     async (route) => route.fulfill({ json: { ...(await (await route.fetch()).json()), ...fields } }),
   );
   await page.reload();

@@ -141,7 +141,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert.match(lines[64] ?? "", /"Valid",1,/);
     const [proven] = (await cli("verify", await saved(brazil, "Download the proof"))).proves;
     assert.deepEqual([proven.rows.length, proven.rows[0].eligible], [64, true]);
-    assert(!addresses.some((it) => it.includes("proof=") && it.includes("findings")));
+    assert(!addresses.some((it) => it.includes("/proof") && it.includes("findings")));
     await brazil.route(/check\?findings=true/, (route) => route.fulfill({ status: 503, json: {} }), { times: 1 });
     await press(results, "Refresh");
     await see(results, "2 of 64 entries.");

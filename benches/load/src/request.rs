@@ -7,7 +7,7 @@ use std::{
 
 use precinto_bench_report::results::Kind;
 use precinto_client::{
-    Client, ClientError, Consistency, ProofOf,
+    Client, ClientError, Consistency, ProofOf, ProofOptions,
     types::{Status, TransactionAnswer},
 };
 use tokio::time::sleep;
@@ -64,7 +64,10 @@ pub(crate) async fn ask(client: &Client, kind: Kind, record: &Record) -> Outcome
         Kind::Status => status(Consistency::Local).await.map(drop),
         Kind::Linearizable => status(Consistency::Linearizable).await.map(drop),
         Kind::History => client.aeo_history(member, number, 0, None).await.map(drop),
-        Kind::Proof => client.proof(ProofOf::Authorization { member, number }).await.map(drop),
+        Kind::Proof => client
+            .proof_with(ProofOf::Authorization { member, number }, &ProofOptions::default())
+            .await
+            .map(drop),
         Kind::Certify => unreachable!("a certification is submitted"),
     };
     match answer {

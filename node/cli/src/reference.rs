@@ -85,7 +85,7 @@ fn is_help(arg: &Arg) -> bool {
 
 /// A list of arguments and options.
 fn arguments<'a>(page: &mut String, all: impl Iterator<Item = &'a Arg>) {
-    for arg in all {
+    for arg in all.filter(|it| !it.is_hide_set()) {
         let mut name = arg.to_string();
         if let Some(aliases) = arg.get_visible_aliases() {
             name += &aliases.iter().map(|alias| format!(", --{alias}")).collect::<String>();

@@ -76,6 +76,7 @@ impl Client {
     ///
     /// # Errors
     /// `not-attested` if too few members have signed it yet: try again; see [`ClientError`].
+    #[deprecated(since = "0.5.0", note = "use `proof_with`")]
     pub async fn proof(&self, of: ProofOf<'_>) -> Result<Vec<u8>, ClientError> {
         self.proof_with(of, &ProofOptions::default()).await
     }
@@ -83,13 +84,13 @@ impl Client {
     /// Like [`Client::proof`], with the times of the question.
     ///
     /// # Errors
-    /// A node before release 0.4 may refuse an option with `invalid-parameter`.
+    /// `not-attested` if too few members have signed yet: try again. `node-outdated` at a node before release 0.4.
     pub async fn proof_with(
         &self,
         of: ProofOf<'_>,
         options: &ProofOptions,
     ) -> Result<Vec<u8>, ClientError> {
-        let get = |path: &[&str]| self.request(Method::GET, path);
+        let get = |path: &[&str]| self.request(Method::GET, &[path, &["proof"]].concat());
         let request = match of {
             ProofOf::Transaction(id) => get(&["v1", "transactions", id]),
             ProofOf::Operator { scheme, identifier } => {
@@ -116,12 +117,12 @@ impl Client {
             _ => ("day", false),
         };
         let query = [
-            ("proof", Some(if options.bare { "bare" } else { "bundle" })),
+            ("proof", options.bare.then_some("bare")),
             (effective, options.effective.as_deref()),
             ("known", options.known.as_deref()),
             ("names", (options.names && is_of_operator).then_some("true")),
         ];
         let response = request.query(&query).send().await?;
-        Ok(accepted(response).await?.bytes().await?.into())
+        Ok(accepted(response).await.map_err(ClientError::or_outdated)?.bytes().await?.into())
     }
 }

@@ -95,6 +95,7 @@ impl Client {
     ///
     /// # Errors
     /// See [`ClientError`].
+    #[deprecated(since = "0.5.0", note = "use `find_records_with`")]
     pub async fn find_records(
         &self,
         record_type: &str,
@@ -102,7 +103,8 @@ impl Client {
         cursor: Option<&str>,
         limit: Option<u32>,
     ) -> Result<RecordsAnswer, ClientError> {
-        self.find_records_in(record_type, (filter, &RecordScope::default()), cursor, limit).await
+        self.find_records_with(record_type, (filter, &RecordScope::default()), None, cursor, limit)
+            .await
     }
 
     /// Counts the records that the node's member may use, and those that have not arrived yet.
@@ -163,6 +165,7 @@ impl Client {
     ///
     /// # Errors
     /// See [`ClientError`].
+    #[deprecated(since = "0.5.0", note = "use `find_records_with`")]
     pub async fn find_records_in(
         &self,
         record_type: &str,

@@ -46,34 +46,38 @@ impl Client {
     /// verifies. Use [`ListCheck::at`] to prove an earlier response. A `short` proof omits the seals.
     ///
     /// # Errors
-    /// `too-many-items`, `proof-too-large`, and the retryable `not-attested`.
+    /// `too-many-items`, `proof-too-large`, the retryable `not-attested`, and `node-outdated` before release 0.4.
     pub async fn aeo_check_proof(
         &self,
         list: &ListCheck,
         short: bool,
     ) -> Result<Vec<u8>, ClientError> {
-        let request = self.aeo_request(Method::POST, "check").json(list);
-        let response =
-            when_indexed(request.query(&[("proof", if short { "short" } else { "bundle" })]))
-                .await?;
-        Ok(response.bytes().await?.into())
+        self.list_proof(list, ("proof", if short { "short" } else { "bundle" })).await
     }
 
     /// Like [`Client::aeo_check_proof`], with the holders' names and the checked identifiers from the issuers' records.
     ///
     /// # Errors
-    /// A node before release 0.4 refuses the request with `invalid-parameter`.
+    /// See [`Client::aeo_check_proof`].
     pub async fn aeo_check_named_proof(&self, list: &ListCheck) -> Result<Vec<u8>, ClientError> {
-        let request = self.aeo_request(Method::POST, "check").json(list);
-        let response =
-            when_indexed(request.query(&[("proof", "bundle"), ("names", "true")])).await?;
-        Ok(response.bytes().await?.into())
+        self.list_proof(list, ("names", "true")).await
+    }
+
+    async fn list_proof(
+        &self,
+        list: &ListCheck,
+        option: (&str, &str),
+    ) -> Result<Vec<u8>, ClientError> {
+        let request = self.request(Method::POST, &["v1", "aeo", "check", "proof"]);
+        let response = when_indexed(request.query(&[option]).json(list)).await;
+        Ok(response.map_err(ClientError::or_outdated)?.bytes().await?.into())
     }
 
     /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance.
     ///
     /// # Errors
     /// `too-many-items`. The validation errors of a declaration are in the response.
+    #[deprecated(since = "0.5.0", note = "use `aeo_check_declarations_with`")]
     pub async fn aeo_check_declarations(
         &self,
         declarations: &[Box<RawValue>],

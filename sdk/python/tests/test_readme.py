@@ -127,5 +127,7 @@ def test_the_commands_for_annotations(tmp_path: Path) -> None:
 
 def test_the_commands_for_records(network: Network) -> None:
     folder = network.directory.parent
-    shutil.copy(README.parent / "examples/control-results.csv", folder)
+    table = README.parent / "examples/control-results.csv"
+    done = network.run("--at", "br-rfb", "record", "import", "control-result", str(table))
+    assert done.returncode == 0, done.stderr + done.stdout
     run_commands("precinto.records", folder, network.address)

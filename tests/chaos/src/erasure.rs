@@ -39,8 +39,14 @@ impl Erasures {
             })
             .await;
             let filter = RecordFilter { reference: Some(reference), ..RecordFilter::default() };
-            let found =
-                async || owner.find_records(TYPE, &filter, None, None).await.ok()?.records.pop();
+            let found = async || {
+                owner
+                    .find_records_with(TYPE, (&filter, &Default::default()), None, None, None)
+                    .await
+                    .ok()?
+                    .records
+                    .pop()
+            };
             let (record, mut traces) =
                 (eventually("the finding", PATIENCE, found).await, Vec::new());
             for partner in PARTNERS {

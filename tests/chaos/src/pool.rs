@@ -84,7 +84,9 @@ impl Pool {
             eventually(&format!("{filed} findings at a partner's"), PATIENCE, complete).await;
         }
         let all = RecordFilter::default();
-        let found = network.client(STRANGER).find_records(TYPE, &all, None, Some(1)).await;
+        let all = (&all, &Default::default());
+        let found =
+            network.client(STRANGER).find_records_with(TYPE, all, None, None, Some(1)).await;
         assert!(found.expect("all nodes are well").records.is_empty(), "a stranger has a finding");
         filed
     }

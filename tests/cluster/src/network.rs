@@ -390,7 +390,7 @@ impl Network {
     pub async fn proves(&self, id: u64, transaction: &str) {
         let client = self.client(id);
         eventually(&format!("node {id} proves {transaction}"), READY_WITHIN, async || {
-            client.proof(ProofOf::Transaction(transaction)).await.ok()
+            client.proof_with(ProofOf::Transaction(transaction), &Default::default()).await.ok()
         })
         .await;
     }

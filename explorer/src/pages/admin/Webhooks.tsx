@@ -44,7 +44,7 @@ export function Webhooks(): ReactElement {
             empty={t("noWebhooks")}
             columns={[
               { title: t("url"), cell: (it) => <b className={css.url}>{it.url}</b> },
-              { title: t("events"), text: (it) => t(it.received ? "events.received" : "events.ledger") },
+              { title: t("events"), text: (it) => t.code("events", kindOf(it)) },
               { title: t("topics"), cell: (it) => (it.topics.length > 0 ? it.topics.join(" ") : c("all")) },
               { title: c("status"), cell: (it) => <Deliveries of={it} /> },
               { title: t("nextEvent"), cell: (it) => <code>{it.cursor}</code> },
@@ -81,6 +81,11 @@ export function Webhooks(): ReactElement {
   );
 }
 
+function kindOf({ feed, received }: Webhook): string {
+  if (feed) return "feed";
+  return received ? "received" : "ledger";
+}
+
 function Deliveries({ of: { failures, problem, delivered_ms } }: { of: Webhook }): ReactElement {
   const t = useText("admin");
   if (failures > 0) {
@@ -107,9 +112,9 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
   const draft = useDraft("webhook", { url: "", events: "ledger", topics: "", from: "" });
   const [secret, setSecret] = useState<string>();
   const { url, events, topics, from } = draft.value;
-  const received = events === "received";
+  const feed = events === "feed";
   async function submit(): Promise<void> {
-    const body = { url, received, topics: topics.split(/[\s,]+/).filter(Boolean), from: from || undefined };
+    const body = { url, feed, topics: topics.split(/[\s,]+/).filter(Boolean), from: (!feed && from) || undefined };
     setSecret((await ok(api.POST("/v1/webhooks", { body }))).secret);
     draft.clear();
     await reload();
@@ -121,17 +126,19 @@ export function AddWebhook({ onClose }: { onClose: () => void }): ReactElement {
         <Input type="url" label={t("url")} hint={t("urlHint")} required maxLength={2048} {...draft.bind("url")} />
         <Select
           label={t("events")}
-          options={["ledger", "received"].map((it) => [it, t.code("events", it)])}
+          options={["ledger", "feed"].map((it) => [it, t.code("events", it)])}
           blank={false}
           {...draft.bind("events")}
         />
         <Input
           label={t("topics")}
-          hint={t("topicsHint", { example: received ? "control-results.received" : "aeo.suspended documents." })}
+          hint={feed ? t("typesHint") : t("topicsHint", { example: "aeo.suspended documents." })}
           optional
           {...draft.bind("topics")}
         />
-        <Input label={t("from")} hint={t("fromHint")} optional pattern="\d+(-\d+)?" {...draft.bind("from")} />
+        {!feed && (
+          <Input label={t("from")} hint={t("fromHint")} optional pattern="\d+(-\d+)?" {...draft.bind("from")} />
+        )}
       </Form>
     </Dialog>
   );

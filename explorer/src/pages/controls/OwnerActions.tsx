@@ -45,9 +45,9 @@ function Disclose(props: { result: Result; document: JsonObject; onClose: () => 
   }));
   async function submit(): Promise<void> {
     if (draft.value.fields.length === 0) throw new Error(c("chooseOne"));
-    const query = { version, proof: "bundle", fields: draft.value.fields.join(",") } as const;
+    const query = { version, fields: draft.value.fields.join(",") };
     const proof = await ok(
-      api.GET("/v1/records/{type}/{id}", { params: { path: { type, id }, query }, parseAs: "arrayBuffer" }),
+      api.GET("/v1/records/{type}/{id}/proof", { params: { path: { type, id }, query }, parseAs: "arrayBuffer" }),
     );
     download(`${textAt(document, "/reference").replace(/[^\w-]/g, "-")}.precinto`, proof);
     draft.clear();

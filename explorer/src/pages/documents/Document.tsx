@@ -170,7 +170,7 @@ function supports(proof: Proven, digest: string, shown: View | null): boolean {
 function Provenance({ digest, found }: { digest: string; found: View | null }): ReactElement {
   const [t, c, members] = [useText("documents"), useText("common"), useMembers()];
   const at = found?.as_of ? String(found.as_of.time_ms) : undefined;
-  const params = { path: { document: digest }, query: { proof: "bundle", at } } as const;
+  const params = { path: { document: digest }, query: { at } };
   return (
     <>
       <Seal
@@ -184,7 +184,7 @@ function Provenance({ digest, found }: { digest: string; found: View | null }): 
         ]}
         name={`document-${digest.slice(0, 8)}`}
         limits={found?.goods && t("proofLimits")}
-        load={() => ok(api.GET("/v1/documents/{document}", { params, parseAs: "arrayBuffer" }))}
+        load={() => ok(api.GET("/v1/documents/{document}/proof", { params, parseAs: "arrayBuffer" }))}
         supports={(proven) => supports(proven, digest, found)}
       />
       {found && (

@@ -118,9 +118,7 @@ function Provenance({ of, height }: { of: Shown; height: number }): ReactElement
         queryKey={[of.id]}
         name={`transaction-${of.id.slice(0, 8)}`}
         limits={t("proofLimits")}
-        load={() =>
-          ok(api.GET("/v1/transactions/{id}", { params: { path, query: { proof: "bundle" } }, parseAs: "arrayBuffer" }))
-        }
+        load={() => ok(api.GET("/v1/transactions/{id}/proof", { params: { path }, parseAs: "arrayBuffer" }))}
         supports={(proven) => supports(proven, of)}
       />
       <Facts

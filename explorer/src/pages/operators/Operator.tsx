@@ -287,8 +287,8 @@ function Provenance({ state }: { state: State }): ReactElement {
   const times = { effective: String(state.asOf.effective_ms), known: String(state.asOf.time_ms) };
   const load = (names: boolean): Promise<unknown> =>
     ok(
-      api.GET("/v1/aeo/numbers/{member}/{number}", {
-        params: { path: { member, number }, query: { proof: "bundle", ...times, names } },
+      api.GET("/v1/aeo/numbers/{member}/{number}/proof", {
+        params: { path: { member, number }, query: { ...times, names } },
         parseAs: "arrayBuffer",
       }),
     );

@@ -142,14 +142,14 @@ interface InForce {
 function Provenance(shown: InForce): ReactElement {
   const { table, day, version } = shown;
   const [t, c] = [useText("tables"), useText("common")];
-  const params = { path: table, query: { proof: "bundle", day } } as const;
+  const params = { path: table, query: { day } };
   return (
     <>
       <Seal
         queryKey={[table, day, version?.number]}
         name={`table-${table.owner}-${table.name}`}
         limits={t("proofLimits")}
-        load={() => ok(api.GET("/v1/tables/{owner}/{name}", { params, parseAs: "arrayBuffer" }))}
+        load={() => ok(api.GET("/v1/tables/{owner}/{name}/proof", { params, parseAs: "arrayBuffer" }))}
         supports={(proven) => supports(proven, shown)}
       />
       <Facts

@@ -1,4 +1,4 @@
-//! Proof bundles in the place of answers: `?proof=bundle`.
+//! Builds the proof files that the `/proof` paths return.
 
 use std::{collections::BTreeSet, convert::Infallible};
 

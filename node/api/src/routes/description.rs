@@ -1,7 +1,7 @@
 //! Completes the OpenAPI document with what the handlers' annotations do not express, mostly for client generators.
 
 use utoipa::openapi::{
-    Content, OpenApi, Ref, RefOr, Required, ResponseBuilder,
+    Content, Deprecated, OpenApi, Ref, RefOr, Required, ResponseBuilder,
     path::{Operation, ParameterBuilder, ParameterIn, PathItem},
     schema::{
         AdditionalProperties, AllOf, ArrayItems, KnownFormat, Object, ObjectBuilder, Schema,
@@ -19,6 +19,16 @@ const GOVERNANCE_WRITES: [&str; 6] = [
     "submit_root_statement",
     "submit_root_call",
     "submit_seal",
+];
+
+/// The deprecated parameters, each with its replacement. `proof` is current on the `/proof` paths.
+const DEPRECATED: [(&str, &str); 3] = [
+    (
+        "changed_since",
+        "follow `/v1/feed`, which also reports the end of agreements and of retention periods",
+    ),
+    ("proof", "append `/proof` to the path"),
+    ("received", "follow `/v1/feed`, which also reports erasures"),
 ];
 
 /// Returns the operations of a path.
@@ -44,6 +54,7 @@ pub(super) fn complete(document: &mut OpenApi) {
     for path in document.paths.paths.values_mut() {
         [&mut path.post, &mut path.put].into_iter().flatten().for_each(offer_key);
         for operation in operations(path) {
+            mark_deprecated(operation);
             let request = operation.request_body.iter_mut().filter_map(inline);
             let responses = operation.responses.responses.values_mut().filter_map(inline);
             let bodies = request.flat_map(|it| &mut it.content);
@@ -70,6 +81,19 @@ pub(super) fn inline<T>(it: &mut RefOr<T>) -> Option<&mut T> {
 
 fn string() -> ObjectBuilder {
     ObjectBuilder::new().schema_type(Type::String)
+}
+
+fn mark_deprecated(operation: &mut Operation) {
+    if operation.operation_id.as_ref().is_some_and(|it| it.ends_with("_proof")) {
+        return;
+    }
+    for parameter in operation.parameters.iter_mut().flatten().filter_map(inline) {
+        if let Some((_, replacement)) = DEPRECATED.iter().find(|it| it.0 == parameter.name) {
+            let meaning = parameter.description.take().unwrap_or_default();
+            parameter.description = Some(format!("Deprecated: {replacement}.\n\n{meaning}"));
+            parameter.deprecated = Some(Deprecated::True);
+        }
+    }
 }
 
 /// Adds the header `Idempotency-Key` to a write that the node signs.

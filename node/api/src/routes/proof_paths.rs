@@ -1,7 +1,7 @@
 //! A second path for each query that can return a proof.
 //!
-//! With the parameter `proof`, such a query responds with a file instead of JSON. Generated clients expect one media type
-//! of an operation, so the same handler also serves `PATH/proof`, which always responds with the file.
+//! The query's handler also serves `PATH/proof`, which always responds with the file. On `PATH` itself, the parameter
+//! `proof` is deprecated: generated clients expect one media type, and the format there depends on the `User-Agent`.
 
 use axum::{extract::Request, http::Uri, middleware::map_request};
 use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
@@ -20,8 +20,9 @@ pub(super) fn with_proof(query: UtoipaMethodRouter<AppState>) -> OpenApiRouter<A
             let summary = operation.summary.take().unwrap_or_default();
             operation.summary =
                 Some(format!("{}, as a proof file.", summary.trim_end_matches('.')));
-            operation.description =
-                Some(format!("Equals `{path}`, with `proof=bundle` as the default."));
+            operation.description = Some(format!(
+                "Proves the result of `{path}`. `proof` selects the format; default: `bundle`."
+            ));
             operation.operation_id.iter_mut().for_each(|it| it.push_str("_proof"));
             for response in operation.responses.responses.values_mut().filter_map(inline) {
                 response.description = "The proof file".into();

@@ -43,10 +43,10 @@ pub(crate) struct WebhookForm {
     /// all topics.
     #[serde(default)]
     topics: Vec<String>,
-    /// Whether to deliver, instead of ledger events, an event for each record of another member that
-    /// this node has received and verified against the ledger. An example topic is
-    /// `control-results.received`.
+    /// Deprecated: use `feed`, which also reports erasures. Whether to deliver, instead of ledger events, an event such
+    /// as `control-results.received` for each partner's record that this node has received and verified.
     #[serde(default)]
+    #[schema(deprecated)]
     received: bool,
     /// Whether to deliver, instead of events, the pages of `/v1/feed`: first everything, then each change, and an empty
     /// page after 30 seconds without one. `topics` are then the `types` of that route.

@@ -222,7 +222,8 @@ async fn tables_are_published_and_found() {
     assert!(client.table_file("common", "hs", &FILE).await.is_err());
     let other = client.table_file("uy-dna", "hs", &FILE).await.unwrap_err();
     assert_eq!(other.code(), Some("unknown-table"));
-    client.proof(ProofOf::Table { owner: "common", name: "hs" }).await.unwrap();
+    let table = ProofOf::Table { owner: "common", name: "hs" };
+    client.proof_with(table, &Default::default()).await.unwrap();
     let components = vec![tables::HISTORY.to_vec(), Vec::new(), b"hs".to_vec()];
     let history = precinto_api::ProofOf::Records { contract: tables::CONTRACT.into(), components };
     assert_eq!(api.node.seen().proofs.pop(), Some(vec![history]));

@@ -70,3 +70,20 @@ fn every_array_states_its_items() {
         );
     }
 }
+
+#[test]
+fn the_parameter_proof_is_deprecated_where_a_path_replaces_it() {
+    let document = serde_json::to_value(precinto_api::openapi()).unwrap();
+    let mut deprecated = Vec::new();
+    for (path, methods) in document["paths"].as_object().unwrap() {
+        let operations = methods.as_object().unwrap().values();
+        let parameters = operations.filter_map(|it| it["parameters"].as_array()).flatten();
+        for it in parameters.filter(|it| it["deprecated"] == true) {
+            let has_replacement = document["paths"].get(format!("{path}/proof")).is_some();
+            assert!(it["name"] != "proof" || has_replacement, "{path}");
+            deprecated.push(it["name"].as_str().unwrap());
+        }
+    }
+    deprecated.sort_unstable();
+    assert_eq!(deprecated, [&["changed_since"][..], &["proof"; 9], &["received"]].concat());
+}

@@ -26,8 +26,8 @@ pub enum EventsCommand {
         /// it
         #[arg(long)]
         topic: Option<String>,
-        /// Instead of ledger events, report other members' private records as the node receives them
-        #[arg(long)]
+        /// Deprecated: use the feed. Report partners' records as they arrive, but no erasures
+        #[arg(long, hide = crate::help::hides_deprecated())]
         received: bool,
     },
 }

@@ -19,8 +19,8 @@ pub enum WebhookCommand {
         /// default: all topics
         #[arg(long = "topic")]
         topics: Vec<String>,
-        /// Instead of ledger events, report other members' private records as the node receives them
-        #[arg(long)]
+        /// Deprecated: use --feed. Report partners' records as they arrive, but no erasures
+        #[arg(long, hide = crate::help::hides_deprecated())]
         received: bool,
         /// Instead of events, post the current state of authorizations, records and findings; --topic then names a type,
         /// such as authorization or control-result

@@ -32,16 +32,22 @@ const GROUPS: [(&str, &[&str]); 6] = [
 
 const ELSEWHERE: &str = "\
 Python tools (in the package precinto; each has --help):
-  python -m precinto.records      Import records from tables, and export control results as tables
+  python -m precinto.records      Export control results as tables, and import Parquet files
   python -m precinto.annotations  Convert and compare annotations of X-ray images
   python -m precinto.library      File X-ray images, and build training sets
   python -m precinto.training     Train and apply classifiers of X-ray images
+  python -m precinto.federation   Train a classifier together with members that share no scans
   python -m precinto.verify       Verify a proof offline with an independent implementation
 
 Every node serves the manual at /manual/, such as http://127.0.0.1:8701/manual/ on the sample network.";
 
 const GLOBAL_OPTIONS: &str =
     "`precinto --help` lists the options of every command, such as --at, --url and --json.";
+
+/// Whether the help omits deprecated options. With `--json`, the reader is a program, and the help lists all that works.
+pub(crate) fn hides_deprecated() -> bool {
+    !std::env::args_os().any(|it| it == "--json")
+}
 
 /// Returns the parser of the command line, with its help.
 pub(crate) fn command() -> Command {

@@ -93,3 +93,30 @@ fn older_spellings_remain_visible_only_where_they_mean_something_else() {
     ];
     assert_eq!(visible, different);
 }
+
+#[test]
+fn the_help_lists_every_python_tool() {
+    let package = concat!(env!("CARGO_MANIFEST_DIR"), "/../../sdk/python/src/precinto");
+    let modules = std::fs::read_dir(package).unwrap().map(|it| it.unwrap());
+    let tools = modules.filter(|it| it.path().join("__main__.py").exists());
+    let mut tools: Vec<_> = tools.map(|it| it.file_name().into_string().unwrap()).collect();
+    let listed = ELSEWHERE.split("python -m precinto.").skip(1);
+    let mut listed: Vec<_> = listed.filter_map(|it| it.split(' ').next()).collect();
+    tools.sort_unstable();
+    listed.sort_unstable();
+    assert_eq!(listed, tools);
+}
+
+#[test]
+fn deprecated_options_work_but_are_not_in_the_help() {
+    for (name, options) in [
+        ("precinto record find", "control-result --changed-since 2026-01-01"),
+        ("precinto events follow", "--received"),
+        ("precinto webhook add", "https://risk.example --received"),
+    ] {
+        parse(&format!("{name} {options}"));
+        let flag = options.split(' ').find(|it| it.starts_with("--")).unwrap();
+        let page = all().get_mut(name).unwrap().render_long_help().to_string();
+        assert!(!page.contains(flag), "{page}");
+    }
+}

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Unpack
 
+from precinto._routes import fetch_proof
 from precinto._outage import marks_outage
 from precinto.aeo_forms import (
     Amendment,
@@ -105,12 +106,11 @@ class Aeo:
         reports that read to the issuer.
         """
         query = {
-            "proof": "short" if short else "bundle",
             "effective": to_parameter(effective),
             "known": to_parameter(known),
             "names": "true" if names else None,
         }
-        return self._transport.get_bytes(*_OPERATORS, scheme, identifier, query=query)
+        return fetch_proof(self._transport, *_OPERATORS, scheme, identifier, query=query, short=short)
 
     def number(
         self,

@@ -11,6 +11,7 @@ from typing import Any, Self
 
 import httpx
 
+from precinto._routes import fetch_proof
 from precinto import cbor, events, feed
 from precinto.aeo import Aeo
 from precinto.analytics import Analytics
@@ -214,9 +215,7 @@ class Client:
         `not-attested` if too few members have signed a history with it yet: `wait` for that.
         A `short` proof omits the seals, so its verifier needs the current trust file.
         """
-        return self._transport.get_bytes(
-            "v1", "transactions", id, query={"proof": "short" if short else "bundle"}
-        )
+        return fetch_proof(self._transport, "v1", "transactions", id, query={}, short=short)
 
     def wait(self, id: str, timeout: float = LONGEST_WAIT, *, attested: bool = False) -> Transaction:
         """The same, once its status is final (and it is `attested`) or `timeout` seconds have passed."""

@@ -10,6 +10,7 @@ from enum import StrEnum
 from pathlib import Path
 from typing import TypedDict, Unpack
 
+from precinto._routes import fetch_proof
 from precinto.aeo_forms import When, to_form, to_parameter
 from precinto.decode import read
 from precinto.errors import PrecintoError
@@ -206,8 +207,7 @@ class Documents:
     def prove(self, document: Path | bytes | str, *, short: bool = False, at: When | None = None) -> bytes:
         """A proof of a document's whole history, which stores the question: see `precinto.verify`."""
         path = (*_DOCUMENTS, digest_of(document))
-        query = {"proof": "short" if short else "bundle", "at": to_parameter(at)}
-        return self._transport.get_bytes(*path, query=query)
+        return fetch_proof(self._transport, *path, query={"at": to_parameter(at)}, short=short)
 
     def issue(
         self,

@@ -11,11 +11,11 @@ from dataclasses import dataclass, replace
 from datetime import date, datetime
 from typing import Any
 
+from precinto._routes import needs_release
 from precinto.aeo_types import AeoType, Identifier, Role, Standing
 from precinto.analytics.types import Model
 from precinto.decode import read, unexpected
 from precinto.documents import DocumentRecord
-from precinto.errors import PrecintoError
 from precinto.records.client import read_record
 from precinto.records.types import ControlResult, OperatorRecord, Record, ReferenceData
 from precinto.register_types import ArrangementResult
@@ -165,15 +165,8 @@ def pages(
         "wait_ms": int(min(wait, LONGEST_WAIT) * 1000),
     }
     while True:
-        try:
+        with needs_release("0.4.0", "the node has no feed"):
             answer = transport.get("v1", "feed", query={**query, "after": after})
-        except PrecintoError as error:
-            if error.code != "unknown-path":
-                raise
-            hint = "Upgrade the node to release 0.4.0 or later."
-            raise PrecintoError(
-                "node-outdated", "the node has no feed", hint, status=error.status
-            ) from error
         page = read(FeedPage, answer)
         yield replace(page, items=tuple(it for it in map(_item, page.items) if it is not None))
         if not page.more:

@@ -7,6 +7,7 @@ from datetime import datetime
 from functools import partial
 from typing import Any, Unpack
 
+from precinto._routes import fetch_proof
 from precinto.aeo_forms import to_form
 from precinto.analytics.loading import when_loaded
 from precinto.analytics.scoring import Declaration, request_bodies
@@ -56,10 +57,10 @@ class Register:
         To prove an earlier result, pass its `effective` as `date`, and its `known`. `names` discloses each
         holder's legal name, and the identifier that the entry spells, from the issuers' records.
         """
-        query = {"proof": "short" if short else "bundle", "names": "true" if names else None}
+        query = {"names": "true" if names else None}
         form = _list(entries, question)
         proof: bytes = self._indexed(
-            lambda: self._transport.ask_bytes(*_AEO, "check", form=form, query=query)
+            lambda: fetch_proof(self._transport, *_AEO, "check", form=form, query=query, short=short)
         )
         return proof
 

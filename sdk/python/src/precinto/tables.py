@@ -15,6 +15,7 @@ from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from precinto._routes import fetch_proof
 from precinto._outage import marks_outage
 from precinto.aeo_forms import When, to_form, to_parameter
 from precinto.correlation import Correlation
@@ -242,8 +243,8 @@ class Tables:
 
     def prove(self, owner: str, name: str, *, day: date | None = None, known: When | None = None) -> bytes:
         """A proof of a table's whole history, which stores the question: see `precinto.verify`."""
-        query = {"proof": "bundle", "day": to_parameter(day), "known": to_parameter(known)}
-        return self._transport.get_bytes(*_TABLES, owner, name, query=query)
+        query = {"day": to_parameter(day), "known": to_parameter(known)}
+        return fetch_proof(self._transport, *_TABLES, owner, name, query=query)
 
     def publish(
         self,

@@ -1,5 +1,6 @@
 //! The network as real processes: what its users rely on, and what happens to machines.
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
+#![allow(deprecated, reason = "deprecated methods keep their tests")]
 
 mod absence;
 mod aeo_life;

@@ -131,7 +131,7 @@ export async function proofOf(checked: Checked): Promise<ArrayBuffer | undefined
   const [{ rows }, then] = [checked, repeated(checked)];
   const body = { ...then, rows: rows.map(sent) };
   const proof = await ok(
-    api.POST("/v1/aeo/check", { params: { query: { proof: "bundle", names: true } }, body, parseAs: "arrayBuffer" }),
+    api.POST("/v1/aeo/check/proof", { params: { query: { names: true } }, body, parseAs: "arrayBuffer" }),
   );
   // The times fix the ledger, but a private record can arrive or go in the meantime.
   const unfixed = rows.filter(

@@ -140,7 +140,7 @@ pub(crate) async fn of_operator(
 
 /// Returns the history of an authorization, by authorization number.
 ///
-/// For a proof of the history, use `/v1/aeo/numbers/{member}/{number}?proof=bundle`.
+/// For a proof of the history, use `/v1/aeo/numbers/{member}/{number}/proof`.
 #[utoipa::path(
     get, path = "/v1/aeo/numbers/{member}/{number}/history", operation_id = "authorization_history", tag = "aeo",
     params(

@@ -437,7 +437,7 @@ pub(crate) struct ShowParams {
     /// `short`: the same without the seals, for verifiers that have a current trust file.
     #[param(inline)]
     proof: Option<ProofParam>,
-    /// With `proof`: the fields to disclose in the file (selective disclosure), as comma-separated JSON
+    /// For a proof: the fields to disclose in the file (selective disclosure), as comma-separated JSON
     /// pointers such as `/result,/lines/0/hs`. The file reveals nothing about other fields.
     fields: Option<String>,
 }
@@ -499,7 +499,7 @@ pub(crate) async fn show(
     note_reads(&*keeper, reader, record_type, std::slice::from_ref(&found)).await?;
     let Some(format) = proof else {
         if fields.is_some() {
-            return Err(ApiError::parameter("fields", "requires proof=bundle"));
+            return Err(ApiError::parameter("fields", "requires the path that ends with /proof"));
         }
         return RecordAnswer::try_from(found).map(|answer| Json(answer).into_response());
     };

@@ -13,7 +13,9 @@ use precinto_analytics::{
 };
 use precinto_client::{
     Client, ClientError,
-    types::{BatchMode, Fault, KeptRecord, ModelHealth, RecordFilter, TransactionAnswer},
+    types::{
+        BatchMode, Fault, KeptRecord, ModelHealth, RecordFilter, RecordScope, TransactionAnswer,
+    },
 };
 use precinto_protocol::{
     cbor,
@@ -232,8 +234,8 @@ pub(super) async fn all(client: &Client) -> anyhow::Result<Vec<Registered>> {
     check_contract(client).await?;
     let (mut models, mut cursor) = (Vec::new(), None::<String>);
     loop {
-        let page =
-            client.find_records(MODEL, &RecordFilter::default(), cursor.as_deref(), None).await?;
+        let all = (&RecordFilter::default(), &RecordScope::default());
+        let page = client.find_records_with(MODEL, all, None, cursor.as_deref(), None).await?;
         for record in page.records {
             let Some(document) = &record.record else { continue };
             let card = AnyCard::read(document.get());

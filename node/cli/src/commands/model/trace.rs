@@ -5,7 +5,10 @@ use std::path::PathBuf;
 use anyhow::{Context, ensure};
 use clap::Args;
 use precinto_analytics::classifier::AnyCard;
-use precinto_client::{Client, ProofOf, types::RecordFilter};
+use precinto_client::{
+    Client, ProofOf,
+    types::{RecordFilter, RecordScope},
+};
 use precinto_protocol::{
     proof::trace::{self, ROOT_POINTER},
     records::{RecordId, control, reference},
@@ -122,7 +125,9 @@ impl Trace {
         }
         let (member, reference) = (Some(owner.into()), Some(self.record.clone()));
         let filter = RecordFilter { member, reference, ..RecordFilter::default() };
-        let found = client.find_records(kind.record_type, &filter, None, None).await?.records;
+        let query = (&filter, &RecordScope::default());
+        let found =
+            client.find_records_with(kind.record_type, query, None, None, None).await?.records;
         let message = format!("this node has no {} {:?} of {owner}", kind.noun, self.record);
         let hint = "for a partner's record, add --member; for an erased record, specify its id";
         ensure!(!found.is_empty(), Failure::failed("unknown-record", message, hint));

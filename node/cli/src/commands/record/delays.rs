@@ -4,7 +4,7 @@ use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};
 use precinto_client::{
     Client,
-    types::{Delay, KeptRecord},
+    types::{Delay, KeptRecord, RecordScope},
 };
 use serde::Serialize;
 
@@ -34,7 +34,9 @@ impl Delays {
         let (mut delays, mut count, mut cursor) = (Vec::new(), 0, None::<String>);
         let mut progress = Progress::new("Reading", None, !json);
         loop {
-            let page = client.find_records(kind, &filter, cursor.as_deref(), Some(PAGE)).await?;
+            let query = (&filter, &RecordScope::default());
+            let page =
+                client.find_records_with(kind, query, None, cursor.as_deref(), Some(PAGE)).await?;
             count += page.records.len();
             progress.add(page.records.len());
             let first = page.records.into_iter().map(|it| first_delay(client, kind, it));

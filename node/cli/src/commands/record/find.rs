@@ -94,9 +94,8 @@ pub struct Find {
     /// Also list withdrawn records, which --finding, --irregularity and --category omit by default
     #[arg(long, conflicts_with = "purpose")]
     withdrawn: bool,
-    /// Only records filed, corrected, withdrawn or received since this point: a date, a time, or the resume point that
-    /// an earlier export printed
-    #[arg(long, value_name = "POINT")]
+    /// Deprecated: use the feed. Only records that changed since this date, time or resume point
+    #[arg(long, value_name = "POINT", hide = crate::help::hides_deprecated())]
     changed_since: Option<String>,
     /// Export even if some partners' records have not arrived yet; by default the export waits for those records
     #[arg(long, requires = "export")]
@@ -140,7 +139,8 @@ impl Find {
             let needed = Needed { record_type: kind, purpose: self.purpose, member };
             needed.wait(client, self.incomplete).await?;
         }
-        if self.changed_since.is_some() {
+        let is_incremental = self.changed_since.is_some();
+        if is_incremental {
             output::notice(format_args!(
                 "warning: These changes omit the end of an agreement or of a retention period. To keep a copy, \
                  follow the feed (docs/integrating/FEED.md). [changes-only]"
@@ -196,9 +196,9 @@ impl Find {
         }
         if self.export {
             output::notice(format_args!("{count} records"));
-            resume.inspect(|it| {
-                output::notice(format_args!("For later changes: --changed-since {it}"))
-            });
+            if let Some(it) = resume.filter(|_| is_incremental) {
+                output::notice(format_args!("For later changes: --changed-since {it}"));
+            }
         } else if json {
             output::json(&serde_json::json!({ "records": found, "complete": is_complete }));
         } else {

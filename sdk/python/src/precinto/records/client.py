@@ -11,6 +11,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
+from precinto._routes import fetch_proof
 from precinto._outage import marks_outage
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
@@ -201,8 +202,8 @@ class Records(Generic[R]):
         Of the document itself it shows the `fields` alone: JSON pointers, such as `/result` or
         `/lines/0`, which stands for all within. The fields are those of `version`, by default the newest.
         """
-        query = {"proof": "bundle", "fields": ",".join(fields) or None, "version": version}
-        return self._transport.get_bytes(*self._path, id, query=query)
+        query = {"fields": ",".join(fields) or None, "version": version}
+        return fetch_proof(self._transport, *self._path, id, query=query)
 
     def prove_all(self, records: Iterable[tuple[str, str]]) -> Iterator[bytes]:
         """Proof bundles of what the ledger has of records, each named by its member and id.

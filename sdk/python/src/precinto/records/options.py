@@ -1,4 +1,4 @@
-"""What the command `python -m precinto.records` can be asked."""
+"""The options of `python -m precinto.records`."""
 
 from __future__ import annotations
 
@@ -59,11 +59,11 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
     """What is asked: `command` is its name. A wrong question ends the program with a hint."""
     parser = argparse.ArgumentParser(
         prog="python -m precinto.records",
-        description="Import records from tables, and export control results as tables.",
+        description="Export control results as tables, and import Parquet files.",
         epilog="Run COMMAND --help for details. Exports are .csv, .xlsx or .parquet files.",
     )
     commands = parser.add_subparsers(required=True, dest="command", metavar="COMMAND")
-    _add_import(commands.add_parser("import", help="file each row of a table as a record"))
+    _add_import(commands.add_parser("import", help="file each row of a Parquet file as a record"))
     _add_export(commands.add_parser("export", help="write control results as a table"))
     _add_verify(commands.add_parser("verify", help="check an exported table against its proofs"))
     asked = parser.parse_args(arguments)
@@ -78,14 +78,12 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
 
 def _add_import(parser: argparse.ArgumentParser) -> None:
     parser.description = (
-        "File each row of a table as a record, if all rows are valid. A column's name is the field's"
+        "File each row of a Parquet file as a record, if all rows are valid. A column's name is the field's"
         " path in the record: reference, result, lines/0/hs (docs/using/IMPORT.md). The import is"
         " idempotent: rows that are already filed change nothing, so you can repeat an interrupted import."
     )
     parser.add_argument("type", choices=TYPES, help="record type of the rows")
-    parser.add_argument(
-        "file", type=Path, help="table: CSV, TSV, XLSX, XLS, ODS, JSON, JSON Lines or .parquet"
-    )
+    parser.add_argument("file", type=Path, help=".parquet file; for other formats, use `precinto record import`")
     parser.add_argument("--check", action="store_true", help="only validate the rows; file nothing")
     parser.add_argument(
         "--skip-bad", action="store_true", help="file the valid rows and skip the invalid rows"
@@ -102,10 +100,6 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
     reading.add_argument(
         "--mapping", type=Path, metavar="FILE", help="TOML file that maps columns and codes to fields"
     )
-    reading.add_argument("--encoding", help="text encoding, such as windows-1252 (default: detected)")
-    reading.add_argument("--separator", help="character between cells, or tab (default: detected)")
-    reading.add_argument("--sheet", help="sheet of a workbook")
-    reading.add_argument("--heading-row", type=int, metavar="N", help="row of the headings, from 1")
     reading.add_argument(
         "--days", choices=("year-first", "day-first", "month-first"), help="order of the parts of dates"
     )
@@ -124,25 +118,18 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         help="text that means no value, such as NULL; repeatable",
     )
     reading.add_argument(
-        "--harmless",
-        action="append",
-        metavar="TEXT",
-        help="skip the subheading with this text; repeatable",
+        "--equal-rows", choices=("read", "skip"), help="read or skip rows that repeat another row of their record"
     )
-    reading.add_argument(
-        "--typed-dates",
-        choices=("keep", "swap"),
-        help="keep a workbook's typed dates, or swap day and month",
-    )
-    reading.add_argument(
-        "--typed-numbers", choices=("keep", "thousands"), help="keep typed numbers, or read 24.5 as 24500"
-    )
-    for name, rows in (
-        ("hidden", "hidden rows of a workbook"),
-        ("struck", "struck-through rows of a workbook"),
-        ("equal", "rows that repeat another row of their record"),
-    ):
-        reading.add_argument(f"--{name}-rows", choices=("read", "skip"), help=f"read or skip {rows}")
+    # These options concern only the formats whose import is deprecated here.
+    reading.add_argument("--encoding", help=argparse.SUPPRESS)
+    reading.add_argument("--separator", help=argparse.SUPPRESS)
+    reading.add_argument("--sheet", help=argparse.SUPPRESS)
+    reading.add_argument("--heading-row", type=int, help=argparse.SUPPRESS)
+    reading.add_argument("--harmless", action="append", help=argparse.SUPPRESS)
+    reading.add_argument("--typed-dates", choices=("keep", "swap"), help=argparse.SUPPRESS)
+    reading.add_argument("--typed-numbers", choices=("keep", "thousands"), help=argparse.SUPPRESS)
+    reading.add_argument("--hidden-rows", choices=("read", "skip"), help=argparse.SUPPRESS)
+    reading.add_argument("--struck-rows", choices=("read", "skip"), help=argparse.SUPPRESS)
     add_node(parser)
 
 
@@ -190,7 +177,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         "--since",
         type=date.fromisoformat,
         metavar="DAY",
-        help="first day of the control in UTC, YYYY-MM-DD; for the day of recording see --changed-since",
+        help="first day of the control in UTC, YYYY-MM-DD",
     )
     parser.add_argument(
         "--until", type=date.fromisoformat, metavar="DAY", help="last day of the control in UTC, inclusive"
@@ -201,13 +188,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
         help="omit, and count, partners' results that no agreement in force shares for this purpose",
     )
     changes = parser.add_mutually_exclusive_group()
-    changes.add_argument(
-        "--changed-since",
-        type=_moment,
-        metavar="WHEN",
-        help="write only results that were filed, corrected, withdrawn or received since this day in UTC,"
-        " or this time with its zone",
-    )
+    changes.add_argument("--changed-since", type=_moment, help=argparse.SUPPRESS)
     changes.add_argument(
         "--state",
         type=Path,

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use precinto_client::{
     Client, ClientError,
-    types::{RecordFilter, StandingAuthorization, WrittenIdentifier},
+    types::{RecordFilter, RecordScope, StandingAuthorization, WrittenIdentifier},
 };
 use precinto_import::aeo::Holder;
 use precinto_protocol::{
@@ -47,7 +47,9 @@ impl Holders {
         let filter = RecordFilter { member: Some(member.to_owned()), ..RecordFilter::default() };
         let (mut holders, mut cursor) = (HashMap::new(), None::<String>);
         loop {
-            let page = client.find_records(AEO, &filter, cursor.as_deref(), Some(PAGE)).await?;
+            let query = (&filter, &RecordScope::default());
+            let page =
+                client.find_records_with(AEO, query, None, cursor.as_deref(), Some(PAGE)).await?;
             let current = page.records.iter().filter(|it| it.withdrawn.is_none());
             holders.extend(current.filter_map(|kept| {
                 let record: Value = serde_json::from_str(kept.record.as_ref()?.get()).ok()?;
