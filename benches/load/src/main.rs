@@ -1,19 +1,19 @@
-//! Load generator: starts networks of its own, real processes with fsync, and measures them.
+//! Load generator: starts its own networks of real processes with fsync, and benchmarks them.
 //!
 //! # Mental model
-//! A [`network`] is the development network's three voters in a temporary directory. A workload says
-//! what is asked of it: how many clients, in a closed loop (each sends when it has its answer) or an
-//! open one (so many requests a second, latency counted from when each was to be sent, so that a slow
-//! network cannot hide behind clients that wait for it); which requests, about which records, of which
-//! nodes. [`drive`] runs it; beside it the kernel's figures tell what each thread of each node spent
-//! ([`process`]), and the disk is measured just before ([`machine`]).
+//! A [`network`] is, by default, the three voters of the development network in a temporary directory. A workload
+//! defines the number of clients, the requests, their records and their target nodes. In a closed loop, each client
+//! sends its next request when it has a response. In an open loop, requests are sent at a fixed rate, and latency
+//! counts from the scheduled send time, so that waiting clients cannot hide a slow network (coordinated omission).
+//! [`drive`] runs the workload, [`process`] reads the kernel's statistics for each thread of each node, and [`machine`]
+//! measures the disk just before the run.
 //!
-//! Clients sign their transactions themselves, as they go; the generator's own CPU time is part of each
-//! result, because it shares the cores with the nodes. Only [`overload`] signs beforehand.
+//! Clients sign their transactions during the run; only [`overload`] signs in advance. Each result includes the
+//! generator's own CPU time, because the generator shares the cores with the nodes.
 //!
 //! # Invariants
-//! * A transaction counts once it was answered `committed`; what was not is counted by its code.
-//! * Nothing outlives the program: networks end with it.
+//! * A transaction counts only when its response is `committed`. Other responses are counted by their code.
+//! * All networks stop when the generator exits.
 #![forbid(unsafe_code)]
 
 mod analytics;

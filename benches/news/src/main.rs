@@ -1,10 +1,9 @@
-//! Speed of news: how long after an officer suspends an authorization at her node every node answers so,
-//! and its event stream has said so.
+//! Measures propagation latency: the time from an officer's suspension of an authorization at one node until every node
+//! returns the new status and has sent the event on its event stream.
 //!
-//! The clock starts when the request is sent, so that the figure holds all that a person would wait
-//! for: the request itself, ordering, execution at each node, and the look or the message there. Queries
-//! are repeated as fast as they are answered. Suspensions come one after the other, each of another
-//! authorization. What it writes stays on the ledger: run it on a network made for it.
+//! The clock starts when the request is sent, so the result includes all that a user waits for: the request, ordering,
+//! execution at each node, and the query or event there. Each query is repeated as soon as its result arrives.
+//! Suspensions are sequential, each of a different authorization. They stay on the ledger, so use a dedicated network.
 
 use std::{
     io::{Write, stdout},

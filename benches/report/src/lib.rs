@@ -1,16 +1,16 @@
-//! Results of the benchmarks: the form in which they are kept, and the tables made of them.
+//! Benchmark results: their file format, and the tables generated from them.
 //!
 //! # Mental model
-//! `precinto-load` measures and writes [`results`] as JSON, one file per run; criterion keeps those of
-//! the single steps in its own directory ([`steps`]). [`tables`] makes Markdown of them, and
-//! [`document`] puts each table between its markers in docs/assurance/BENCHMARKS.md, so that no figure there is
-//! typed by hand. The run's own report shows the [`targets`] too; the manual does not.
+//! `precinto-load` writes [`results`] as one JSON file per run. Criterion stores the results of the microbenchmarks in
+//! its own directory ([`steps`]). [`tables`] renders both as Markdown, and [`document`] inserts each table between its
+//! markers in docs/assurance/BENCHMARKS.md, so no result there is typed by hand. Only a run's own report also shows the
+//! [`targets`].
 //!
 //! # Invariants
-//! * A figure that was not measured is shown as missing, never as the one of an earlier run.
-//! * All figures of a page are of one build and one machine ([`directory`]).
-//! * What misses its target is marked in the report.
-//! * A figure appears in one table only, and the number of lines does not depend on the results.
+//! * A value that was not measured is shown as missing, and is never taken from an earlier run.
+//! * All results on a page come from one build and one machine ([`directory`]).
+//! * The report marks each result that misses its target.
+//! * A value appears in only one table, and the number of lines does not depend on the results.
 #![forbid(unsafe_code)]
 
 pub mod analytics;

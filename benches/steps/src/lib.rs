@@ -1,13 +1,12 @@
-//! What each step of a transaction costs, measured alone and shown beside its budget.
+//! Microbenchmarks of each step in the processing of a transaction, shown with the step's time budget.
 //!
 //! # Mental model
-//! A [`Network`] of one node makes `certify` transactions as the load generator does, and blocks of
-//! them. Each file in `benches/` is a theme of steps, measured by criterion; the budget is part of a
-//! step's name, so that it stands beside the figure. `precinto-cost` takes the same transactions
-//! through a node's steps and counts processor time, allocations and bytes per transaction.
+//! A one-node [`Network`] creates `certify` transactions as the load generator does, and builds blocks from them. Each
+//! file in `benches/` measures a group of related steps with criterion. A step's name includes its budget, so the
+//! budget appears next to the result. `precinto-cost` passes the same transactions through a node's steps, and counts
+//! CPU time, allocations and bytes per transaction.
 //!
-//! The steps are single-threaded and use no network: what a whole network does is measured by
-//! `precinto-load`.
+//! The steps are single-threaded and use no network. `precinto-load` measures a whole network.
 
 mod memory;
 mod network;

@@ -1,8 +1,7 @@
-//! What one certification costs a node, step by step: processor time, allocations, bytes.
+//! Measures a node's cost for one `certify` transaction, step by step: CPU time, allocations and bytes.
 //!
-//! Processor time of the thread, so that what else runs on the machine counts little. Blocks go
-//! through the steps of `precinto-core` on a real ledger; background work of the database is not in
-//! it.
+//! The CPU time is that of the thread, so other load on the machine has little effect. Blocks pass through the steps of
+//! `precinto-core` on a real ledger. The database's background work is not included.
 
 use std::{
     alloc::{GlobalAlloc, Layout, System},

@@ -1,4 +1,4 @@
-//! A review with all its input, in the form in which a node passes it to a child process of the same binary.
+//! The serialized input of a review, which a node passes to a child process of the same binary.
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Changes to the ground that a model stands on: training data that is gone, and members that have joined.
+//! Detects changes since a model's training: training data that is no longer available, and members that have joined.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,5 @@
-//! Checks of the holdout model of an import, whose figures the card shows in place of the model's own.
+//! Checks the holdout model of an imported model. The card shows the holdout model's metrics instead of the model's
+//! own.
 
 use crate::{History, Input, Model, ModelError, Row, TrainingSet, threat::OVERALL};
 

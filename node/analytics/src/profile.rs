@@ -1,7 +1,8 @@
-//! Foreign input: declarations that are unlike those on which the model was tested.
+//! Detects input drift: declarations that differ from those on which the model was tested.
 //!
-//! An export that loses the leading zeros of its identifiers is still valid, and every operator in it looks new and average.
-//! One declaration cannot show that, but many can. The margins are wide, because controls are no fair sample of the border.
+//! For example, an export that drops the leading zeros of identifiers is still valid, but every operator in it looks
+//! new and average. Only a large number of declarations reveals that. The margins are wide, because controls are a
+//! biased sample of all declarations.
 
 use std::collections::BTreeMap;
 

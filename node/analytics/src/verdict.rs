@@ -1,4 +1,4 @@
-//! Whether a model works: on its card, and on the newest controls since its training.
+//! Decides whether a model performs well enough: on its card, and on the newest controls since its training.
 
 use std::fmt;
 

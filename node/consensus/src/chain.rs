@@ -1,4 +1,4 @@
-//! The chain of blocks beside the Raft log: who follows whom, and whether a new block may.
+//! Tracks the chain of blocks alongside the Raft log, and checks that a new block is a valid successor.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -1,4 +1,4 @@
-//! What a replica is started with, and why it may refuse to start.
+//! A replica's configuration, and the errors that prevent a replica from starting.
 
 use std::collections::BTreeSet;
 

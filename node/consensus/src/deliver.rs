@@ -1,4 +1,4 @@
-//! Committed entries on their way to the apply thread, never more than a window of them.
+//! Delivers committed entries to the apply thread, with a bounded number in flight.
 
 use std::collections::{BTreeMap, VecDeque};
 

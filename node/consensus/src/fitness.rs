@@ -1,8 +1,8 @@
-//! What a node is fit for at the moment, as its owner measures it: a node whose clock is wrong must
-//! not lead, one whose disk is full must not take entries either.
+//! [`Fitness`]: the work that a node can currently do, as reported by the replica's owner. A node with a wrong clock,
+//! or one that has halted execution, must not lead. A node with a full disk must not accept entries either.
 //!
-//! Both still vote and answer heartbeats: an election or a read must not fail because of them. With the disks of
-//! a majority full, reads go on under the present leader alone: a new one has to commit something first.
+//! Such nodes still vote and reply to heartbeats, so that they do not make an election or a read fail. If a majority of
+//! the disks are full, reads continue only under the current leader, because a new leader must commit an entry first.
 
 use raft::StateRole;
 

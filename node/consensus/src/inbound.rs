@@ -1,4 +1,4 @@
-//! Messages from peers: checked against this replica's state, then stepped.
+//! Validates messages from peers against this replica's state, then passes them to raft-rs.
 
 use precinto_protocol::{
     block::Block,

@@ -1,4 +1,4 @@
-//! What only a leader does: propose blocks, hand over, give up.
+//! The leader's tasks: proposing blocks, transferring leadership and stepping down.
 
 use std::{
     cmp::Reverse,

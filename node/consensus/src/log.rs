@@ -1,4 +1,4 @@
-//! The Raft log as the replica sees it: what it reads from disk and what it asks to be written.
+//! The replica's interface to the Raft log: reads from disk, and the writes that the replica requests.
 
 use precinto_protocol::identity::NodeId;
 

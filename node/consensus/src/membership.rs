@@ -1,9 +1,8 @@
-//! The group itself: its changes as entries of the log, and the leader's part in making them.
+//! Changes of the Raft group's membership: their log entries, and how the leader proposes them.
 //!
-//! The registry, as [`crate::Input::Members`] tells it, says what the group is to be. The leader
-//! proposes the next step towards it, never more than one at a time; whether a step takes effect is
-//! decided where its entry is executed, by every node alike ([`crate::Input::Changed`]). An entry
-//! that changes the group holds raft's own encoding of one change.
+//! [`crate::Input::Members`] reports the membership that the registry requires. The leader proposes one change towards
+//! that membership at a time. When the entry is executed, every node decides in the same way whether the change takes
+//! effect ([`crate::Input::Changed`]). The entry holds one change in the encoding of raft-rs.
 
 use precinto_protocol::{
     identity::NodeId,

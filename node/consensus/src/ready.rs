@@ -1,9 +1,9 @@
-//! raft-rs' Ready, handled asynchronously: what may leave now, what waits for the disk.
+//! Asynchronous handling of raft-rs' `Ready`: which messages are sent immediately, and which wait for the disk.
 //!
-//! The order is raft-rs' contract (its crate documentation, steps 1 to 7) in TiKV's asynchronous
-//! form: a leader's messages leave at once, if its term is on disk; entries become readable through
-//! the log before `advance_append_async`; a follower's messages wait until the write that carries
-//! them, or the last one before them, is persisted.
+//! The order follows the contract of raft-rs (its crate documentation, steps 1 to 7), in TiKV's asynchronous form. A
+//! leader's messages are sent immediately if its term is on disk. Entries become readable through the log before
+//! `advance_append_async`. A follower's messages wait until the write that carries them, or the last write before them,
+//! is persisted.
 
 use raft::{
     Ready,

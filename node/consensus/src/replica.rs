@@ -1,4 +1,4 @@
-//! The replica: one value that owns raft and everything beside it.
+//! [`Replica`], which owns the raft-rs node and all related state.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},

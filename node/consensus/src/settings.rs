@@ -1,5 +1,4 @@
-//! Time, size and count limits of a replica. None is consensus-relevant: nodes with other values
-//! interoperate.
+//! Time, size and count limits of a replica. Nodes with different values interoperate.
 
 use precinto_protocol::limits::MAX_BLOCK_BYTES;
 

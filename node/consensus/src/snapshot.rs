@@ -1,10 +1,10 @@
-//! Snapshots: offered to followers that need entries the log no longer has, and installed here.
+//! Offers snapshots to followers that need compacted entries, and installs received snapshots.
 //!
-//! raft-rs expects to be given a snapshot and to install it at once. A ledger is downloaded and
-//! verified first, which takes long and may fail, so the message is held back: it becomes an offer
-//! for the owner. When the owner has the ledger staged, raft is given a snapshot message after all,
-//! as if the present leader had just sent it; the write task that follows swaps the ledger and
-//! starts the log anew. While an offer is open, others are ignored: the leader repeats its own.
+//! raft-rs installs a snapshot as soon as it receives the message. But the ledger must first be downloaded and
+//! verified, which is slow and may fail. The replica therefore holds the message back, and reports an *offer* to its
+//! owner. Once the owner has staged the ledger, the replica passes raft-rs a snapshot message as if the current leader
+//! had just sent it. The resulting write task swaps the ledger and resets the log. While an offer is open, other offers
+//! are ignored; the leader repeats its offer.
 
 use std::collections::BTreeMap;
 

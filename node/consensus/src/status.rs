@@ -1,4 +1,4 @@
-//! A replica's state for people and metrics.
+//! A replica's state, for status reports and metrics.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The whole log as raft-rs reads it: the store for what is durable, memory for the tail.
+//! The log that raft-rs reads: durable entries come from the store, and the newest entries (the tail) from memory.
 
 use std::{
     cell::RefCell,

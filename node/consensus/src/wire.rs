@@ -1,8 +1,7 @@
-//! Messages between replicas: raft-rs' protobuf, and what must hold of one before raft sees it.
+//! Encodes and validates the messages between replicas, which use the protobuf format of raft-rs.
 //!
-//! raft-rs trusts its peers: an unknown message type, an entry out of order or a missing field
-//! makes it panic. [`decode`] refuses everything that no honest replica sends, as far as that can
-//! be seen from the message alone.
+//! raft-rs trusts its peers, and panics on an unknown message type, an entry out of order or a missing field.
+//! [`decode`] refuses every message that an honest replica would not send, as far as the message alone shows that.
 
 use precinto_protocol::identity::NodeId;
 use prost::Message as _;

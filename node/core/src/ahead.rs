@@ -1,4 +1,4 @@
-//! The state after blocks that were executed, but are still on their way into the ledger.
+//! The state after blocks that are executed but not yet written to the ledger.
 
 use std::{
     collections::{BTreeMap, VecDeque},

@@ -1,4 +1,4 @@
-//! Executing committed entries, in order, and committing what they change.
+//! Executes committed entries in order, and commits their effects to the ledger.
 
 use std::{collections::BTreeMap, fmt, mem};
 

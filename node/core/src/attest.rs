@@ -1,20 +1,23 @@
-//! Attestation: a node signs what it computed, and compares it with what its peers signed.
+//! Attestation: a node signs checkpoints of its own ledger, and compares them with the checkpoints of its peers.
 //!
-//! A checkpoint stands at a block boundary. All nodes sign the same ones, without asking each other, so
-//! that one proof can carry many signatures: ledger time is cut into slots of [`SLOT_MS`], and the first
-//! block of a slot is signed; the last one of all, if no other follows. So on a quiet network every
-//! block is signed at once, and under load one per slot. Its block is committed and executed, hence synced in
-//! this node's Raft log; the checkpoint itself is persisted, synced, before its signature leaves:
-//! a [`Draft`] gives it away only when it is safe. Storage refuses one that lies below or beside
-//! what was signed before.
+//! A checkpoint is at a block boundary. All nodes choose the same boundaries without coordination, so that one proof
+//! can carry many signatures. Ledger time is divided into slots of [`SLOT_MS`]. A node signs the first block of each
+//! slot, and the newest block if no other follows. An idle network thus signs every block immediately, and a loaded
+//! network one block per slot. A signed block is committed and executed, and therefore synced in this node's Raft log.
+//! A [`Draft`] releases the signature only after the checkpoint itself is synced. Storage refuses a checkpoint that is
+//! smaller than one signed before, or that conflicts with it.
 //!
-//! A peer's checkpoint that contradicts this node's log is kept, alarmed and passed on, since the peer may
-//! have told others otherwise; nothing that the peer signs counts from then on. With a second checkpoint of its
-//! own, or those of a majority, it becomes [evidence](crate::evidence) that convinces anybody. What more
-//! follows is decided by members: contradicted by fewer than half at
-//! any one size, this node goes on; by half, it signs nothing until a majority backs it again, or fewer than
-//! half contradict it because a node was replaced; by more, it halts.
-//! A majority is no evidence against a node that executed other blocks: see [`Dispute`].
+//! If a peer's checkpoint contradicts this node's log, the node stores it, raises an alarm and forwards it, because the
+//! peer may have sent other nodes a different one. The peer's signatures no longer count. A conflicting checkpoint of
+//! the same peer, or the checkpoints of a majority, turn it into [evidence](crate::evidence) that anyone can verify.
+//!
+//! The node's own reaction depends on how many members contradict it at any one log size:
+//! * Fewer than half: the node continues.
+//! * Half: the node stops signing until a majority agrees with it again, or until the replacement of a node leaves
+//!   fewer than half that contradict it.
+//! * More than half: the node halts.
+//!
+//! A majority is not evidence against a node that executed different blocks: see [`Dispute`].
 
 mod dispute;
 

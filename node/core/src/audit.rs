@@ -1,10 +1,10 @@
-//! What an auditor does who trusts no node: every block is checked and executed again, and what that
-//! gives is compared with what the members' nodes signed.
+//! Audits a ledger without trusting any node: checks and re-executes every block, and compares the results with the
+//! checkpoints that the members' nodes signed.
 //!
-//! Of a block are checked here: that a registered node signed it, and that its place in the Raft log is
-//! after the last one's. Execution checks the rest as in any node: channel and epoch, the link to the
-//! block before, rising time, the protocol version; and of each transaction its author's signature, its
-//! endorsements and everything else in the table of what becomes of an item (docs/assurance/FORMATS.md).
+//! This module checks that a registered node signed each block, and that the block's position in the Raft log follows
+//! that of the previous block. Execution checks the rest, as on any node: channel, epoch, link to the previous block,
+//! increasing time and protocol version; and for each transaction, the author's signature, the endorsements and the
+//! other rules under "What becomes of an item" in docs/assurance/FORMATS.md.
 
 use std::{collections::BTreeMap, sync::Arc};
 

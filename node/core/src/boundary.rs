@@ -1,4 +1,4 @@
-//! Finding the block at which the log had a given size, and its root there.
+//! Finds the block at which the log had a given size, and the log's root at that block.
 
 use precinto_protocol::{hash::Hash, log};
 use precinto_storage::{BlockSummary, LedgerView, StorageError};

@@ -1,8 +1,8 @@
-//! Each member's share of what this node takes in: transactions and bytes per second.
+//! Rate limits for each member (*shares* in the code): transactions and bytes per second.
 //!
-//! Every node keeps its own count, outside of what is executed: the node that answers a client, and
-//! the leader again for what others forward, so that a member that floods, even through a node that
-//! does not count, slows nobody else down. The shares are channel parameters.
+//! The limits are channel parameters, but each node counts separately, outside execution. The node that receives a
+//! client's request applies them, and the leader applies them again to forwarded transactions. A member that floods the
+//! network therefore slows no other member, even through a node that does not enforce the limits.
 
 use std::{
     collections::BTreeMap,

@@ -1,7 +1,7 @@
-//! What comparing checkpoints has to remember, and what follows from it.
+//! Tracks which peers' checkpoints agree with this node's log, and derives the [`Verdict`] on this node.
 //!
-//! A root covers the whole log before it. So a node that signs this node's root at some size backs
-//! it at every smaller size too, while one that signs another root contradicts it at that size.
+//! A root covers the whole log up to its size. A peer that signs this node's root at some size therefore agrees at
+//! every smaller size too. A peer that signs a different root contradicts this node at that size.
 
 use std::collections::{BTreeMap, BTreeSet};
 

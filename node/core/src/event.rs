@@ -1,4 +1,4 @@
-//! Events as this node keeps them.
+//! The format in which this node stores events.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{identity::MemberId, outcome::Event, transaction::TransactionId};

@@ -1,4 +1,4 @@
-//! Evidence against nodes, from what this node's ledger holds.
+//! Builds evidence of misconduct by nodes from the contents of this node's ledger.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a node knows of transactions.
+//! Looks up the status of transactions at this node.
 
 use precinto_protocol::transaction::TransactionId;
 use precinto_storage::{LedgerView, StorageError, StoredOutcome};

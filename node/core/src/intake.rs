@@ -1,7 +1,7 @@
-//! Taking transactions in and getting them to the leader.
+//! Admits transactions and routes them to the leader.
 //!
-//! A node checks what it is given, notes it as [pending](crate::pending) and sends it to whoever
-//! leads: with [`Intake::route`] at once, and again now and then until it is executed or expires.
+//! [`Intake`] checks each submitted transaction and records it as [pending](crate::pending). [`Intake::route`] sends
+//! the transaction to the current leader immediately, and again periodically until it is executed or expires.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The ledger in use. A snapshot replaces it; readers who hold a view of the old one keep it.
+//! Holds the current ledger. When a snapshot replaces the ledger, existing views of the old ledger stay valid.
 
 use std::sync::{Arc, PoisonError, RwLock};
 

@@ -1,29 +1,27 @@
-//! What a node does between its replica, its log, its ledger and its clients: the steps, without
-//! the threads that take them.
+//! The node's logic between the Raft replica, the Raft log, the ledger and clients, written as steps without threads.
 //!
 //! # Mental model
-//! Consensus decides an order and execution gives it a meaning; what can still go wrong lies in
-//! between: what is written before what is told, what a restart finds, what becomes of a
-//! transaction whose leader died. That is here, as steps that somebody else calls: the node's
-//! owner threads in `precinto-server`, and the simulator's event queue. Both
-//! run the same code.
+//! `precinto-consensus` orders blocks, and `precinto-execution` computes their effects. This crate connects the two to
+//! storage and to clients. It decides what must be persisted before a result is reported, how a node resumes after a
+//! restart, and what happens to a transaction when the leader fails. Each *step* is a plain function call. The threads
+//! of `precinto-server` and the simulator's event queue call the same steps.
 //!
 //! ```text
-//!  Output.writes    --> log::Gathered::write (one fsync)      --> Input::Persisted
-//!  Output.committed --> apply::prepare --> apply::Applier     --> Input::Applied, Changed, Members
-//!  a client's request -> intake::Intake, pending::Pending      --> Input::Submit, or to the leader
-//!  a new height     --> attest::Attestation (saved, then told) --> gossip
-//!  a lie of a node  --> evidence                              --> a file, a report to governance
-//!  who signed what  --> provable::Provable                    --> proof bundles (prove)
-//!  what is on disk  --> open::open                            --> an executor that goes on from there
-//!  a ledger's blocks --> replay::Replay                       --> the ledger that they give
-//!                    --> audit::Audit                         --> and whether members signed the same
-//!                    --> backfill::Backfill                   --> the history before a snapshot
+//!  Output.writes      --> log::Gathered::write (one fsync)       --> Input::Persisted
+//!  Output.committed   --> apply::prepare --> apply::Applier      --> Input::Applied, Changed, Members
+//!  a client's request --> intake::Intake, pending::Pending       --> Input::Submit, or forwarded to the leader
+//!  a new height       --> attest::Attestation (saved, then sent) --> gossip
+//!  misconduct         --> evidence                               --> a file, a report to governance
+//!  signed checkpoints --> provable::Provable                     --> proof bundles (prove)
+//!  a stored ledger    --> open::open                             --> an executor that resumes from that ledger
+//!  a ledger's blocks  --> replay::Replay                         --> a rebuilt ledger
+//!                     --> audit::Audit                           --> a comparison with the signed checkpoints
+//!                     --> backfill::Backfill                     --> the history before a snapshot
 //! ```
 //!
 //! # Invariants
-//! * Nothing is reported that has not happened: a step returns what is to be told after it is done.
-//! * Time comes in from the caller.
+//! * A step returns a result to report only after the reported work is done.
+//! * The caller supplies the time.
 //!
 //! # What this crate must never depend on
 //! Threads, sockets, tokio, clocks, randomness, hash maps; `precinto-network`, `precinto-api`.

@@ -1,4 +1,4 @@
-//! Making the Raft log durable: several tasks of the replica with one fsync.
+//! Persists the Raft log, with one fsync for several write tasks of the replica.
 
 use precinto_consensus::WriteTask;
 use precinto_storage::{HardState, LogBatch, LogEntry, RaftLog, SnapshotMark, StorageError};

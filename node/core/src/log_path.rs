@@ -1,4 +1,4 @@
-//! Paths through the log's tree, from what a ledger holds.
+//! Builds Merkle paths in the log's tree from the hashes that a ledger stores.
 
 use precinto_protocol::{hash::Hash, log::LogProofError};
 use precinto_storage::{LedgerView, StorageError};

@@ -1,4 +1,4 @@
-//! From what is on disk to what runs in memory.
+//! Builds the in-memory executor from a stored ledger, and verifies loaded snapshots.
 
 use std::sync::Arc;
 

@@ -1,9 +1,8 @@
-//! Transactions this node accepted and whose end it has not seen yet.
+//! Transactions that this node accepted, and has not yet seen executed or expired.
 //!
-//! Noted both where a transaction was submitted and where it was forwarded to. What is here is sent
-//! again whenever the leadership changes, and now and then, until it is executed or expires: so an
-//! accepted transaction survives a change of leader. Replay protection makes that harmless; that it
-//! is noted once keeps a busy leader from being flooded with what it has already.
+//! Both the node that received a transaction and the node to which it was forwarded track it. A pending transaction is
+//! resent after every leader change, and periodically, so it survives the loss of a leader. Replay protection makes
+//! resending safe. Each transaction is tracked only once, so a busy leader is not flooded with duplicates.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},

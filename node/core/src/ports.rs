@@ -1,4 +1,4 @@
-//! Storage behind the ports of consensus and execution.
+//! Implements the storage traits (ports) of consensus and execution on `precinto-storage`.
 
 use precinto_consensus::{HardState, LogEntry, LogError, LogStore, settings};
 use precinto_execution::{StateView, ViewError};

@@ -1,9 +1,9 @@
-//! Which states of the ledger can be proven to others: those that members have signed.
+//! Tracks the ledger states from which proofs can be built: those that a majority of the members signed.
 //!
-//! Writes go on while members' signatures are on their way. So the states at the ends of blocks that
-//! may be signed are kept, each a version of the state tree and a view of the ledger that share with the
-//! newest what did not change, until more than half of the members signed one of them. That one stays until the
-//! next takes its place.
+//! Writes continue while signatures are in transit. The node therefore retains the state after each block that may be
+//! signed, until more than half of the members have signed one of these states. That state is retained until a newer
+//! signed state replaces it. A retained state is a version of the state tree and a view of the ledger; both share
+//! unchanged data with the newest state.
 //!
 //! Every write copies a part of the tree, and an old version keeps the original. The waiting versions are therefore
 //! bounded by an estimate of those bytes.

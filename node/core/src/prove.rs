@@ -1,4 +1,4 @@
-//! Proof bundles from a signed version of the ledger.
+//! Builds proof bundles from a signed version of the ledger.
 
 use precinto_protocol::{
     block::Block,

@@ -1,9 +1,9 @@
-//! Executing a ledger's blocks again, from the genesis on, into another ledger.
+//! Re-executes a ledger's blocks, from the genesis onwards, into another ledger.
 //!
-//! Changes of the Raft group are entries of the Raft log, which is compacted: of those long ago
-//! nothing is left but what the next block wrote of them. So where a block gives another state
-//! root than it should, it is executed with the groups that the registry asked for then, one
-//! step further each; the one that gives the root was in force.
+//! Membership changes are entries of the Raft log, which is compacted, so an old change survives only in the state that
+//! the next block wrote. If a block gives an unexpected state root, the replay therefore retries it with the Raft
+//! groups that the registry required at that time, one change further in each attempt. The group that gives the
+//! expected root was the one in force.
 
 use std::{
     collections::{BTreeMap, VecDeque},

@@ -1,4 +1,4 @@
-//! Whole blocks, for those who execute them again.
+//! Reads complete blocks from a ledger, for callers that re-execute them.
 
 use precinto_protocol::block::{BlockRange, ExecutedBlock};
 use precinto_storage::{LedgerView, StorageError};

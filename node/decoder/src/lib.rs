@@ -9,7 +9,7 @@
 //! * The limits apply before the child reads the file.
 //! * A child ends with its caller: when the [`Child`] or the future of [`Decoder::run`] is dropped, or the parent dies.
 //! * The file reaches neither the disk nor the log.
-//! * The child has the parent's user and file access: it contains the use of resources, and is not a sandbox for code.
+//! * The child has the parent's user and file access: it limits resource use, but is not a security sandbox.
 //!
 //! # What this crate must never depend on
 //! Our other crates: callers supply the parsers.

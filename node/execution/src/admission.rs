@@ -1,8 +1,7 @@
-//! Admission: the checks of execution, made before a transaction is ordered, so that its sender
-//! learns at once what is wrong.
+//! Admission: runs the checks of execution before a transaction is ordered, so that the sender gets an error early.
 //!
-//! Admission promises nothing: the state may change before the transaction is executed. It only
-//! keeps out of blocks what would leave nothing there.
+//! Admission guarantees nothing, because the state may change before the transaction is executed. It only keeps
+//! transactions out of blocks if they would leave no outcome in the ledger.
 
 use precinto_protocol::{
     hash::Hash,

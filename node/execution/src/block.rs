@@ -1,4 +1,4 @@
-//! One block's execution, item by item.
+//! Executes one block, item by item.
 
 use std::{collections::BTreeMap, sync::LazyLock};
 

@@ -1,4 +1,4 @@
-//! What the codes of refusals mean and what to do about them, for people.
+//! Human-readable explanations and remedies for the codes of refusals.
 
 use precinto_protocol::{
     governance,

@@ -1,4 +1,4 @@
-//! What executing a block changes, for the store to keep and the node to announce.
+//! The effects of executing a block, which storage persists and the node announces.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Why a node stops.
+//! Errors of execution that stop the node.
 
 use precinto_protocol::{hash::Hash, limits::NEWEST_VERSION};
 

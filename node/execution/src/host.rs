@@ -1,4 +1,4 @@
-//! The host of one call: the contract's own state on an overlay, context, events.
+//! The host of one contract call: the contract's own state on an overlay, the call's context, and its events.
 
 use precinto_protocol::{
     call::CallContext,

@@ -1,5 +1,5 @@
-//! What becomes of an item before any contract runs. The order of the checks is part of the
-//! protocol: the first that fails decides.
+//! [`Judge`] validates each item of a block before any contract runs. The order of the checks is part of the protocol:
+//! the first check that fails decides the result.
 //!
 //! | # | check, at the block's time | if it fails | id consumed |
 //! |---|---|---|---|
@@ -19,19 +19,19 @@
 //! | 14 | endorsements: identities in force, valid signatures, exactly what the policy asks for | void `endorsements-do-not-meet-policy` | no |
 //! | 15 | the contract's call succeeds | rejected, with the contract's or the runtime's code | yes |
 //!
-//! Between 10 and 11, execution accepts a valid root statement without a policy (`root.rs`). Under protocol version 1 an
-//! invalid one continues with 11, as in the releases that knew none; later it is rejected with its own code. While a
-//! recovery awaits its signatures, every other call is rejected with `recovery-pending`.
+//! Between checks 10 and 11, execution accepts a valid root statement without a policy (`root.rs`). Under protocol
+//! version 1, an invalid root statement continues with check 11, as in releases without root statements. Later versions
+//! reject it with its own code. While a recovery awaits its signatures, every other call is rejected with
+//! `recovery-pending`.
 //!
-//! Why this order:
-//! * Until 4 nothing proves that the author had a hand in the item, so nothing may be consumed in
-//!   her name. Another's statement under one's own key is another id; her statement under a
-//!   forged signature, or with the wrong key, ends in 4.
-//! * Endorsements travel beside the statement and anyone on the way can strip or add some. So 14 is
-//!   void too, and what comes before it depends on the statement alone: whoever tampers with the
-//!   endorsements cannot choose the outcome. An outcome leaf names only endorsements that were
-//!   checked: those of items that passed 14.
-//! * 5 precedes 7, so replay entries of expired transactions need not be kept.
+//! Reasons for this order:
+//! * Before check 4 passes, nothing proves that the author created the item, so the author's transaction id must not be
+//!   consumed. A statement copied under another key has a different id. The author's statement with a forged signature,
+//!   or with the wrong key, fails check 4.
+//! * Endorsements are outside the signed statement, so any relay can remove or add some. A failure of check 14 is
+//!   therefore void too, and the earlier checks depend only on the statement: tampering with endorsements cannot select
+//!   the outcome. An outcome leaf names only verified endorsements, which are those of items that passed check 14.
+//! * Check 5 precedes check 7, so the replay entries of expired transactions can be deleted.
 
 use std::{collections::BTreeMap, sync::Arc};
 

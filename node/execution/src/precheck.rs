@@ -1,9 +1,8 @@
-//! Decoding and signature checks, which need no state: a pool of threads does them ahead of the
-//! apply thread.
+//! Decoding and signature checks. They need no state, so a thread pool runs them ahead of the apply thread.
 //!
-//! A key id is the hash of its key, so whether a signature is valid *under a key id* is a fact
-//! that no state changes. Whether that key may sign is judged later, against the state. So a node
-//! checks each signature once, at endorsement or admission, and recognizes it in a block.
+//! A key id is the hash of its key, so the validity of a signature *under a key id* does not depend on the state.
+//! Whether that key may sign is checked later, against the state. A node therefore verifies each signature once, at
+//! endorsement or admission, and reuses the result when the signature appears in a block.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! Queries: contract methods that only read, on any height's state.
+//! Queries: calls of read-only contract methods, on the state at any height.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
-//! Simulation: what a transaction would do in the next block, before it has all its endorsements.
+//! Simulation: computes what a transaction would do in the next block, before it has all its endorsements.
 //!
-//! An endorser signs what it has seen succeed. It promises no more than admission does: the state
-//! may change before the transaction is executed.
+//! An endorser signs only a transaction whose simulation succeeded. Like admission, a simulation guarantees nothing,
+//! because the state may change before the transaction is executed.
 
 use precinto_protocol::{
     call::{CallContext, ContractInput, Signer},

@@ -1,4 +1,4 @@
-//! The port to the state that execution, admission and queries read.
+//! [`StateView`], the trait through which execution, admission and queries read the state.
 
 use precinto_protocol::{
     log::Frontier,

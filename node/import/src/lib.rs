@@ -8,10 +8,10 @@
 //! [`draft`] proposes a mapping for an unknown file.
 //!
 //! # Invariants
-//! * A value with two possible readings is refused, with the option that settles it.
+//! * An ambiguous value is refused, with the option that resolves it.
 //! * No row is dropped silently: each row is part of a result, a [`RowError`] or a [`Notice`].
-//! * A [`Place`] identifies a row. A line alone does not.
-//! * No hint names a flag. A [`Remedy`] names the option, and each client shows it in its own way.
+//! * A [`Place`] identifies a row. A line number alone does not.
+//! * No hint names a CLI flag. A [`Remedy`] names the option, and each client shows it in its own way.
 //! * Time is linear in the size of the file.
 //!
 //! # What this crate must never depend on

@@ -1,4 +1,4 @@
-//! Texts that stand in a cell where there is no value.
+//! Placeholder texts that mean that a cell has no value.
 
 use precinto_tabular::fold;
 

@@ -1,4 +1,4 @@
-//! Places and errors of single rows, and notices about a file.
+//! Positions and errors of single rows, and notices about a file.
 
 use std::{borrow::Cow, fmt};
 

@@ -1,4 +1,4 @@
-//! When things happen, and how an administration writes times.
+//! The times of a sample's events, and the format in which an administration writes times.
 
 use precinto_protocol::aeo::Date;
 

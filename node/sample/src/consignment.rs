@@ -1,4 +1,4 @@
-//! Draws consignments, regular and irregular ones.
+//! Generates regular and irregular consignments.
 
 use crate::{
     dice::Dice,

@@ -1,4 +1,4 @@
-//! Selects declarations, controls the goods, and finds some of what is wrong.
+//! Simulates controls: selects declarations, inspects the goods, and detects some of the irregularities.
 
 use crate::{
     consignment::Consignment,

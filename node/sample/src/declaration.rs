@@ -1,4 +1,4 @@
-//! What is declared at the border of a member.
+//! The declarations at a member's border.
 
 use crate::{
     consignment::Consignment,

@@ -1,4 +1,4 @@
-//! The one source of chance.
+//! [`Dice`], the seeded random number generator (SplitMix64) and this crate's only source of randomness.
 
 /// SplitMix64, which will draw the same for ever: it is these lines and no library's choice.
 #[derive(Debug, Clone)]

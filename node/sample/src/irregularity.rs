@@ -1,4 +1,4 @@
-//! What can be wrong with a consignment.
+//! The types of irregularity that a consignment can have.
 
 use crate::{dice::Dice, world::goods::Class};
 

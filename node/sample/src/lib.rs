@@ -1,24 +1,24 @@
-//! Made-up data, to try Precinto, to test it, and to measure it: AEOs, declarations, control results and X-ray
-//! images as an administration could have them. Nothing in them is of a real operator, container or person.
+//! Synthetic data for demonstrations, tests and benchmarks: realistic AEOs, declarations, control results and X-ray
+//! images. The data describes no real operator, container or person.
 //!
 //! # Mental model
-//! A seed is a *world*: countries, goods, operators, containers. [`Options`] name a member in it and a
-//! time; a [`Sample`] draws what this member enters in that time. A consignment comes with its truth, and is
-//! declared. Somebody selects some declarations (mostly the one of several that looks worst, some at random), somebody
-//! looks at goods, images or papers, and finds what can be seen there. A control result has the identifiers and the lines
-//! of its declaration. So a sample has what makes real control
-//! results hard to learn from: few findings (2 to 5 %), a biased selection, wrong suspicions, things that
-//! nobody found, late entries, and findings that are corrected later.
+//! A seed determines a *world*: countries, goods, operators and containers. [`Options`] select a member and a period,
+//! and a [`Sample`] generates the data that this member enters in that period. Each consignment has a ground truth and
+//! a declaration. Some declarations are selected for control: mostly the most suspicious of several, and some at
+//! random. A control examines goods, images or documents, and finds only what that kind of check can reveal. The
+//! control result has the identifiers and the lines of its declaration. A sample thus has the properties that make real
+//! control results hard to learn from: few findings (2 to 5 %), selection bias, false suspicions, undetected
+//! irregularities, late entries, and findings that are corrected later.
 //!
 //! About a fifth of the declarations have 2 to 4 lines, each with other goods of the same exporter. At most one line is
-//! misdeclared, at any position, and the finding and the truth name that line. Hidden goods concern the whole consignment
-//! and name no line.
+//! misdeclared, at any position, and the finding and the truth name that line. Hidden goods concern the whole
+//! consignment and name no line.
 //!
-//! # What is planted
-//! 12 of a thousand ordinary consignments are irregular, 4 where an AEO takes part. Besides, there are
-//! patterns; [`Sample::planted`] has their details, such as the identifiers of exporters.
+//! # Planted patterns
+//! Of 1,000 ordinary consignments, 12 are irregular, or 4 if an AEO is involved. A sample also contains the patterns
+//! below. [`Sample::planted`] returns their details, such as the identifiers of the exporters.
 //!
-//! | pattern | who meets it | irregular |
+//! | pattern | affected members | irregular |
 //! |---|---|---|
 //! | `cocaine-with-bananas`: an exporter of Ecuador, by way of Panama | all members, each seldom | 35 % |
 //! | `cheap-smartphones`: from China, for half of the usual price | all | 50 %, undervalued |
@@ -29,12 +29,12 @@
 //! | `wine-without-certificate`: from Spain | Peru | 35 % |
 //! | `cigarettes-with-boards`: an exporter of Paraguay | Uruguay | 35 % |
 //!
-//! Each is 8 of a thousand consignments that come to a member's border. Controls find three quarters of
-//! what is irregular in them. The exporters trade other goods as well, in which nothing special is wrong.
+//! Each pattern covers 8 of 1,000 consignments at an affected member's border. Controls detect three quarters of a
+//! pattern's irregularities. The exporters also trade other goods, which have the ordinary rate.
 //!
-//! Each member also has repeat offenders in its own country, which [`Sample::repeat_offenders`] lists. Their rate applies to
-//! any goods and any type of irregularity, unless the consignment belongs to a pattern. The selection of controls does not
-//! know the offenders.
+//! Each member also has repeat offenders in its own country, which [`Sample::repeat_offenders`] lists. Their rate
+//! applies to any goods and any type of irregularity, unless the consignment belongs to a pattern. The selection of
+//! controls does not know the offenders.
 //!
 //! | repeat offenders | share of the member's consignments | irregular |
 //! |---|---|---|
@@ -42,9 +42,9 @@
 //! | one declarant | about 6 % | 5 % |
 //!
 //! # Shapes
-//! Plain samples are complete and alike, and real data is not. [`Sample::with_shapes`] adds the differences below. Their
-//! magnitudes are plausible assumptions, not measurements, and must never be adjusted to suit a model. No shape changes which
-//! declarations are irregular.
+//! Plain samples are complete and uniform, but real data is not. [`Sample::with_shapes`] adds the distortions
+//! (*shapes*) below. Their magnitudes are plausible assumptions, not measurements, and must never be adjusted to suit a
+//! model. No shape changes which declarations are irregular.
 //!
 //! | shape | what changes |
 //! |---|---|
@@ -56,13 +56,13 @@
 //! | `details-with-findings` | Uruguay's results without a finding have no lines. Other members are not affected |
 //!
 //! # Invariants
-//! * The same options draw the same bytes, on every machine, within a release: no clock, no floats, and nothing
-//!   that a library may do differently one day.
+//! * Within a release, the same options generate the same bytes on every machine. The crate uses no clock, no floats,
+//!   and no library behaviour that may change.
 //! * Every record is valid under its newest schema, check digits included.
 //! * Memory does not grow with the sample.
 //!
 //! # What this crate must never depend on
-//! Storage, network, clocks, and other sources of chance than its own.
+//! Storage, network, clocks, and randomness other than its own seeded generator.
 #![forbid(unsafe_code)]
 
 mod calendar;

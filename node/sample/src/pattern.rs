@@ -1,4 +1,4 @@
-//! What is planted, for models to find.
+//! The patterns of irregularity that are planted in the data for risk models to find.
 
 use serde::Serialize;
 

@@ -1,6 +1,6 @@
-//! Shapes of real administrations' data that plain samples lack. The crate's overview states their magnitudes.
+//! Shapes: distortions that real data has and plain samples lack. The crate's overview states their magnitudes.
 //!
-//! Every shape draws from dice of its own, so no shape changes a consignment or its truth.
+//! Each shape has its own random number generator, so no shape changes a consignment or its ground truth.
 
 use crate::{
     control::Look, declaration::Declaration, document::hundredths, sample::Sample,

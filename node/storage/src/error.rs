@@ -1,4 +1,4 @@
-//! What can go wrong, told apart by what the caller must do about it.
+//! Storage errors, classified by the action that the caller must take.
 
 use std::{io, path::PathBuf};
 

@@ -1,4 +1,4 @@
-//! Files and directories that are there completely or not at all after a power failure.
+//! Atomic creation of files and directories: after a power failure, each is either complete or absent.
 
 use std::{
     fs::{self, File},

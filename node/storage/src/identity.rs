@@ -1,4 +1,4 @@
-//! Whose storage a directory holds.
+//! Identifies the installation, node and channel to which a storage directory belongs.
 
 use std::path::Path;
 

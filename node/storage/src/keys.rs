@@ -1,8 +1,7 @@
-//! Every key of every table, in one place.
+//! The key encodings of all tables.
 //!
-//! Numbers are big-endian, so that byte order is numeric order and a table is iterated in the
-//! order of what it means. State keys are opaque here; where one is followed by more, its length
-//! precedes it, so that no key can run into another's range.
+//! Numbers are big-endian, so byte order equals numeric order and a table iterates in its logical order. State keys are
+//! opaque here. A state key that is followed by more data has a length prefix, so the ranges of two keys never overlap.
 
 use precinto_protocol::limits::MAX_STATE_KEY_BYTES;
 

@@ -1,9 +1,9 @@
-//! Runs of consecutive items, stored as pages.
+//! Stores sequences of consecutive items (*runs*) in pages.
 //!
-//! A put costs about 3 us whatever its size, and a block appends hundreds of leaves, node hashes,
-//! outcomes and events to the end of their sequences. So consecutive items share a value: a page,
-//! keyed by the run's prefix and the index of its first item. A page is written once and never
-//! touched again; the page of an item is the one with the greatest key not above the item's.
+//! A put costs about 3 us regardless of its size, and a block appends hundreds of leaves, node hashes, outcomes and
+//! events. Consecutive items therefore share one value, a *page*, whose key is the run's prefix and the index of the
+//! page's first item. Pages are immutable. An item is in the page with the greatest key that is not above the item's
+//! key.
 //!
 //! A page is a CBOR sequence (RFC 8742) of byte strings.
 

@@ -1,8 +1,8 @@
-//! A ledger made anew from its blocks, in the place of a damaged one.
+//! Replaces a damaged ledger with one that is rebuilt from its blocks.
 //!
-//! The Raft log stays as it is, with every vote and promise in it. From the damaged ledger comes
-//! what is this node's own: what it signed last, its checkpoints and its evidence. A ledger that
-//! does not agree with what was signed never takes over.
+//! The Raft log is unchanged, so no vote or acknowledged entry is lost. The node's local data is copied from the
+//! damaged ledger: the last checkpoint that the node signed, the stored checkpoints and the evidence. A rebuilt ledger
+//! that contradicts what was signed never replaces the old ledger.
 
 use std::path::PathBuf;
 

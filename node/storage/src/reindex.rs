@@ -1,7 +1,7 @@
-//! What can be computed from the rest of a ledger, computed anew in place: the index of
-//! transactions from the outcomes, the nodes of the log from its leaves.
+//! Recomputes a ledger's derived data in place: the transaction index from the outcomes, and the nodes of the log's
+//! tree from its leaves.
 //!
-//! A crash leaves a part of it; doing it again completes it.
+//! A crash leaves the work incomplete, and a second run completes it.
 
 use precinto_protocol::{
     hash::Hash,

@@ -1,4 +1,4 @@
-//! Ledgers beside the one in use, with blocks from before its snapshot. This node executed all of them itself.
+//! Segments: additional ledgers with blocks from before the current ledger's snapshot, all executed by this node.
 
 use std::mem;
 

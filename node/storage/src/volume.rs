@@ -1,7 +1,7 @@
-//! Where a channel's directory lies: names, small files and databases.
+//! A *volume* abstracts the file system under a channel's directory: names, small files and databases.
 //!
-//! [`DiskVolume`] and [`MemoryVolume`](crate::memory::MemoryVolume) are the two volumes. What
-//! [`ChannelDirectory`](crate::ChannelDirectory) does with them exists once.
+//! The two volumes are [`DiskVolume`] and [`MemoryVolume`](crate::memory::MemoryVolume).
+//! [`ChannelDirectory`](crate::ChannelDirectory) runs the same code on both.
 
 use std::{
     fmt, fs, io,

@@ -7,11 +7,11 @@
 //!
 //! [`read_lines`] serves files that may have no headings, and [`xml_elements`] serves XML messages.
 //!
-//! A fault has one of three sizes: an [`Error`] refuses the file, [`Row::problem`] marks a row, and a [`Misread`]
+//! Errors have three scopes: an [`Error`] refuses the file, [`Row::problem`] marks a row, and a [`Misread`]
 //! refuses a value.
 //!
 //! # Invariants
-//! * An ambiguous value or an undecodable byte is refused, with the [`Remedy`] that settles it.
+//! * An ambiguous value or an undecodable byte is refused, with the [`Remedy`] that resolves it.
 //! * Every row below the headings reaches the caller, except empty rows and exact copies of the heading rows.
 //!   Hidden rows, struck values, titles and notes are marked, and the caller decides about them.
 //! * The other visible sheets of a workbook are named in its [`Head`].

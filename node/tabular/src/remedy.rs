@@ -1,4 +1,4 @@
-//! The option that settles an error, as data.
+//! A machine-readable description of the option that resolves an error.
 
 use std::borrow::Cow;
 

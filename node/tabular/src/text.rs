@@ -1,4 +1,4 @@
-//! A stream of decoded text that knows its line.
+//! A stream of decoded text that tracks its line number.
 
 use std::io::{Read, Seek};
 

@@ -1,4 +1,4 @@
-//! Which modules may become contracts, and their metered form.
+//! Validates a WASM module for use as a contract, and produces its metered form.
 
 use precinto_protocol::{
     hash::{Hash, sha256},

@@ -1,4 +1,4 @@
-//! Why a call failed, on every node alike.
+//! Deterministic failures of a call, which are the same on every node.
 
 use precinto_protocol::{host::Refusal, outcome::code};
 

@@ -1,5 +1,4 @@
-//! What work costs. One unit of fuel is one simple WASM operator: about half a nanosecond on the
-//! reference machine.
+//! Fuel costs. One unit of fuel is one simple WASM operator: about half a nanosecond on the reference machine.
 //!
 //! The tables are part of the protocol version: changing a number changes outcomes.
 

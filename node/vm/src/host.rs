@@ -1,4 +1,5 @@
-//! What a contract reaches: implemented by execution over its overlay of the state.
+//! [`Host`], a contract's access to its state, context and events. Execution implements it over an overlay of the
+//! state.
 
 use precinto_protocol::{
     call::CallContext,

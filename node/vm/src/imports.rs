@@ -1,7 +1,7 @@
-//! The host interface: the closed list of functions a module can import.
+//! The host interface: the fixed list of functions that a module can import.
 //!
-//! Each charges fuel for what it was asked before it works, and for the bytes it yields before it
-//! hands them on. Bytes are kept for the module to take.
+//! Each function charges fuel for its arguments before it does the work, and for its result before it returns. The host
+//! buffers the bytes of a result until the module fetches them.
 
 use core::ptr::NonNull;
 

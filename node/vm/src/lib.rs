@@ -1,4 +1,4 @@
-//! Runs contracts: core WASM modules, metered, with the same result on every node.
+//! Runs contracts: metered core WASM modules that give the same result on every node.
 //!
 //! # Mental model
 //! ```text
@@ -6,28 +6,24 @@
 //!             (checks,  (metered    (or ModuleCache:   (shared)  (fresh instance,
 //!              depth)    module)     memory, file)                fuel, Host)
 //! ```
-//! [`admit`] checks a module against a closed list of features, imports, exports and limits, and
-//! adds a meter of the stack to it. [`Engine::call`] runs one entry point in a fresh instance; what
-//! the contract can reach is the [`Host`] the caller gives.
+//! [`admit`] checks a module against a fixed list of features, imports, exports and limits, and adds stack metering to
+//! the module. [`Engine::call`] runs one entry point in a fresh instance. The contract can access only the [`Host`]
+//! that the caller passes.
 //!
 //! # Invariants
-//! * **An outcome is a function of** the module's bytes, the input, the fuel limit and the host's
-//!   answers. Everything that could differ between machines is either switched off (floats,
-//!   threads, copy-on-write initialisation), or ends in [`Fatal`], which stops the node and is
-//!   never an outcome: an exhausted native stack, memory the machine does not have, a trap this
-//!   crate does not know.
-//! * **Fuel is charged before work**: by the engine for every operator, by [`fuel`]'s table for
-//!   every host call.
-//! * **The native stack cannot be exhausted**: the metered stack (at most [`limits::STACK_BYTES`])
-//!   is charged more than native frames take, and the native limit ([`limits::NATIVE_STACK_BYTES`])
-//!   is twice as large. Threads that call contracts need a stack of
-//!   [`limits::THREAD_STACK_BYTES`].
-//! * **The host never calls back into a module**: bytes a host call yields wait until the module
-//!   takes them.
+//! * **An outcome depends only on the module's bytes, the input, the fuel limit and the host's results.** Anything that
+//!   could differ between machines is either disabled (floats, threads, copy-on-write initialisation) or causes
+//!   [`Fatal`] (an exhausted native stack, a lack of memory on the machine, an unknown trap). [`Fatal`] stops the node
+//!   and is never an outcome.
+//! * **Fuel is charged before the work is done**: by the engine for every operator, and according to the table in
+//!   [`fuel`] for every host call.
+//! * **The native stack cannot be exhausted.** The metered stack (at most [`limits::STACK_BYTES`]) is charged more than
+//!   the native frames use, and the native limit ([`limits::NATIVE_STACK_BYTES`]) is twice as large. Threads that call
+//!   contracts need a stack of [`limits::THREAD_STACK_BYTES`].
+//! * **The host never calls back into a module.** The result of a host call is buffered until the module fetches it.
 //!
 //! # What this crate must never depend on
-//! Any crate of ours but `precinto-protocol`; clocks, randomness, async. It reads and writes files
-//! only in [`ModuleCache`].
+//! Clocks, randomness, async, and any workspace crate except `precinto-protocol`. Only [`ModuleCache`] accesses files.
 #![deny(clippy::float_arithmetic)]
 
 mod admission;

@@ -1,5 +1,5 @@
-//! Limits of a contract's module and calls. Those of admission and calls are part of the protocol
-//! version: changing one is a new version.
+//! Limits of a contract's module and calls. The limits of admission and calls are part of the protocol: changing one
+//! requires a new protocol version.
 
 /// Functions of a module: several times what a contract of a few thousand lines has.
 pub const MAX_FUNCTIONS: u32 = 4_096;

@@ -1,8 +1,7 @@
-//! The metered stack: how deep calls within a contract may nest, independent of the machine.
+//! The metered stack: a machine-independent limit on the depth of calls within a contract.
 //!
-//! How much native stack a function takes is the compiler's affair and differs between machines and
-//! versions, so the native limit must never decide an outcome. Every function is therefore
-//! rewritten at admission to
+//! A function's use of the native stack differs between machines and compiler versions, so the native limit must never
+//! decide an outcome. Admission therefore rewrites every function to:
 //!
 //! ```text
 //! stack += frame          ;; a global of the module, exported as `precinto_stack`
@@ -11,10 +10,9 @@
 //! stack -= frame
 //! ```
 //!
-//! where `frame` is [`frame_bytes`] of what the function holds at most: its parameters, locals and
-//! operands. A trap that leaves the global above the limit is the depth's. The body becomes the
-//! block's without other changes: the block has the type of the function's result and takes the
-//! place of the function's own label, so every branch keeps its target.
+//! `frame` is [`frame_bytes`] of the function's parameters, locals and maximum number of operands. A trap that leaves
+//! the global above the limit means that the depth was exceeded. The body needs no other change: the block has the
+//! function's result type and replaces the function's own label, so every branch keeps its target.
 
 use wasm_encoder::{BlockType, InstructionSink};
 use wasmparser::{BinaryReaderError, FunctionBody, Operator};

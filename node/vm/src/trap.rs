@@ -1,4 +1,4 @@
-//! Our own table of the engine's traps: which are outcomes, and which stop the node.
+//! Classifies the engine's traps: a trap is either the outcome of a call, or a fatal error that stops the node.
 
 use wasmtime::Trap;
 

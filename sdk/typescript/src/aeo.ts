@@ -1,4 +1,4 @@
-/** Contract aeo: what a member recorded about an operator's authorization, and how it stood at any time. */
+/** Contract aeo: an operator's recorded authorizations, and their status at any time. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { hasLeft, type IssuerStanding, type Removal } from "./former.js";
@@ -45,7 +45,7 @@ const REASONS = [
 export type Status = (typeof STATUSES)[number];
 export type Action = (typeof ACTIONS)[number];
 
-/** What the member granted and may amend. */
+/** The terms of an authorization, which the issuing member may amend. */
 export interface Terms {
   /** AEOC: customs simplifications; AEOS: security and safety. */
   types: (typeof TYPES)[number][];
@@ -76,7 +76,7 @@ export interface Transition {
   validFrom?: number;
 }
 
-/** How an authorization stood, and since when. */
+/** The status of an authorization, and the time since which it applies. */
 export interface Standing {
   standing: Status | "not-yet-valid" | "expired" | IssuerStanding;
   sinceMs: bigint;
@@ -144,7 +144,7 @@ export class Authorization {
   }
 }
 
-/** All authorizations that there are: of everybody, or of whom and with the number that is given. */
+/** All authorizations that match `operator`, `member` and `number`; a null field matches any value. */
 export interface Authorizations {
   operator: string | null;
   member: string | null;
@@ -153,7 +153,7 @@ export interface Authorizations {
 }
 
 /**
- * What a listing of the state of contract `aeo` proves about authorizations; null if it is of something else.
+ * Decodes the authorizations in a listing of contract `aeo`; null if the listing is of something else.
  */
 export function authorizations(
   aeo: number,
@@ -209,7 +209,7 @@ function readPerson(reader: Reader): void {
   reader.optional(1, fields, () => reader.bytes(16)); // pseudonym
 }
 
-/** An authorization as it is kept with each transition. */
+/** Reads the state of an authorization that is stored with each transition. */
 export function readState(reader: Reader): { validFrom: number; terms: Terms; status: Status } {
   reader.array(9);
   reader.bytes(32); // tag

@@ -5,7 +5,7 @@ import type { Proven } from "./bundle.js";
 import { hasLeft } from "./former.js";
 import type { ProvenListing } from "./listing.js";
 
-/** From the farthest from eligibility to the closest. */
+/** The reasons for a decision, ordered from the farthest from eligibility to the closest. */
 export const REASONS = [
   "unknown-mra",
   "member-not-party",
@@ -31,7 +31,7 @@ export const REASONS = [
 /** "due" means eligible; every other reason says why the operator is not. */
 export type BenefitReason = (typeof REASONS)[number];
 
-/** An absent field stands for any value. */
+/** A query about eligibility. An absent field matches any value. */
 export interface BenefitQuestion {
   /** Id of the arrangement. */
   mra?: string;

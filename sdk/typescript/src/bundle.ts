@@ -1,4 +1,4 @@
-/** Proof bundles, `.precinto` files: from bytes to what they prove. */
+/** Decodes and verifies proof bundles (`.precinto` files). */
 import { compare, concat, equal, startsWith, tagged } from "./bytes.js";
 import { decode, encode, Reader } from "./cbor.js";
 import { checkSigners, readSeal, type Replacement, type Seal } from "./chain.js";
@@ -28,7 +28,7 @@ const TAGS = new Map([
   [ANSWER, "precinto/answer"],
 ]);
 
-/** What a bundle proves: what is said here, and nothing after `timeMs`. */
+/** The verified content of a bundle. It proves nothing about the time after `timeMs`. */
 export interface Proven {
   /** The time of the newest block that it speaks of, and its height. */
   timeMs: bigint;
@@ -58,7 +58,7 @@ export interface Proven {
   pin: Pin;
 }
 
-/** Fields of a private record that a listing vouches for. */
+/** Disclosed fields of a private record, with the listed version whose commitment they match. */
 export interface Disclosed {
   version: RecordVersion;
   disclosure: Disclosure;
@@ -74,7 +74,7 @@ interface Bundle {
 }
 
 /**
- * Checks a `.precinto` file, whole: either everything that it claims is proven, or it is refused.
+ * Verifies a `.precinto` file. The whole file is refused unless all of its claims are proven.
  *
  * @param options `lookupKey` is the channel's, which only members have. It ties the question to an unpublished identifier
  * @throws {Refused} with the reason
@@ -157,7 +157,7 @@ function versionOf({ commitment, schema }: Disclosure, claims: Proven["claims"])
   throw new Refused("unproven", "the disclosed fields do not belong to any record in the bundle");
 }
 
-/** The body of an undamaged file. */
+/** Returns the body of a proof file, and refuses a damaged file. */
 export function readFile(file: Uint8Array): Uint8Array {
   return unwrap(file).body;
 }

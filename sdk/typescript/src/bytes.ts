@@ -3,7 +3,7 @@ import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils";
 
 export { bytesToHex as toHex, sha256, utf8ToBytes as utf8 };
 
-/** All parts in one; there may be more of them than a call can have arguments. */
+/** Concatenates `parts`, which may be more numerous than the arguments that a call allows. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
   let at = 0;
@@ -14,7 +14,7 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** The bytes of hexadecimal digits, or null if `text` is something else or has another length. */
+/** Decodes hexadecimal text; null if `text` is not hexadecimal or has the wrong length. */
 export function fromHex(text: unknown, length: number): Uint8Array | null {
   return typeof text === "string" && text.length === 2 * length && /^[0-9a-f]*$/i.test(text)
     ? hexToBytes(text)
@@ -25,14 +25,14 @@ export function toBase64(bytes: Uint8Array): string {
   return btoa(String.fromCharCode(...bytes));
 }
 
-/** Big-endian, in `width` bytes; `value` fits. */
+/** Encodes `value` as a big-endian integer of `width` bytes. The value must fit. */
 export function uint(value: bigint | number, width: 1 | 2 | 4 | 8): Uint8Array {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setBigUint64(0, BigInt(value));
   return bytes.subarray(8 - width);
 }
 
-/** Below 0, 0 or above 0, as in a sort: a shorter one goes before those that begin with it. */
+/** Compares bytes lexicographically, for sorting. A prefix sorts before the longer value. */
 export function compare(a: Uint8Array, b: Uint8Array): number {
   const shared = Math.min(a.length, b.length);
   for (let at = 0; at < shared; at += 1) {
@@ -50,7 +50,7 @@ export function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
   return equal(bytes.subarray(0, prefix.length), prefix);
 }
 
-/** The ledger's hash with a tag that says of what (docs/assurance/FORMATS.md). */
+/** Computes the ledger's SHA-256 hash with a domain separation tag (docs/assurance/FORMATS.md). */
 export function tagged(tag: string, ...parts: Uint8Array[]): Uint8Array {
   return sha256(concat([uint(tag.length, 1), utf8ToBytes(tag), ...parts]));
 }

@@ -1,9 +1,9 @@
 /**
- * Deterministic CBOR (RFC 8949 section 4.2.1), as much as the formats need.
+ * Deterministic CBOR (RFC 8949 section 4.2.1), limited to the subset that the formats use.
  *
- * The reader is told what comes next and refuses anything else, so whatever it accepts has the one canonical
- * form. It never recurses over input nor reserves space for a length that input states: deep nesting and huge
- * lengths end like any other wrong byte.
+ * The caller states which type comes next, and the reader refuses anything else, so only the canonical form is
+ * accepted. The reader never recurses on input, and never allocates for a length that the input declares. Deep
+ * nesting and huge lengths therefore fail like any other invalid input.
  */
 import { concat, startsWith, uint, utf8 } from "./bytes.js";
 import { type Reason, Refused } from "./refused.js";
@@ -192,8 +192,8 @@ export class Reader {
 /**
  * Reads all of `bytes` with `read`.
  *
- * @param what is read, for messages: "the statement"
- * @param reason for which it is refused if it has another form
+ * @param what the name of the value in error messages, such as "the statement"
+ * @param reason the reason of the refusal if the encoding is invalid
  */
 export function decode<T>(
   bytes: Uint8Array,
@@ -207,10 +207,10 @@ export function decode<T>(
   return value;
 }
 
-/** A value without parts: a list or an object is empty. */
+/** A value without children: a primitive, an empty array or an empty object. */
 export type Scalar = string | number | boolean | null | readonly [] | Record<string, never>;
 
-/** An integer as a `number` must be one that it carries exactly. */
+/** A value that `encode` accepts. A `number` must represent its integer exactly. */
 export type Encodable = Scalar | bigint | Uint8Array | readonly Encodable[];
 
 /** Encodes an array of items that are already encoded. */

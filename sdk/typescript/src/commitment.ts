@@ -1,4 +1,4 @@
-/** Commitments of records: whether a document, or some of its fields, are what the ledger vouches for. */
+/** Checks a document, or some of its fields, against a record's commitment on the ledger. */
 import { hmac } from "@noble/hashes/hmac";
 import { compare, concat, equal, sha256, tagged, uint, utf8 } from "./bytes.js";
 import { decode, encode, type Reader, type Scalar } from "./cbor.js";
@@ -14,10 +14,10 @@ export const RECORD_TYPES = [
   "document",
   "model",
 ] as const;
-/** What a record is about. */
+/** The type of a record. */
 export type RecordType = (typeof RECORD_TYPES)[number];
 
-/** Some fields of a record. */
+/** Selected fields of a record (selective disclosure). */
 export interface Disclosure {
   recordType: RecordType;
   /** Hash of the JSON Schema under which its owner says it is valid. */
@@ -38,9 +38,9 @@ interface Shown {
 }
 
 /**
- * The commitment of a record: that of the ledger if the document is whole and unchanged.
+ * Computes a record's commitment. It equals the ledger's commitment if the document is complete and unchanged.
  *
- * @throws {RefusedDocument} if no record is like this
+ * @throws {RefusedDocument} if the document cannot be committed to
  */
 export function commitmentOf(
   document: string,
@@ -58,9 +58,9 @@ export function commitmentOf(
 }
 
 /**
- * What a disclosure shows of the record with this commitment.
+ * Verifies a disclosure against a record's commitment, and returns the disclosed fields.
  *
- * @throws {Refused} if it shows nothing of it
+ * @throws {Refused} if the disclosure is malformed or does not match the commitment
  */
 export function verifyDisclosure(disclosure: Uint8Array, commitment: Uint8Array): Disclosure {
   const shown = decode(disclosure, "the disclosure", readDisclosure);
@@ -68,7 +68,7 @@ export function verifyDisclosure(disclosure: Uint8Array, commitment: Uint8Array)
   throw new Refused("unproven", "the disclosure does not belong to this record, or was modified");
 }
 
-/** A disclosure, with the commitment that follows from it. */
+/** Reads a disclosure, and computes the commitment that it implies. */
 export function readDisclosure(reader: Reader): Disclosure {
   reader.array(5);
   const recordType = reader.oneOf(RECORD_TYPES);

@@ -1,4 +1,4 @@
-/** What links an identifier to an operator: the lookup key, or the details that the issuer disclosed. */
+/** Links an identifier to an operator, through the lookup key or the details that the issuer disclosed. */
 import { hmac } from "@noble/hashes/hmac";
 import type { Proven } from "./bundle.js";
 import { concat, equal, sha256, toHex, uint, utf8 } from "./bytes.js";

@@ -1,4 +1,4 @@
-/** Fields of records: what stands where in a JSON document, as it is written there. */
+/** Extracts a record's fields from its JSON document: each path, with the value as it is written. */
 import { compare, utf8 } from "./bytes.js";
 import type { Scalar } from "./cbor.js";
 import { Refused } from "./refused.js";
@@ -13,7 +13,7 @@ const MAX_PROBLEMS = 100;
 const HALF_CHARACTER = /\p{Surrogate}/u;
 const POINTER = /^(\/([^~/]|~[01])*)*$/;
 
-/** Why a place in a document cannot be committed to. */
+/** The reason why a field of a document cannot be committed to. */
 export type Unfit =
   | "not-json"
   | "half-character"
@@ -41,7 +41,7 @@ export class RefusedDocument extends Refused {
   }
 }
 
-/** Why no record has such a field. */
+/** Returns the reason why a record cannot have this field; null if the field is allowed. */
 export function unfitField(pointer: string, value: Scalar): Unfit | null {
   if (utf8(pointer).length > MAX_POINTER_BYTES) return "long-pointer";
   if (pointer.split("/").length - 1 > MAX_DEPTH) return "deep";

@@ -1,7 +1,7 @@
 import { fromHex } from "./bytes.js";
 import { Refused } from "./refused.js";
 
-/** The fields of a JSON object, each asked for with its type; anything else is refused with its place. */
+/** Typed access to a JSON object's fields. A value of another type is refused, and the error names its path. */
 export class Fields {
   readonly #fields: Record<string, unknown>;
   readonly #where: string;

@@ -1,4 +1,4 @@
-/** Heads: the newest block that a bundle speaks of, and the members' signatures of the log up to it. */
+/** Heads: the newest block that a bundle covers, and the members' signatures of the log up to that block. */
 import { equal, toBase64, toHex, utf8 } from "./bytes.js";
 import type { Reader } from "./cbor.js";
 import { isSigned } from "./ed25519.js";
@@ -18,7 +18,7 @@ export interface Head {
   path: Uint8Array[];
 }
 
-/** Who signed the log. */
+/** A signer of the log, without its key. */
 export type Cosigner = Omit<Signer, "key">;
 
 export interface Checkpoint {
@@ -41,7 +41,7 @@ export function readHead(reader: Reader): Head {
   };
 }
 
-/** What a node signs (C2SP cosignature/v1 over a tlog-checkpoint). */
+/** Returns the text that a node signs (C2SP cosignature/v1 over a tlog-checkpoint). */
 export function cosignedText({ channel, epoch, size, root }: Checkpoint, timeS: bigint): string {
   return `cosignature/v1\ntime ${timeS}\nprecinto/${toHex(channel)}/${epoch}\n${size}\n${toBase64(root)}\n`;
 }

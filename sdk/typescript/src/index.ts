@@ -1,8 +1,8 @@
 /**
  * An independent offline verifier of Precinto's proof bundles, written from docs/assurance/FORMATS.md.
  *
- * `readTrust` reads whom to believe, `verify` checks a bundle and gives what it proves. Both throw `Refused` for
- * bad input and nothing else. 64-bit numbers are `bigint`, times milliseconds since 1970 in UTC.
+ * `readTrust` reads the trust anchor, and `verify` checks a bundle and returns the proven content. For bad input,
+ * both throw only `Refused`. 64-bit numbers are `bigint`, and times are Unix time in milliseconds.
  */
 export type { Action, Authorization, Authorizations, Standing, Status, Terms, Transition } from "./aeo.js";
 export type { Alias, Aliases, Arrangement, ListedArrangement } from "./arrangement.js";

@@ -1,4 +1,4 @@
-/** Leaves of the log that tell about blocks and transactions. */
+/** The leaves of the log that describe blocks and transactions. */
 import type { Reader } from "./cbor.js";
 
 const VERSION = 1;
@@ -16,10 +16,10 @@ export const ROLES = [
   "analyst",
   "auditor",
 ] as const;
-/** What a person or program may do in the name of its member. */
+/** A role, which defines what a person or application may do on behalf of a member. */
 export type Role = (typeof ROLES)[number];
 
-/** What this library uses of a block leaf. */
+/** The fields of a block leaf that this library uses. */
 export interface BlockLeaf {
   /** The leaf itself, as it is in the log. */
   encoded: Uint8Array;
@@ -32,7 +32,7 @@ export interface BlockLeaf {
   signerSetHash: Uint8Array;
 }
 
-/** What this library uses of an outcome leaf. */
+/** The fields of an outcome leaf that this library uses. */
 export interface OutcomeLeaf {
   encoded: Uint8Array;
   height: bigint;

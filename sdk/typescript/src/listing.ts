@@ -1,4 +1,4 @@
-/** Claims of all that the state has under a prefix. */
+/** Listings: claims that state all entries under a key prefix. */
 import { type Authorizations, authorizations } from "./aeo.js";
 import { type Aliases, aliases, arrangement, type ListedArrangement } from "./arrangement.js";
 import { toHex } from "./bytes.js";
@@ -25,7 +25,7 @@ import {
 import { type TableHistory, tableHistory } from "./tables.js";
 import type { Trust } from "./trust.js";
 
-/** Everything that the state has under a prefix: nothing is left out. */
+/** All entries of the state under a prefix, proven to be complete. */
 export interface ProvenListing {
   kind: "listing";
   /** A state key. */

@@ -16,7 +16,7 @@ export function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   return sha256(concat([NODE, left, right]));
 }
 
-/** Where a leaf is in a log, and its inclusion proof. */
+/** The position of a leaf in a log, and its inclusion proof. */
 export interface Place {
   index: bigint;
   path: Uint8Array[];
@@ -28,7 +28,7 @@ export function readPlace(reader: Reader): Place {
 
 /**
  * The root of the log of `size` leaves that has `leaf` at `index`, if `path` is its inclusion proof (RFC 9162
- * section 2.1.3.2). Null if the path has another length, or there is no such place.
+ * section 2.1.3.2). Null if the path has another length, or the index is out of range.
  */
 export function rootFromPath(leaf: Uint8Array, { index, path }: Place, size: bigint): Uint8Array | null {
   if (index >= size || size >= SIZE_END) return null;

@@ -1,4 +1,4 @@
-/** Notarized records: what the ledger has of control results and reference data that stay with their owners. */
+/** Notarized records: the ledger's entries for control results and reference data, which their owners store. */
 import { toHex } from "./bytes.js";
 import { decode, type Reader } from "./cbor.js";
 import { DOCUMENT_KINDS } from "./issued.js";
@@ -49,7 +49,7 @@ const FACTS: Record<string, (reader: Reader) => Facts> = {
   models: readModelFacts,
 };
 
-/** What everybody may know of a record, by name. */
+/** The public facts of a record, by name. */
 export type Facts = Record<string, string | number | string[]>;
 
 /** A version of a notarized record. */
@@ -71,7 +71,7 @@ export interface RecordVersion {
   withdrawn: (typeof REASONS)[number] | null;
 }
 
-/** The versions under a prefix; null if it says nothing about them. */
+/** Decodes the record versions in a listing; null if the listing is of something else. */
 export function versions(
   contracts: ReadonlyMap<string, number>,
   prefix: Uint8Array,
@@ -84,7 +84,7 @@ export function versions(
   return records.flatMap((record) => versionsOf(record, FACTS[contract]));
 }
 
-/** The versions that the state has under a key; none if there is something else. */
+/** Decodes the record versions under one key. Values that are not versions are skipped. */
 export function versionsOf({ value, entries }: StateRecord, readFacts = skipFacts): RecordVersion[] {
   const encoded = value === null ? (entries ?? []).map(({ payload }) => payload) : [value];
   const read = (reader: Reader): RecordVersion => readVersion(reader, readFacts);

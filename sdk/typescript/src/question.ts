@@ -33,7 +33,7 @@ export type Subject =
   | { kind: "document"; digest: string }
   | { kind: "table"; owner: string; name: string };
 
-/** What the officer asked. No member signed it. */
+/** The officer's query, as the proof stores it. No member signed it. */
 export interface Question {
   effectiveMs: bigint;
   knownMs: bigint;

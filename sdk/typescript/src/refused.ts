@@ -1,13 +1,13 @@
 /**
- * Why something is refused:
+ * The reason for a refusal:
  *
- * - `damaged`: the file is no proof bundle, or was changed or cut on its way
- * - `malformed`: it has not the one form that the format allows
- * - `trust`: what the bundle is to be checked against cannot be used
- * - `other-network`: it is about another network than the trusted one
- * - `signatures`: those who would have to sign it did not
- * - `outdated`: it is older than what the verifier already knows, or contradicts that (see `Pin`)
- * - `unproven`: what it claims does not follow from what was signed
+ * - `damaged`: the file is not a proof bundle, or was changed or truncated in transit
+ * - `malformed`: the input is not in the canonical form of its format
+ * - `trust`: the trust file or genesis cannot be used
+ * - `other-network`: the bundle belongs to a different network than the trusted one
+ * - `signatures`: the required signatures are missing or invalid
+ * - `outdated`: the bundle is older than the verifier's pin, or contradicts the pin (see `Pin`)
+ * - `unproven`: a claim does not follow from the signed data
  */
 export type Reason =
   "damaged" | "malformed" | "trust" | "other-network" | "signatures" | "outdated" | "unproven";

@@ -22,7 +22,7 @@ export interface SignerSet {
   signers: readonly Signer[];
 }
 
-/** What people call the signer with this number. */
+/** Returns the display name of the signer with this number. */
 export function signerName(number: bigint): string {
   return number >= FIRST_ROOT_SIGNER ? "a root key" : `node ${number}`;
 }
@@ -45,7 +45,7 @@ export function signerSetHash({ attestMembers, signers }: SignerSet): Uint8Array
   return tagged("precinto/signer-set", encode([attestMembers, nodes]));
 }
 
-/** How many members have to sign if the verifier demands no other number: more than half of them. */
+/** Returns the default number of members that must sign: more than half of them. */
 export function majority({ signers }: SignerSet): number {
   return Math.floor(new Set(signers.map(({ member }) => member)).size / 2) + 1;
 }

@@ -7,7 +7,7 @@ export const GOVERNANCE = 1;
 
 const LONGEST_KEY = 128;
 
-/** What a key has: a plain value or a record log, and its digest. */
+/** The entry under a key: a plain value or a record log, and its digest. */
 export interface Entry {
   kind: 0 | 1;
   digest: Uint8Array;
@@ -18,14 +18,14 @@ export interface Leaf {
   entry: Entry;
 }
 
-/** A branch on the way to a key: the bit that it looks at, its number of leaves, and the side not taken. */
+/** A branch on the path to a key: the bit that it tests, its number of leaves, and the sibling subtree. */
 export interface Step {
   bit: number;
   count: bigint;
   sibling: Uint8Array;
 }
 
-/** The way to the leaf where the look-up of a key ends; null in the empty tree. */
+/** The path to the leaf at which the lookup of a key ends; null in the empty tree. */
 export type Path = { leaf: Leaf; steps: Step[] } | null;
 
 /** The key of these components in a contract's state; texts are UTF-8. */
@@ -37,7 +37,7 @@ export function stateKey(contract: number, ...components: (string | Uint8Array)[
   return concat([uint(contract, 4), Uint8Array.from(escaped)]);
 }
 
-/** A key's contract id and components; null if it is no key. */
+/** Splits a state key into its contract id and components; null if the key is malformed. */
 export function parseKey(key: Uint8Array): { contract: number; components: Uint8Array[] } | null {
   if (key.length < 4 || key.length > LONGEST_KEY) return null;
   const components: Uint8Array[] = [];
@@ -81,7 +81,7 @@ export function readLeaf(reader: Reader): Leaf {
   return { key, entry: { kind: reader.number(1) as 0 | 1, digest: reader.bytes(32) } };
 }
 
-/** A state proof. */
+/** Reads a state proof. */
 export function readPath(reader: Reader): Path {
   return reader.variant<Path>(
     [0, () => null],

@@ -1,4 +1,4 @@
-/** Statements: what a person or program signed to have a transaction done. */
+/** Statements: the content of a transaction that its author signs. */
 import { concat, tagged, toHex, utf8 } from "./bytes.js";
 import { decode, encode, type Reader } from "./cbor.js";
 import { type Role, ROLES } from "./leaves.js";

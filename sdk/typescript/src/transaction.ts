@@ -7,7 +7,7 @@ import { type Place, readPlace, rootFromPath } from "./log.js";
 import { Refused } from "./refused.js";
 import { keyId, readStatement } from "./statement.js";
 
-/** A transaction that the log has, and what became of it. */
+/** A transaction that is proven to be in the log, with its outcome. */
 export interface ProvenTransaction {
   kind: "transaction";
   /** Its id, in hex. */

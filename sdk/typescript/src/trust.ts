@@ -1,4 +1,4 @@
-/** What a verifier trusts before it sees a bundle: from a trust file, or from the network's genesis. */
+/** The verifier's trust anchor, which comes from a trust file or from the network's genesis. */
 import { compare, tagged, toHex, utf8 } from "./bytes.js";
 import { arrayOf, decode, encode, type Reader } from "./cbor.js";
 import { Fields } from "./fields.js";
@@ -26,9 +26,8 @@ export interface Trust {
 }
 
 /**
- * What is known from an earlier bundle: with it, one that is older, has another log of the same size, or leads to
- * other signers, is refused.
- * `Proven` has the next one.
+ * The state that an earlier bundle proved. With a pin, the verifier refuses a bundle that is older, has a different
+ * log of the same size, or leads to different signers. `Proven` contains the pin for the next verification.
  */
 export interface Pin {
   version: bigint;

@@ -1,23 +1,23 @@
-//! Rounds of faults on a network of real processes under load, and what must hold after each.
+//! Chaos tests: rounds of fault injection on a network of real processes under load, with checks after each round.
 //!
 //! # Mental model
-//! A [`Trial`] is one network of three voters and a learner, each node a process in a network
-//! namespace and (voters) on a disk of its own. A round draws [`faults`] from the seed and does them
-//! ([`site`]) while [`clients`] write and read and note what they are told ([`told`]). Then everything is
-//! healed, and must be: all nodes are ready, clients are served again, every transaction gets a final
-//! status. What clients were told is compared with the ledger, which is the same at all nodes; each
-//! register's history must be linearizable; and what the stopped nodes have on their disks must be
-//! whole. Then the nodes start again, and the next round begins. [`slow`] is a fixed scenario without
-//! random faults: a bulk import over slow links.
+//! A [`Trial`] is one network of three voters and a learner. Each node is a process in its own network namespace, and
+//! each voter has its own disk. A round generates [`faults`] from the seed and injects them ([`site`]), while
+//! [`clients`] write, read and record their responses ([`told`]). Then all faults are removed, and the network must
+//! recover: all nodes become ready, clients are served, and every transaction gets a final status. The ledger must be
+//! the same on all nodes and agree with the recorded responses, each register's history must be linearizable, and the
+//! stopped nodes' storage must be intact. The nodes then restart for the next round. [`slow`] is a fixed scenario
+//! without random faults: a bulk import over slow links.
 //!
 //! # Invariants
-//! * A seed and the means of the machine decide what is done and when, and who writes what. Nothing
-//!   decides how threads and packets meet: a failure may need its round a few times.
-//! * A failure is a panic, which says what was wrong. The trial then says how to repeat it and keeps all it has.
-//! * Nothing is left behind when it ends well: processes, mounts and namespaces end with this process.
+//! * The seed and the machine's capabilities determine the faults, their timing and each client's writes. Thread
+//!   scheduling and packet timing are not controlled, so reproducing a failure may take several runs of its round.
+//! * A failed check panics with a description. The trial then prints how to reproduce the failure, and retains its
+//!   data.
+//! * A successful run leaves nothing behind: processes, mounts and namespaces end with this process.
 //!
 //! # What this crate must never depend on
-//! The crates of a node: what is tested is the program as it is shipped.
+//! The node's crates: the tests run the binary as it is shipped.
 #![deny(unsafe_code)]
 
 pub mod clients;

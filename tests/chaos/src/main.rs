@@ -1,4 +1,4 @@
-//! `precinto-chaos`: rounds of faults, until one finds something.
+//! `precinto-chaos`: runs rounds of fault injection, and stops at the first failure.
 
 use std::{
     path::PathBuf,

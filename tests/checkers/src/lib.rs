@@ -1,28 +1,28 @@
-//! What happened, and whether it may have.
+//! Checkers (test oracles) that decide whether the observed behaviour of a network is correct.
 //!
 //! # Mental model
-//! Whoever runs nodes (the simulator, or a test with real processes) tells each checker what it saw:
-//! a replica's state, a block that was executed, what a client was told. A checker keeps only what
-//! it needs and answers every report with nothing or with a [`Violation`]. No checker looks at a
-//! node by itself, and none shares code with what it checks beyond the formats and their verifiers.
+//! The test driver (the simulator, or a test with real processes) reports its observations to each checker: a replica's
+//! state, an executed block, a response to a client. A checker retains only the data that it needs, and returns a
+//! [`Violation`] if a report breaks its property. Checkers never access a node directly, and share no code with the
+//! node except the formats and their verifiers.
 //!
-//! | checker | asks |
+//! | checker | property |
 //! |---|---|
-//! | [`raft`] | one leader per term, one history, on a quorum's disks; after a crash, what was promised |
-//! | [`ledger`] | the same block, roots and state at the same height on every node |
-//! | [`model`] | does a naive model of the contract and of replay protection come to the same state |
-//! | [`root`] | does a naive state tree have the root that the block names |
-//! | [`client`] | is anything acknowledged lost, applied twice, contradicted or taken back |
-//! | [`linear`] | is each key's history of calls that of one register |
-//! | [`exchange`] | are private records given and taken where that is agreed, and nowhere else |
-//! | [`ballots`] | does the configuration change only by proposals with enough yes ballots |
-//! | [`checkpoint`] | are all signatures of one log, and does no node sign below what it signed |
-//! | [`proofs`] | does a new proof verify from the genesis, and show the node's present state |
-//! | [`receipts`] | do all nodes' receipts for a transaction of any age verify from the genesis |
-//! | [`history`] | does every active node serve every block |
+//! | [`raft`] | one leader per term; one history, stored on a quorum's disks; acknowledged writes survive a crash |
+//! | [`ledger`] | every node has the same block, roots and state at the same height |
+//! | [`model`] | a naive model of the contract and of replay protection reaches the same state |
+//! | [`root`] | a naive state tree has the root that the block names |
+//! | [`client`] | nothing that was acknowledged is lost, applied twice, contradicted or rolled back |
+//! | [`linear`] | each key's history of calls is linearizable as one register |
+//! | [`exchange`] | private records are delivered and accepted where that was agreed, and nowhere else |
+//! | [`ballots`] | the configuration changes only through proposals with enough yes ballots |
+//! | [`checkpoint`] | all signatures cover the same log, and no node signs a smaller checkpoint than before |
+//! | [`proofs`] | a new proof verifies from the genesis, and shows the node's current state |
+//! | [`receipts`] | all nodes' receipts for a transaction of any age verify from the genesis |
+//! | [`history`] | every active node serves every block |
 //!
 //! # Invariants
-//! Same reports, same answers: no clock, no randomness, no I/O. Times are the owner's, in any unit.
+//! The same reports give the same results: no clock, randomness or I/O. The driver supplies times, in any unit.
 #![forbid(unsafe_code)]
 
 pub mod ballots;

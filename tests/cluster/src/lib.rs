@@ -1,25 +1,23 @@
-//! A network of real processes for tests, and what tests of a network have in common.
+//! A test harness that runs a network of real processes, with helpers that the cluster tests share.
 //!
 //! # Mental model
-//! [`Network`] is one of the networks that ship, mostly the development network
-//! (`network-configs/dev.toml`: three voters, one learner), in a temporary directory: made by `precinto network init`, each node a process of
-//! `precinto node run`. Tests talk to it as its users do, through the client and the command line,
-//! and do to it what happens to machines: kill, stop, restart, break a file. [`Author`] signs
-//! transactions with a key of its own, [`Load`] submits them as fast as they are committed, and
-//! [`audit`] says whether the nodes agree afterwards and nothing acknowledged is lost or doubled.
+//! A [`Network`] is one of the shipped network configurations, usually the development network
+//! (`network-configs/dev.toml`: three voters, one learner). `precinto network init` creates it in a temporary
+//! directory, and each node is a `precinto node run` process. Tests use the client and the CLI as users do, and inject
+//! faults: they kill, stop or restart a node, or corrupt a file. [`Author`] signs transactions with its own key, and
+//! [`Load`] submits them as fast as they are committed. [`audit`] then checks that the nodes agree, and that no
+//! acknowledged transaction is lost or duplicated.
 //!
 //! # Invariants
-//! * Nothing waits for a time to pass: [`eventually`] asks for a condition until a deadline.
-//! * Networks do not meet: each has a loopback address of its own (`127.x.y.z`), so their ports
-//!   are always the same and never taken by another network or an outgoing connection. No more
-//!   than [`MAX_NETWORKS`] run at once in a process.
-//! * Nodes never outlive their network. When a test fails, its directory is kept and the ends of
-//!   the nodes' logs are printed.
+//! * Tests never wait for a fixed time: [`eventually`] polls a condition until a deadline.
+//! * Networks are isolated. Each has its own loopback address (`127.x.y.z`), so its ports are fixed and never conflict
+//!   with another network or an outgoing connection. A process runs at most [`MAX_NETWORKS`] networks concurrently.
+//! * Nodes never outlive their network. When a test fails, its directory is retained, and the last lines of the nodes'
+//!   logs are printed.
 //!
 //! # What this crate must never depend on
-//! The crates of a node: what is tested is the program as it is shipped. (A test that needs a
-//! broken data directory may make one with `precinto-storage`, and one that needs a lying node may play it with
-//! `precinto-network`, and say with `precinto-exchange` what nodes say to each other.)
+//! The node's crates: the tests run the binary as it is shipped. A test may, however, build a corrupt data directory
+//! with `precinto-storage`, or act as a Byzantine node with `precinto-network` and the messages of `precinto-exchange`.
 #![forbid(unsafe_code)]
 
 mod agreement;

@@ -1,11 +1,11 @@
-//! Deliberate bugs: what the simulator must find, to be worth its seeds.
+//! Mutation testing: deliberate bugs that the simulator must find, to show that its checks are effective.
 //!
 //! # Mental model
-//! A mutation is one line at the place of a bug that a hurried programmer could have made: `if
-//! mutated("skip-fsync") { ... }`. Product crates have these lines only with their cargo feature
-//! `mutations`; without it the condition is the constant `false`, and the shipped code pays nothing.
-//! With it, a mutation does something only on a thread that [`Active`] made it so: simulated worlds
-//! are single-threaded, so several mutations can be tried at once, each in a world of its own.
+//! A mutation is one line that introduces a plausible bug: `if mutated("skip-fsync") { ... }`. The product crates
+//! enable these lines only with their cargo feature `mutations`. Without the feature, the condition is the constant
+//! `false`, and has no cost in the shipped code. With the feature, a mutation takes effect only on a thread where
+//! [`Active`] enables it. Each simulation run is single-threaded, so several mutations can be tested concurrently in
+//! separate runs.
 #![forbid(unsafe_code)]
 
 mod list;

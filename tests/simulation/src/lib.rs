@@ -1,12 +1,11 @@
-//! Whole nodes in a world of their own: one virtual clock, one event queue, one source of chance.
+//! Deterministic simulation of whole nodes, with one virtual clock, one event queue and one seeded random generator.
 //!
 //! # Mental model
-//! A [world](run) is drawn from a seed: how many nodes, clients and keys, how slow disks and links
-//! are, which faults happen. Its nodes are values that run the real code: consensus, execution with
-//! the built contracts, storage on simulated disks, and the steps of `precinto-core` between them.
-//! What a node's threads would do is done by events of the queue, in the order of virtual time.
-//! First there is trouble; then everything is healed, and the world must settle. At every step, and
-//! in the end, the checkers of `precinto-checkers` look at what happened.
+//! A seed determines a [simulation run](run), which the code calls a *world*: the number of nodes, clients and keys,
+//! the latency of disks and links, and the faults. The nodes run the real code: consensus, execution with the built
+//! contracts, storage on simulated disks, and the steps of `precinto-core`. Events, processed in the order of virtual
+//! time, replace a node's threads. A run starts with a fault phase (*trouble*). Then all faults are removed, and the
+//! network must converge. The checkers of `precinto-checkers` validate every step and the final state.
 //!
 //! ```text
 //!  seed --> parameters --> event queue --> machine: process --> outputs --> event queue
@@ -15,9 +14,8 @@
 //! ```
 //!
 //! # Invariants
-//! * Same seed, same trace: no clock, no threads within a world, no order that depends on addresses.
-//! * What is broken stays within what the nodes are promised to survive: a minority of clocks and
-//!   of disks at a time.
+//! * The same seed gives the same trace: a run uses no real clock, no threads, and no order that depends on addresses.
+//! * Faults stay within what the nodes are guaranteed to tolerate: a minority of the clocks and of the disks at a time.
 //!
 //! # What this crate must never depend on
 //! `precinto-server`, `precinto-network`, tokio.

@@ -1,4 +1,4 @@
-//! `precinto-simulation`: runs worlds by their seeds and tells what went wrong.
+//! `precinto-simulation`: runs simulations by their seeds, and reports the failures.
 #![allow(clippy::print_stdout, clippy::print_stderr, reason = "a program for people")]
 
 use std::{collections::BTreeMap, io, ops::Range, process::ExitCode, thread, time::Instant};

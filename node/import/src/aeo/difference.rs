@@ -1,4 +1,4 @@
-//! What a list says that the ledger does not.
+//! The differences between an import file and the authorizations on the ledger.
 
 use std::cmp::Ordering;
 

@@ -1,4 +1,4 @@
-//! The member's authorizations, and numbers that a spreadsheet may have changed.
+//! The member's recorded authorizations, and the detection of numbers that a spreadsheet may have altered.
 
 use std::{borrow::Cow, collections::BTreeMap, ops::Deref};
 

@@ -1,4 +1,4 @@
-//! A whole list: every row is checked, and no number appears twice.
+//! Reads a whole import file, checks every row, and ensures that no authorization number appears twice.
 
 use std::{
     collections::{BTreeMap, HashMap},

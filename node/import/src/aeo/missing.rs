@@ -1,4 +1,4 @@
-//! The authorizations that a list lacks, and their suspension.
+//! Recorded authorizations that are missing from an import file, and their suspension.
 
 use std::collections::BTreeSet;
 

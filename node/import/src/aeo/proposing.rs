@@ -1,4 +1,4 @@
-//! What a [draft](crate::draft) proposes for a list of authorizations.
+//! The proposals of a [draft](crate::draft) mapping for an import file of authorizations.
 
 use precinto_protocol::aeo::{Scheme, SupplyChainRole, normalize_number, parse_types};
 use precinto_tabular::{Cell, Error, Format, fold};

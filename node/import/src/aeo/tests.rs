@@ -1,4 +1,4 @@
-//! Lists as people save them, and the values that they must give.
+//! Tests with import files as users save them, and the values expected from each.
 
 use std::io::Cursor;
 

@@ -1,7 +1,7 @@
-//! Changes of status that a list causes when the user makes it the master of statuses.
+//! The status changes that an import causes when the user makes the file authoritative for statuses.
 //!
-//! A change counts from the row's `status_since`, or else from its recording. Its request names the version on which the
-//! decision is based, so the contract refuses it after a colleague's change.
+//! A change takes effect at the row's `status_since`, or else when it is recorded. The request names the version on
+//! which the decision is based, so the contract refuses the request if a colleague has changed the authorization since.
 
 use precinto_protocol::aeo::{
     Action, AeoStatus, DAY_MS, Date, Moment, ReasonClass, Standing,

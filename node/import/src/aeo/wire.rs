@@ -1,4 +1,4 @@
-//! The form in which a checked row reaches the node's planner: from a client, or from a decoder process.
+//! The encoding in which a client or a decoder process sends a checked row to the node's planner.
 
 use std::{fmt::Display, str::FromStr, sync::Arc};
 

@@ -1,8 +1,8 @@
-//! Draft mappings: all that an unknown file needs, found in one run.
+//! Draft mappings: proposes, in one run, the whole mapping for an unfamiliar file.
 //!
 //! A draft has a proposed column for each field that a heading or the values suggest, the required fields that remain,
-//! the values of each coded column with the known translations, and the open decisions. Its mapping is marked as a
-//! draft, and no import takes it until the user removes that mark.
+//! the values of each coded column with the known translations, and the open decisions. The mapping is marked as a
+//! draft, and imports refuse it until the user removes that mark.
 
 pub(crate) mod columns;
 pub(crate) mod labels;

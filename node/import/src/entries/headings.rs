@@ -1,4 +1,4 @@
-//! What the heading of a manifest's column says: the kind of its values, and the party that they describe.
+//! Interprets the heading of a manifest's column: the kind of its values, and the party that they describe.
 
 use precinto_tabular::fold;
 

@@ -1,4 +1,4 @@
-//! References for a table that has none.
+//! Derives references for a table that has none.
 
 use std::collections::{BTreeMap, BTreeSet};
 

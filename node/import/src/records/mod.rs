@@ -1,4 +1,4 @@
-//! Tables whose rows are records: one column for each field, named by its place in the document.
+//! Tables whose rows are records. Each field has one column, whose heading is the field's path in the document.
 
 pub mod declarations;
 mod derived;

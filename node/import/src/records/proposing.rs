@@ -1,4 +1,4 @@
-//! What a [draft](crate::draft) proposes for a table of records.
+//! The proposals of a [draft](crate::draft) mapping for a table of records.
 
 use precinto_records::RecordType;
 use precinto_tabular::{Error, fold};

@@ -1,4 +1,4 @@
-//! Different documents of one file or request that have the same reference.
+//! Finds conflicting documents (*rivals*): different documents with the same reference in one file or request.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Turns a cell into the value of a record's field. Whether that value is valid is for the record's checker to say.
+//! Converts a cell into the value of a record's field. The record's checker validates the value later.
 
 use std::collections::BTreeMap;
 

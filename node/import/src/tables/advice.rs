@@ -1,4 +1,4 @@
-//! All choices that a refused file needs for its publication, found in one run.
+//! Finds, in one run, all options that are needed to publish a refused file.
 
 use std::io::Cursor;
 

@@ -1,4 +1,4 @@
-//! Tells the groups of a tariff, such as `0101.2`, from codes that have lost a zero.
+//! Distinguishes the groups of a tariff, such as `0101.2`, from codes that have lost a zero.
 
 use precinto_tabular::Cell;
 

@@ -1,4 +1,4 @@
-//! How records call what was drawn.
+//! Maps generated values to the codes that records use.
 
 use crate::{
     control::{Control, Look, Reason},

@@ -1,4 +1,4 @@
-//! Declarations, and what is wrong with them.
+//! Declarations, and the ground truth about their irregularities.
 
 use serde::Serialize;
 

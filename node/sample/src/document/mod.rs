@@ -1,6 +1,6 @@
-//! Writes what was drawn as records: `schemas/records` says what the fields mean.
+//! Serializes the generated data as records. `schemas/records` defines the fields.
 //!
-//! The order of fields here is the order in the text, which no library's settings change.
+//! Fields are written in the order in which they appear here, regardless of any library's settings.
 
 mod annotations;
 mod authorization;

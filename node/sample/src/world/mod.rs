@@ -1,5 +1,5 @@
-//! What all samples of a seed have in common: countries, goods, operators, containers. An exporter that
-//! one member meets is the same that others meet.
+//! The data that all samples of one seed share: countries, goods, operators and containers. Different members therefore
+//! see the same exporters.
 
 pub(crate) mod countries;
 pub(crate) mod goods;

@@ -1,4 +1,4 @@
-//! What an X-ray detector sees: each thing in the way lets some of the light through.
+//! Simulates an X-ray detector: each object in the beam lets only part of the radiation through.
 
 use crate::dice::Dice;
 

@@ -1,4 +1,4 @@
-//! X-ray images, drawn, with annotations that fit them exactly.
+//! Synthetic X-ray images, with annotations that match them exactly.
 
 mod canvas;
 mod cargo;

@@ -1,5 +1,5 @@
-//! Writes greyscale images as PNG (ISO/IEC 15948), uncompressed: noise hardly compresses, and what a
-//! library makes of the same pixels changes with its versions.
+//! Writes greyscale images as uncompressed PNG (ISO/IEC 15948). Noise compresses poorly, and a compression library's
+//! output for the same pixels changes between versions.
 
 /// Bytes of one uncompressed block of deflate (RFC 1951) at most.
 const MAX_BLOCK: usize = 65_535;

@@ -1,8 +1,7 @@
-//! The seam between what is stored and where: ordered tables, atomic batches, consistent views.
+//! The storage engine abstraction: ordered tables, atomic batches and consistent views.
 //!
-//! [`RocksEngine`](rocks::RocksEngine) and [`MemoryDisk`](crate::memory::MemoryDisk) are the two
-//! engines. Everything above them exists once, so the twin differs from the real store by the
-//! engine alone.
+//! The two engines are [`RocksEngine`](rocks::RocksEngine) and [`MemoryDisk`](crate::memory::MemoryDisk). All code
+//! above them is shared, so the simulated store differs from the real store only in its engine.
 
 pub(crate) mod options;
 pub(crate) mod rocks;

@@ -1,4 +1,4 @@
-//! The engine on disk.
+//! The on-disk engine, which uses RocksDB.
 
 use std::{path::Path, sync::Arc};
 

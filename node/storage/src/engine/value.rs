@@ -1,8 +1,8 @@
 //! The envelope of every value: format version, checksum, body.
 //!
-//! RocksDB's own block checksums find what a disk changed. They cannot find a value that sits
-//! under another's key, or was damaged in memory before RocksDB saw it or after it was checked:
-//! for evidence that may be called up years later, that is worth eight bytes and some 0.2 us.
+//! RocksDB's block checksums detect corruption on disk. They cannot detect a value stored under the wrong key, or a
+//! value corrupted in memory before RocksDB wrote it or after RocksDB checked it. The ledger may serve as evidence
+//! years later, which justifies the cost of eight bytes and about 0.2 us.
 
 use precinto_protocol::hash::sha256;
 

@@ -1,4 +1,4 @@
-//! Signed checkpoints and evidence: what concerns this node and its peers, not the shared state.
+//! Signed checkpoints and evidence. These are local to this node, and are not part of the replicated state.
 
 use std::sync::PoisonError;
 

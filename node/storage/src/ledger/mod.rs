@@ -1,8 +1,8 @@
-//! The ledger of one channel: everything execution produced, one atomic batch per block.
+//! The ledger of one channel: all results of execution, written as one atomic batch per block.
 //!
-//! Not synced per block: what a power failure takes is replayed from the Raft log, which is
-//! therefore compacted only below [`Ledger::synced`]. Readers take a [`LedgerView`]: one height,
-//! unmoved while blocks are committed.
+//! Batches are not synced individually. Blocks lost in a power failure are replayed from the Raft log, which is
+//! therefore compacted only below [`Ledger::synced`]. Readers use a [`LedgerView`], which stays at one height while new
+//! blocks are committed.
 
 mod checkpoints;
 mod commit;

@@ -1,4 +1,4 @@
-//! What goes into the ledger and comes out of it.
+//! The types that are written to the ledger and read from it.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId, log::Frontier};

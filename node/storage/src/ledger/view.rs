@@ -1,4 +1,4 @@
-//! Reading the ledger as of one moment.
+//! Consistent reads of the ledger at one height.
 
 use std::sync::Arc;
 

@@ -1,10 +1,9 @@
-//! The in-memory twins of a RocksDB instance and of the directory it lies in, for simulation and
-//! tests.
+//! In-memory replacements for a RocksDB instance and for its directory, for simulation and tests.
 //!
-//! A disk keeps apart what was written and what was synced, so that a simulated power failure loses
-//! exactly what a real one may: some suffix of the batches since the last sync. A batch is there
-//! whole or not at all, as RocksDB drops a torn record of its write-ahead log. Writes can fail from a
-//! chosen one on, and a bit of what is stored can flip.
+//! [`MemoryDisk`] distinguishes written batches from synced batches. A simulated power failure thus loses exactly what
+//! a real one can: any suffix of the batches since the last sync. Batches are atomic, because RocksDB drops a torn
+//! record of its write-ahead log. A test can also make all writes fail from a chosen write onwards, or flip a stored
+//! bit.
 
 mod volume;
 

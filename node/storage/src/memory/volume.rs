@@ -1,4 +1,4 @@
-//! The twin of a channel's directory.
+//! The in-memory replacement for a channel's directory.
 
 use std::{
     collections::BTreeMap,

@@ -1,4 +1,4 @@
-//! What the log holds, kept in memory: bounds, terms and hard state.
+//! The in-memory metadata of the Raft log: bounds, terms and hard state.
 
 use super::{HardState, SnapshotMark};
 

@@ -1,8 +1,8 @@
-//! The Raft log: what this node promised its peers to have persisted.
+//! The persistent Raft log: entries and hard state.
 //!
-//! One atomic write per call, synced when the caller asks for it; a promise leaves the node only
-//! afterwards. Bounds, terms and hard state are kept in memory, entries are read from disk.
-//! Handles are clones of one log: the writer thread appends while the Raft thread reads.
+//! Each call is one atomic write, which is synced if the caller requests it. The node acknowledges a write to its peers
+//! only after the sync. Bounds, terms and hard state are cached in memory, and entries are read from disk. Cloned
+//! handles share one log, so the writer thread appends while the Raft thread reads.
 
 mod extent;
 

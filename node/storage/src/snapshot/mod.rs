@@ -1,11 +1,10 @@
-//! Logical snapshots: the state at one moment as sorted key/value chunks.
+//! Logical snapshots: the state at one Raft index, as sorted chunks of keys and values.
 //!
-//! Logical and sorted, so that a snapshot is byte-identical on all nodes that applied the same
-//! Raft entry, whatever their releases and disks. It holds plain state, record logs, and of the log
-//! the newest block's leaf with what proves it; blocks, other leaves and outcomes are not part of it.
-//! The chunk hashes are in the manifest; who takes a snapshot over builds the state tree and the
-//! record logs from it and compares their root with the manifest's, which attested checkpoints vouch
-//! for.
+//! Because it is logical and sorted, a snapshot is byte-identical on all nodes that applied the same Raft entry,
+//! regardless of release and disk. It holds the plain state, the record logs, and the newest block's leaf with its
+//! proof. It holds no blocks, other leaves or outcomes. The manifest lists the hashes of the chunks. The receiving node
+//! builds the state tree and the record logs from the snapshot, and compares their root with the manifest's root, which
+//! attested checkpoints confirm.
 
 mod build;
 mod load;

@@ -1,4 +1,4 @@
-//! What views serve from memory equals what their tables contain, on both engines.
+//! Tests that a view's cached data equals the contents of its tables, on both engines.
 
 use precinto_protocol::{
     registry::{RegistryKey, SystemKey},

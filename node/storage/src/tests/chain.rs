@@ -1,4 +1,4 @@
-//! Blocks that follow one another, from a description of what they do.
+//! Builds chains of test blocks from a description of their effects.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! What only a real disk can do: be damaged, copied, half removed.
+//! Tests that need a real disk: damaged, copied and partly removed directories.
 
 use std::{
     env, fs,

@@ -1,4 +1,4 @@
-//! What only the simulated disk can do: lose power, fail.
+//! Tests that need the simulated disk: power failures and failed writes.
 
 use super::{
     InMemory, Place,

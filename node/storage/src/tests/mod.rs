@@ -1,4 +1,4 @@
-//! The suites: one of conformance on both engines, and what only one of them can do.
+//! Storage tests: a conformance suite that runs on both engines, and tests that are specific to one engine.
 
 mod cached;
 mod chain;

@@ -1,4 +1,4 @@
-//! Snapshots: the same bytes everywhere, and a ledger that goes on from them.
+//! Tests that snapshots are byte-identical everywhere, and that a ledger can continue from a snapshot.
 
 use std::{cell::Cell, fs};
 

@@ -1,4 +1,4 @@
-//! A snapshot takes the ledger's place in one step, wherever the process ends.
+//! Tests that a snapshot replaces the ledger atomically, wherever the process crashes.
 
 use std::fs;
 

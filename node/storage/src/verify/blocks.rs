@@ -1,4 +1,4 @@
-//! Blocks and their summaries: in order, chained, signed, and those of the Raft log.
+//! Checks that blocks and their summaries are in order, linked, signed, and consistent with the Raft log.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What was signed: checkpoints beside the log, and evidence.
+//! Checks the signed checkpoints against the log, and the stored evidence.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a verification finds, and what it means.
+//! The findings of a verification, and their meanings.
 
 use std::fmt;
 

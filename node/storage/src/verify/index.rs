@@ -1,4 +1,4 @@
-//! Outcomes and events per block, and the index of transactions, both ways.
+//! Checks each block's outcomes and events, and the transaction index in both directions.
 
 use precinto_protocol::{cbor, hash::Hash, leaf::OutcomeLeaf, outcome::OutcomeRecord};
 

@@ -1,4 +1,4 @@
-//! The log: leaves, the nodes and roots computed from them, and what block leaves say.
+//! Checks the log: its leaves, the tree nodes and roots computed from them, and the contents of block leaves.
 
 use precinto_protocol::{
     cbor,

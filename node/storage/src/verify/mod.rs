@@ -1,21 +1,20 @@
-//! Verification of everything a node has on disk, as far as it can be told without executing.
+//! Verifies all of a node's stored data, as far as that is possible without executing blocks.
 //!
 //! # Mental model
-//! An [`Examination`] opens both stores of a stopped node as they are: it repairs, completes and
-//! removes nothing. Each [`Check`] walks some tables in key order and compares what must agree;
-//! what does not is a [`Finding`]. Checks are independent: a value that cannot be read is a finding
-//! of [`Check::Values`] alone, and the others go on around it.
+//! An [`Examination`] opens both stores of a stopped node, and repairs, completes and removes nothing. Each [`Check`]
+//! scans some tables in key order, and reports each inconsistency as a [`Finding`]. Checks are independent: only
+//! [`Check::Values`] reports an unreadable value, and the other checks skip that value.
 //!
-//! This is the one part of storage that looks into what is stored. It knows the protocol's formats
-//! (blocks, leaves, log, state tree, checkpoints) and none of execution's rules: whether the
-//! state is what the blocks give is for a replay to tell, whose ledger [`differences`] compares.
+//! This is the only part of storage that decodes the stored data. It knows the protocol's formats (blocks, leaves, log,
+//! state tree, checkpoints), but no rules of execution. Only a replay shows whether the state follows from the blocks;
+//! [`differences`] compares the stored ledger with the replayed one.
 //!
-//! A ledger that began with a snapshot has no blocks, leaves, outcomes or events from before it.
-//! What it has is checked all the same; its begin is in [`Examination::begins_at`].
+//! A ledger that started from a snapshot has no earlier blocks, leaves, outcomes or events. Its remaining data is
+//! checked as usual, and [`Examination::begins_at`] reports where the ledger starts.
 //!
 //! # Invariants
 //! * Memory is bounded by one page per table, except for the state tree.
-//! * At most [`MAX_FINDINGS`] findings are kept per check, one of the gravest among them; all are counted.
+//! * Each check counts all findings, and retains at most [`MAX_FINDINGS`], including one of the highest severity.
 
 mod blocks;
 mod checkpoints;

@@ -1,4 +1,4 @@
-//! The Raft log: contiguous, in order, and as far as hard state and ledger say.
+//! Checks that the Raft log is contiguous, ordered, and as long as the hard state and the ledger require.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::block::Block;

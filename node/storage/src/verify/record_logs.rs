@@ -1,4 +1,4 @@
-//! Record logs: entries from 0 to their count, and the commitment over them.
+//! Checks that each record log has all entries up to its count, and that they match its commitment.
 
 use precinto_protocol::{
     cbor,

@@ -1,4 +1,4 @@
-//! A ledger beside the one that executing its blocks again gives.
+//! Compares a ledger with the ledger that a replay of its blocks produced.
 
 use std::cmp::Ordering;
 

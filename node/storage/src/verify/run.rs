@@ -1,4 +1,4 @@
-//! Walking tables beside what is expected of them.
+//! Scans a table in key order, and detects missing and surplus rows.
 
 use std::{collections::VecDeque, iter::Peekable};
 

@@ -1,4 +1,4 @@
-//! The newest snapshot kept for peers.
+//! Checks the newest snapshot that is stored for peers.
 
 use super::{Findings, Problem};
 use crate::{

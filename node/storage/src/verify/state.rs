@@ -1,4 +1,4 @@
-//! The state tree, built from the stored state.
+//! Checks the state tree by building it from the stored state.
 
 use precinto_protocol::{
     cbor,

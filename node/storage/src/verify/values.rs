@@ -1,4 +1,4 @@
-//! Every value of every table, as its envelope has it.
+//! Checks the envelope of every value in every table.
 
 use super::{Findings, Problem};
 use crate::{

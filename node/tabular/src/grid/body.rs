@@ -1,4 +1,4 @@
-//! Fits the lines below the headings to them, and recognizes titles and notes.
+//! Aligns the lines below the headings with the columns, and recognizes titles and notes.
 
 use super::{Headings, Line};
 use crate::{Cell, Row, RowKind, fold};

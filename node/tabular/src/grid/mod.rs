@@ -1,4 +1,4 @@
-//! Finds the headings among the lines of delimited text or of a sheet, and fits the other lines to them.
+//! Finds the headings among the lines of delimited text or of a sheet, and aligns the other lines with the columns.
 
 mod area;
 mod body;

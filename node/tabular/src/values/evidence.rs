@@ -1,4 +1,4 @@
-//! Decides the decimal sign and the order of day and month once for a file.
+//! Infers the decimal separator and the order of day and month, once for each file.
 
 use std::fmt;
 

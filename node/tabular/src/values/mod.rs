@@ -1,4 +1,4 @@
-//! The usual spellings of booleans, dates, times and numbers.
+//! Parses the common notations of booleans, dates, times and numbers.
 
 mod date;
 mod evidence;

@@ -1,5 +1,4 @@
-//! The meter ends every recursion, with half of the native stack to spare, and changes nothing
-//! else.
+//! Tests that the meter stops every recursion with half of the native stack unused, and changes no other behaviour.
 
 use std::fmt::Write as _;
 

@@ -40,7 +40,7 @@ const EMPTY = {
 };
 
 /**
- * Puts a checked file into words.
+ * Builds the human-readable description of a checked file.
  *
  * @param asked changes the sections only: the verdict always answers the file's own question
  */

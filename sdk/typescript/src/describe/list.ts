@@ -1,4 +1,4 @@
-/** A checked list in words. */
+/** Describes a checked list in human-readable text. */
 import type { ProvenList } from "../list.js";
 import type { ProvenRow } from "../rows.js";
 import { type Cell, cells, clip, joined, type Section } from "./model.js";
@@ -43,7 +43,7 @@ function tableRow(w: Words, row: ProvenRow, at: number): Cell[] {
   );
 }
 
-/** Returns the totals, what they need as explanation, and the rows. */
+/** Returns the totals, their explanatory notes, and the rows. */
 export function checkedList(
   w: Words,
   list: ProvenList,

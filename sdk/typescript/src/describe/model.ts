@@ -30,7 +30,7 @@ export interface Section {
   table?: Table;
 }
 
-/** Another question than the file's. An absent field is as in the stored question, or else any value. */
+/** A query that replaces the file's own. An absent field takes the stored query's value, or else any value. */
 export interface Asked {
   effectiveMs?: bigint;
   knownMs?: bigint;

@@ -1,4 +1,4 @@
-/** Authorizations, benefits, arrangements and aliases in words. */
+/** Describes authorizations, benefits, arrangements and aliases in human-readable text. */
 import type { Authorization, Authorizations, Standing, Transition } from "../aeo.js";
 import type { Aliases, ListedArrangement } from "../arrangement.js";
 import type { Benefit, BenefitReason } from "../benefit.js";

@@ -1,4 +1,4 @@
-/** Transactions, private records, documents and reference tables in words. */
+/** Describes transactions, private records, documents and reference tables in human-readable text. */
 import { ACTIONS, DAY_MS } from "../aeo.js";
 import type { Proven } from "../bundle.js";
 import { equal } from "../bytes.js";
@@ -80,7 +80,7 @@ export function recordsOf(proven: Proven, exported: Exported | undefined, trust:
   return [...records.values()];
 }
 
-/** Returns what the newest version of a record has made of an earlier one. */
+/** Returns whether the newest version withdrew or corrected an earlier version; null if it did neither. */
 export function fateOf(version: RecordVersion, newest: RecordVersion): "withdrawn" | "corrected" | null {
   if (newest.withdrawn) return "withdrawn";
   return equal(newest.commitment, version.commitment) ? null : "corrected";

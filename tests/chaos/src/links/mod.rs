@@ -1,10 +1,8 @@
-//! The links between nodes: each node in a network namespace of its own, and all packets through
-//! this process.
+//! Simulated links between nodes: each node has its own network namespace, and this process forwards all packets.
 //!
-//! A namespace has one device (a TUN device of the kernel) whose packets this process reads and
-//! writes, so it is the only way from a node to another and to its clients. What becomes of a packet
-//! is decided here, for each direction of each pair: kernels that know no `netem`, and containers
-//! that may not load it, do as well.
+//! Each namespace has one TUN device, which this process reads and writes. That device is the node's only route to
+//! other nodes and to clients. This module decides what happens to each packet, for each direction of each pair. The
+//! tests therefore also run on kernels without `netem`, and in containers that may not load it.
 
 mod cable;
 mod switch;

@@ -1,10 +1,9 @@
-//! Linearizability: is there an order of the calls, within their times, in which one sequential
-//! object gives every answer that was given?
+//! Checks linearizability: whether the calls can be ordered, each between its start and its end, so that one sequential
+//! object returns every observed result.
 //!
-//! The search is that of Wing and Gong with the memory of Lowe: it takes calls one after the other,
-//! each one that nobody waited for, and never looks at the same set of taken calls in the same state
-//! twice. Keys are searched apart (linearizability is local). A call without an answer may take
-//! effect at any time after it was made, or never.
+//! The search is Wing and Gong's algorithm with Lowe's memoization. Each step picks a call that no remaining call must
+//! precede, and no pair of picked calls and state is visited twice. Keys are checked separately, because
+//! linearizability is local. A call without a response may take effect at any time after its start, or never.
 
 mod search;
 #[cfg(test)]

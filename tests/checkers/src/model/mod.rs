@@ -1,8 +1,8 @@
-//! A naive model of what the ledger must come to: maps instead of a state tree, the table of
-//! docs/assurance/FORMATS.md ("What becomes of an item") written down once more, and the contract `probe`.
+//! A naive reference model of the ledger. It uses maps instead of a state tree, and independently implements the
+//! contract `probe` and the table "What becomes of an item" of docs/assurance/FORMATS.md.
 //!
-//! What the model does not know of (whether another contract accepts a call) it takes from the node;
-//! everything that it does know, the node must have decided the same.
+//! The model cannot decide whether another contract accepts a call, and takes that result from the node. In every other
+//! decision, the node must agree with the model.
 
 mod governed;
 mod judge;

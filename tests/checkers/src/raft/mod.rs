@@ -1,4 +1,4 @@
-//! The invariants of Raft, and that a disk keeps what was promised.
+//! Checks the invariants of Raft, and that each node's disk retains the writes that the node acknowledged.
 
 mod disk;
 #[cfg(test)]

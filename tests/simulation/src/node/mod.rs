@@ -1,10 +1,10 @@
-//! One process: the node's real parts, and in the place of its threads queues whose ends are events.
+//! One simulated node process: the node's real components, with queues and events instead of threads.
 //!
-//! | thread of a node | here |
+//! | thread of a node | simulated by |
 //! |---|---|
-//! | raft | [`raft`]: inputs are fed at once, outputs handed on a moment later, so that they batch |
-//! | log writer | [`writer`]: tasks gather while an fsync is under way |
-//! | verify, apply | [`execute`]: one entry after the other, each taking its time |
+//! | raft | [`raft`]: inputs are fed immediately; outputs are taken slightly later, so that they form batches |
+//! | log writer | [`writer`]: tasks accumulate during an fsync |
+//! | verify, apply | [`execute`]: entries run in sequence, and each takes simulated time |
 //! | snapshots | [`snapshots`]: built, fetched in chunks, staged, installed |
 //! | clients and peers | [`serve`]: admission, forwarding, reads, status |
 //! | attestation | [`attest`] |

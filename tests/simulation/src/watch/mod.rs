@@ -1,4 +1,4 @@
-//! Hands what happens to the checkers.
+//! Reports the observations of a simulation run to the checkers.
 
 mod governed;
 

@@ -1,4 +1,4 @@
-//! Verification: planted damage is found and named, a whole storage has no findings.
+//! Tests that verification reports injected damage, and has no findings for intact storage.
 
 mod planted;
 mod repair;

@@ -1,4 +1,4 @@
-//! Damage in whole values, as a bug would do it: each is named by check, code, table and key.
+//! Injects wrong but readable values, as a bug would. Each finding must name the check, code, table and key.
 
 use precinto_protocol::{cbor, hash::Hash, log::Frontier};
 

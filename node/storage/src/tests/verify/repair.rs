@@ -1,4 +1,4 @@
-//! Repair: the ledger is made anew, and nothing that was promised is forgotten.
+//! Tests that a repair rebuilds the ledger, and loses nothing that the node acknowledged or signed.
 
 use super::{
     Copy, by_snapshot, examine, n, named, whole,

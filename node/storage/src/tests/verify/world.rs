@@ -1,5 +1,4 @@
-//! A node's storage with blocks, leaves, outcomes, records and signatures as a real node has them;
-//! only execution is missing.
+//! Test fixture: storage with realistic blocks, leaves, outcomes, records and signatures, built without execution.
 
 use precinto_protocol::{
     block::{Block, BlockContent, BlockPlace, Origin},
