@@ -1,8 +1,8 @@
 //! The module's allocator: a bump arena that is never emptied.
 //!
-//! An instance serves one call and is dropped, so giving memory back is wasted work: against a
-//! general allocator the arena halves the cost of a call. Only the newest block is resized in place
-//! or taken back, which covers growing vectors and strings.
+//! An instance serves one call and is then dropped, so freeing memory is wasted work. Compared with a general
+//! allocator, the arena halves the cost of a call. Only the newest block is resized in place or freed, which covers
+//! growing vectors and strings.
 
 use core::{
     alloc::{GlobalAlloc, Layout},
@@ -11,8 +11,8 @@ use core::{
     ptr,
 };
 
-/// What a call can allocate before the module's memory must grow (which costs fuel per page). Twice
-/// the largest transaction: its decoded arguments and what is stored of them fit.
+/// Bytes that a call can allocate before the module's memory must grow (which costs fuel per page). This is twice the
+/// largest transaction, so both its decoded arguments and the values stored from them fit.
 const ARENA_BYTES: usize = 128 * 1024;
 
 /// Size of a WASM page, in bytes.
@@ -26,7 +26,7 @@ unsafe impl Sync for FirstRegion {}
 
 static FIRST: FirstRegion = FirstRegion(UnsafeCell::new([0; ARENA_BYTES]));
 
-/// The free rest of the current region, as addresses; both 0 before the first allocation.
+/// Start and end address of the free part of the current region; both 0 before the first allocation.
 struct Free(UnsafeCell<(usize, usize)>);
 
 // SAFETY: a contract's module has one thread.
@@ -86,14 +86,14 @@ unsafe impl GlobalAlloc for Arena {
     }
 }
 
-/// Where a block of this layout starts between `free` and `end`, if it fits.
+/// Returns the start address of a block with this layout between `free` and `end`, if it fits.
 fn block(free: usize, layout: Layout, end: usize) -> Option<usize> {
     let start = free.checked_next_multiple_of(layout.align())?;
     (layout.size() <= end.checked_sub(start)?).then_some(start)
 }
 
-/// Grows memory until a block of this layout fits; the current region continues if it is the last
-/// of the memory. False if the limit of the memory is reached.
+/// Grows memory until a block with this layout fits. The current region is extended if it is at the end of memory.
+/// Returns false if the memory limit is reached.
 fn grow(free: &mut usize, end: &mut usize, layout: Layout) -> bool {
     let Some(bytes) = layout.size().checked_add(layout.align()) else {
         return false;

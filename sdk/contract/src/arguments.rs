@@ -1,4 +1,4 @@
-//! What every contract checks alike.
+//! Argument checks that all contracts share.
 
 use alloc::format;
 
@@ -10,10 +10,10 @@ use precinto_protocol::{
 
 use crate::{Rejection, Result};
 
-/// Items of one page at most: keeps a query far below its fuel.
+/// Maximum number of items in a page. It keeps a query far below its fuel limit.
 pub const MAX_PAGE: u32 = 100;
 
-/// Who signed the transaction as its author.
+/// Returns the signer who is the author of the transaction.
 ///
 /// # Errors
 /// [`Rejection::NO_AUTHOR`].
@@ -21,12 +21,12 @@ pub fn author(context: &CallContext) -> Result<&Signer> {
     context.author().ok_or_else(|| Rejection::new(Rejection::NO_AUTHOR, "the call has no author"))
 }
 
-/// The refusal of a `field` that is not what it must be: `rule` says what that is.
+/// Returns the rejection for an invalid `field`. `rule` describes what the field must be.
 pub fn bad_argument(field: &str, rule: &str) -> Rejection {
     Rejection::new(Rejection::BAD_ARGUMENTS, format!("{field}: {rule}"))
 }
 
-/// Checks a member's id, as it is written; whether there is such a member is governance's to know.
+/// Checks the format of a member id. It does not check that the member exists, which only governance knows.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
@@ -40,7 +40,7 @@ pub fn check_member(field: &str, member: &str) -> Result<()> {
     }
 }
 
-/// Checks a name or id that people choose: lower-case letters, digits and hyphens, `most` of them at most.
+/// Checks a user-chosen name or id: 1 to `most` lower-case letters, digits and hyphens.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
@@ -67,7 +67,7 @@ pub fn check_number(field: &str, number: &str) -> Result<()> {
     }
 }
 
-/// Checks a set that is written as a list.
+/// Checks that a list represents a set: sorted, without duplicates, and with at least `least` items.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
@@ -82,7 +82,7 @@ pub fn check_set<T: Ord>(field: &str, least: usize, items: &[T]) -> Result<()> {
     }
 }
 
-/// Checks first and last day of a validity, the fields `valid_from` and `valid_until` at this place (`terms.`).
+/// Checks the fields `valid_from` and `valid_until`. `place` is their prefix in error messages, such as `terms.`.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].
@@ -99,7 +99,7 @@ pub fn check_validity(place: &str, from: Date, until: Option<Date>) -> Result<()
     }
 }
 
-/// The size of a page, as asked for: 1 to [`MAX_PAGE`].
+/// Checks that a requested page size is 1 to [`MAX_PAGE`], and returns it.
 ///
 /// # Errors
 /// [`Rejection::BAD_ARGUMENTS`].

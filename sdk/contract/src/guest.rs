@@ -1,9 +1,9 @@
 //! The guest side of the host interface: imports, memory, entry points. WASM only; reached through
 //! [`export_contract!`](crate::export_contract).
 //!
-//! Pointers and lengths are offsets into the module's memory. A host function that yields bytes
-//! keeps them, returns their length (-1: absent), and copies them where `take` says: the host never
-//! calls back into the module.
+//! Pointers and lengths are offsets into the module's memory. A host function that produces bytes stores them in the
+//! host and returns their length (-1 if absent). The guest then calls `take` to copy them into its memory, so the host
+//! never calls back into the module.
 
 use alloc::{string::ToString, vec::Vec};
 use core::{cell::OnceCell, mem::ManuallyDrop, panic::PanicInfo};
@@ -47,10 +47,10 @@ unsafe extern "C" {
     fn take(into: *mut u8);
 }
 
-/// The host, as the module's imports give it.
+/// The [`Host`] implementation that calls the module's imports.
 #[derive(Default)]
 struct ImportedHost {
-    /// The same during the whole call, so it is fetched and decoded once.
+    /// The call's context. It does not change during the call, so it is fetched and decoded once.
     context: OnceCell<CallContext>,
 }
 
@@ -128,7 +128,7 @@ impl Host for ImportedHost {
     }
 }
 
-/// The bytes the host keeps, given the length it returned; `None` if that was -1.
+/// Copies the host's pending result of `len` bytes into a vector; `None` if `len` is -1.
 fn taken(len: i32) -> Option<Vec<u8>> {
     let len = usize::try_from(len).ok()?;
     let mut bytes = Vec::with_capacity(len);
@@ -140,22 +140,21 @@ fn taken(len: i32) -> Option<Vec<u8>> {
     Some(bytes)
 }
 
-/// Decodes what the host encoded. It is the host's own encoding, which is not checked again for
-/// being deterministic: fuel is the caller's.
+/// Decodes a value from the host. To save the caller's fuel, the host's encoding is not checked for determinism.
 fn decoded<T: for<'b> minicbor::Decode<'b, ()>>(bytes: Option<Vec<u8>>) -> T {
     let bytes = bytes.expect("the host always has this value");
     minicbor::decode(&bytes).expect("the host's encoding is of the interface's version")
 }
 
-/// The export `alloc`: a buffer of `len` bytes for the host to fill.
+/// Implements the export `alloc`: returns a buffer of `len` bytes for the host to fill.
 pub fn alloc(len: usize) -> *mut u8 {
     ManuallyDrop::new(Vec::with_capacity(len)).as_mut_ptr()
 }
 
-/// The export `call`.
+/// Implements the export `call`.
 ///
 /// # Safety
-/// `input` and `len` are a buffer from [`alloc`], filled by the host, used once.
+/// `input` and `len` must describe a buffer from [`alloc`] that the host has filled, and that is used only once.
 pub unsafe fn call<C: Contract>(input: *mut u8, len: usize) -> u64 {
     // SAFETY: the caller's contract.
     unsafe {
@@ -163,10 +162,10 @@ pub unsafe fn call<C: Contract>(input: *mut u8, len: usize) -> u64 {
     }
 }
 
-/// The export `query`.
+/// Implements the export `query`.
 ///
 /// # Safety
-/// As [`call`].
+/// See [`call`].
 pub unsafe fn query<C: Contract>(input: *mut u8, len: usize) -> u64 {
     // SAFETY: the caller's contract.
     unsafe {
@@ -174,10 +173,10 @@ pub unsafe fn query<C: Contract>(input: *mut u8, len: usize) -> u64 {
     }
 }
 
-/// The export `migrate`.
+/// Implements the export `migrate`.
 ///
 /// # Safety
-/// As [`call`].
+/// See [`call`].
 pub unsafe fn migrate<C: Migrate>(input: *mut u8, len: usize) -> u64 {
     // SAFETY: the caller's contract.
     unsafe { run(input, len, |input| C::migrate(&mut ImportedHost::default(), &input.args)) }

@@ -1,4 +1,4 @@
-//! What a contract can reach: its own state, the context of the call, nothing else.
+//! The host interface. A contract can access its own state and the context of the call, and nothing else.
 
 use alloc::{format, vec::Vec};
 
@@ -7,16 +7,15 @@ use precinto_protocol::{call::CallContext, cbor, hash::Hash, state::RecordLogEnt
 
 use crate::{Key, Rejection, Result};
 
-/// The functions of the host. Each charges fuel before it works.
+/// The host functions that a contract can call. Each charges fuel before it runs.
 ///
-/// There are no errors to handle: what the host refuses (an oversized key or value, a write in a
-/// query, a plain write over a record log) ends the call at once with the host's own code, and
-/// nothing of the call remains.
+/// The functions return no errors. If the host refuses an operation (an oversized key or value, a write in a query, a
+/// plain write over a record log), the call ends immediately with the host's error code, and its effects are discarded.
 pub trait Host {
-    /// Who calls, when, on which channel.
+    /// Returns the context of the call: its signers, time and channel.
     fn context(&self) -> CallContext;
 
-    /// The value of a plain key.
+    /// Returns the value of a plain key.
     fn get(&self, key: &Key) -> Option<Vec<u8>>;
 
     /// Sets a plain key.
@@ -25,35 +24,35 @@ pub trait Host {
     /// Removes a plain key; no effect if it is absent.
     fn remove(&mut self, key: &Key);
 
-    /// At most `limit` plain keys that begin with the components of `prefix`, with their values, in
-    /// key order, strictly after the key `after` if one is given. The host may return fewer than
-    /// `limit` to bound the page; the end is reached when a page is empty.
+    /// Returns at most `limit` plain keys that begin with the components of `prefix`, with their values, in key order.
+    /// If `after` is specified, the page starts strictly after that key. The host may return fewer than `limit` items
+    /// to bound the page size; an empty page marks the end.
     fn scan(&self, prefix: &Key, after: Option<&Key>, limit: u32) -> Vec<(Key, Vec<u8>)>;
 
     /// Appends to a record log, which is created by its first entry; returns the new number of
     /// entries. The host adds height, index, time, transaction id and member to the entry.
     fn log_append(&mut self, key: &Key, payload: &[u8]) -> u64;
 
-    /// The entry of a record log with this index (from 0), if there is one.
+    /// Returns the entry of a record log at `index` (from 0), if there is one.
     fn log_read(&self, key: &Key, index: u64) -> Option<RecordLogEntry>;
 
-    /// The number of entries of a record log, 0 if there is none.
+    /// Returns the number of entries in a record log; 0 if the log does not exist.
     fn log_len(&self, key: &Key) -> u64;
 
     /// Emits an event: `topic` is 1 to 64 characters of `a-z`, `0-9`, `-` and
     /// `.`, such as `operator.suspended`.
     fn emit(&mut self, topic: &str, payload: &[u8]);
 
-    /// SHA-256, computed by the host (cheaper than in the contract).
+    /// Returns the SHA-256 of `data`. The host computes it, which is cheaper than computing it in the contract.
     fn sha256(&self, data: &[u8]) -> Hash;
 
-    /// Whether `signature` over `message` is valid by the Ed25519 public key `key`, by the rule of
-    /// all signatures of the ledger (strict). `false` too if the key is none.
+    /// Whether `signature` is a valid signature of `message` by the Ed25519 public key `key`. Verification is strict,
+    /// as for all signatures of the ledger. Returns `false` if `key` is not a valid public key.
     fn verify_signature(&self, key: &[u8; 32], message: &[u8], signature: &[u8; 64]) -> bool;
 }
 
 impl dyn Host + '_ {
-    /// The decoded value of a plain key.
+    /// Reads and decodes the value of a plain key.
     ///
     /// # Errors
     /// [`Rejection::CORRUPT_STATE`] if the value is not the encoding of a `T`.
@@ -72,7 +71,7 @@ impl dyn Host + '_ {
         self.log_append(key, &cbor::encode(payload))
     }
 
-    /// The newest entry of a record log.
+    /// Returns the newest entry of a record log.
     pub fn log_last(&self, key: &Key) -> Option<RecordLogEntry> {
         self.log_len(key).checked_sub(1).and_then(|index| self.log_read(key, index))
     }
@@ -83,9 +82,8 @@ impl dyn Host + '_ {
     }
 }
 
-/// Decodes what the contract itself stored: a value, or the payload of a record log's entry. That it
-/// is deterministic was seen to when it was written, and is not checked again: decoding is most of
-/// what a query costs.
+/// Decodes data that the contract itself stored: a value, or the payload of a record log entry. The encoding was
+/// deterministic when written and is not checked again, because decoding is most of a query's cost.
 ///
 /// # Errors
 /// [`Rejection::CORRUPT_STATE`].

@@ -7,10 +7,9 @@ use precinto_protocol::state::{StateKey, escape_component};
 
 /// A key of the contract's own state, or a prefix of keys: a sequence of components.
 ///
-/// Components are arbitrary bytes; order of keys is the order of their sequences of components, so
-/// a prefix of components is a prefix of keys. With the contract's id the encoded key has at most
-/// 128 bytes; each component costs its length, one byte per zero byte in it, and two. The host
-/// refuses a longer key.
+/// Components are arbitrary bytes. Keys sort like their sequences of components, so a prefix of components is a prefix
+/// of keys. The encoded key, including the contract's id, has at most 128 bytes; the host refuses a longer key. Each
+/// component takes its length, plus one byte for each zero byte in it, plus two bytes.
 ///
 /// ```
 /// use precinto_contract::Key;
@@ -25,12 +24,12 @@ impl Key {
     /// The prefix of every key: no components. No value can be stored under it.
     pub const ALL: Key = Key(Vec::new());
 
-    /// A key of one component.
+    /// Creates a key with one component.
     pub fn new(component: impl AsRef<[u8]>) -> Key {
         Key::ALL.with(component)
     }
 
-    /// This key with one more component.
+    /// Returns this key with `component` appended.
     #[must_use]
     pub fn with(&self, component: impl AsRef<[u8]>) -> Key {
         let mut bytes = self.0.clone();
@@ -38,14 +37,13 @@ impl Key {
         Key(bytes)
     }
 
-    /// This key with a number as one more component: eight bytes, big-endian, so that numbers are
-    /// in order.
+    /// Returns this key with `number` appended as a component: eight bytes, big-endian, so that keys sort numerically.
     #[must_use]
     pub fn with_u64(&self, number: u64) -> Key {
         self.with(number.to_be_bytes())
     }
 
-    /// The components, unescaped.
+    /// Returns the unescaped components.
     pub fn components(&self) -> impl Iterator<Item = Vec<u8>> + '_ {
         let mut rest = self.0.iter();
         from_fn(move || {
@@ -60,19 +58,19 @@ impl Key {
         })
     }
 
-    /// The encoded components, without the contract's id: what the host takes.
+    /// Returns the encoded components without the contract's id, which is the format that the host expects.
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
 
-    /// A key from encoded components the host gave.
+    /// Creates a key from encoded components that the host returned.
     #[cfg(any(target_arch = "wasm32", feature = "testing"))]
     pub(crate) fn from_encoded(bytes: Vec<u8>) -> Key {
         Key(bytes)
     }
 }
 
-/// The same components, without the contract's id.
+/// Converts a state key by dropping the contract's id.
 impl From<&StateKey> for Key {
     fn from(key: &StateKey) -> Key {
         Key(key.suffix().to_vec())

@@ -1,12 +1,11 @@
-//! What the author of a contract uses: the guest side of the host interface.
+//! The SDK for writing contracts: the guest side of the host interface.
 //!
 //! # Mental model
-//! A contract is a WASM module with methods. One call is one fresh instance: [`Contract::call`]
-//! gets the method's name, its CBOR arguments and a [`Host`], and answers with CBOR bytes or with
-//! a [`Rejection`]. A rejected call leaves no writes and no events; its code is part of the
-//! outcome every node agrees on, its message is for people only. All that outlives a call is what
-//! the host keeps under the contract's own id: plain keys, which can be overwritten and removed,
-//! and record logs, which can only grow.
+//! A contract is a WASM module with methods. Each call runs in a fresh instance: [`Contract::call`] receives the
+//! method's name, its CBOR arguments and a [`Host`], and returns CBOR bytes or a [`Rejection`]. A rejected call leaves
+//! no writes and no events. Its code is part of the outcome on which all nodes agree; its message is only for people.
+//! The only data that outlives a call is the state that the host stores under the contract's id: plain keys, which can
+//! be overwritten and removed, and record logs, which are append-only.
 //!
 //! [`export_contract!`] turns a type that implements [`Contract`] into the module's exports. The
 //! same type compiles natively, where `testing::MockLedger` (feature `testing`) runs it in unit
@@ -15,11 +14,11 @@
 //! # Invariants
 //! * A method reads nothing but its arguments and the host: the same inputs give the same bytes on
 //!   every node.
-//! * What the host refuses (an oversized value, a write in a query) ends the call: the functions of
-//!   [`Host`] have no error to handle.
+//! * An operation that the host refuses (an oversized value, a write in a query) ends the call, so the functions of
+//!   [`Host`] return no errors.
 //!
 //! # What this crate must never depend on
-//! The standard library, or any crate of ours but `precinto-protocol`: it is compiled into
+//! The standard library, or any Precinto crate except `precinto-protocol`, because this crate is compiled into
 //! contracts.
 #![deny(clippy::float_arithmetic)]
 #![no_std]
@@ -52,7 +51,7 @@ pub use rejection::{Rejection, Result};
 
 use alloc::vec::Vec;
 
-/// A contract: methods by name.
+/// A contract, which dispatches calls and queries by method name.
 pub trait Contract {
     /// Runs a method that may write. Arguments and result are deterministic CBOR.
     ///
@@ -95,10 +94,10 @@ pub fn encode_result<T: minicbor::Encode<()>>(value: &T) -> Result<Vec<u8>> {
     Ok(precinto_protocol::cbor::encode(value))
 }
 
-/// Makes a [`Contract`] the exports of a WASM module: `export_contract!(Aeo)`, or
-/// `export_contract!(Aeo, migrate)` for one that implements [`Migrate`].
+/// Generates the exports of a WASM module for a [`Contract`]: `export_contract!(Aeo)`, or
+/// `export_contract!(Aeo, migrate)` for a contract that implements [`Migrate`].
 ///
-/// Natively it expands to nothing.
+/// On native targets, the macro expands to nothing.
 #[macro_export]
 macro_rules! export_contract {
     ($contract:ty) => {

@@ -1,4 +1,4 @@
-//! How a contract refuses a call.
+//! Rejections: the errors with which a contract refuses a call.
 
 use alloc::{format, string::String};
 
@@ -8,26 +8,26 @@ use alloc::{format, string::String};
 pub struct Rejection {
     /// Stable code, 1 to 64 characters of `a-z`, `0-9` and `-`: clients branch on it.
     pub code: &'static str,
-    /// What went wrong and what would help, for people.
+    /// Human-readable description of the problem and of how to fix it.
     pub message: String,
 }
 
 impl Rejection {
-    /// The arguments are not what the method takes.
+    /// The arguments are not valid for the method.
     pub const BAD_ARGUMENTS: &'static str = "bad-arguments";
-    /// The method changes something, and nobody signed the call.
+    /// The method changes state, but the call has no author.
     pub const NO_AUTHOR: &'static str = "no-author";
     /// The contract has no method of this name.
     pub const UNKNOWN_METHOD: &'static str = "unknown-method";
-    /// What the contract stored earlier no longer decodes: an error in the contract.
+    /// A value that the contract stored earlier cannot be decoded, which indicates a bug in the contract.
     pub const CORRUPT_STATE: &'static str = "corrupt-state";
 
-    /// A rejection with a code of the contract's own.
+    /// Creates a rejection with a code that the contract defines.
     pub fn new(code: &'static str, message: impl Into<String>) -> Rejection {
         Rejection { code, message: message.into() }
     }
 
-    /// What [`Contract`](crate::Contract) answers to a method it does not have.
+    /// Returns the rejection for a method that the [`Contract`](crate::Contract) does not have.
     pub fn unknown_method(method: &str) -> Rejection {
         Rejection::new(Rejection::UNKNOWN_METHOD, format!("unknown method {method:?}"))
     }
@@ -36,7 +36,7 @@ impl Rejection {
 /// The result of a contract's functions.
 pub type Result<T> = core::result::Result<T, Rejection>;
 
-/// A method's result as the host gets it.
+/// Converts a method's result to the output that the host receives.
 #[cfg(any(target_arch = "wasm32", feature = "testing"))]
 pub(crate) fn output(
     result: Result<alloc::vec::Vec<u8>>,

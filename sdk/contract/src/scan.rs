@@ -1,4 +1,4 @@
-//! Reading many entries under a prefix, and cursors for those who read them page by page.
+//! Prefix scans and cursor-based pagination.
 
 use alloc::vec::Vec;
 
@@ -12,15 +12,15 @@ use crate::{Host, Key, RecordLogEntry, Result, bad_argument};
 /// Entries with their keys.
 pub type Found = Vec<(Key, Vec<u8>)>;
 
-/// Every entry under `prefix`, which is one whose entries the contract bounds.
+/// Returns every entry under `prefix`. Use it only if the contract bounds the number of those entries.
 pub fn all(host: &dyn Host, prefix: &Key) -> Found {
     first(host, prefix, None, usize::MAX)
 }
 
-/// What is asked for at first: every item that is asked for costs, and most prefixes have few.
+/// Size of the first page requested from the host. Each requested item costs fuel, and most prefixes have few items.
 const FIRST_PAGE: usize = 8;
 
-/// The first `max` entries under `prefix` after a key: as many pages of the host as that takes.
+/// Returns the first `max` entries under `prefix` after the key `after`, reading as many host pages as needed.
 fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> Found {
     let mut found = Found::new();
     while found.len() < max {
@@ -38,11 +38,11 @@ fn first(host: &dyn Host, prefix: &Key, mut after: Option<Key>, max: usize) -> F
     found
 }
 
-/// A page under `prefix`: at most `max` entries after a cursor, and the cursor of the next page,
-/// empty if this is the last.
+/// Returns at most `max` entries under `prefix` after the cursor `after`, and the cursor of the next page, which is
+/// empty if this page is the last.
 ///
 /// # Errors
-/// [`crate::Rejection::BAD_ARGUMENTS`] if `after` is no cursor of this prefix.
+/// [`crate::Rejection::BAD_ARGUMENTS`] if `after` is not a valid cursor for this prefix.
 pub fn page(host: &dyn Host, prefix: &Key, after: &[u8], max: usize) -> Result<(Found, Vec<u8>)> {
     // One more than asked for tells whether there is a next page.
     let mut found = first(host, prefix, cursor(prefix, after)?, max + 1);
@@ -52,13 +52,13 @@ pub fn page(host: &dyn Host, prefix: &Key, after: &[u8], max: usize) -> Result<(
     Ok((found, next.unwrap_or_default()))
 }
 
-/// Entries of a record log from an index on, at most `max`; none from its end on.
+/// Returns at most `max` entries of a record log, starting at index `from`; empty if `from` is at or past the end.
 pub fn log_page(host: &dyn Host, key: &Key, from: u64, max: u32) -> Vec<RecordLogEntry> {
     let end = host.log_len(key).min(from.saturating_add(u64::from(max)));
     (from..end).filter_map(|index| host.log_read(key, index)).collect()
 }
 
-/// The key a cursor stands for; `None` for the empty one.
+/// Decodes a cursor to a key; `None` for the empty cursor.
 fn cursor(prefix: &Key, after: &[u8]) -> Result<Option<Key>> {
     if after.is_empty() {
         return Ok(None);

@@ -28,10 +28,9 @@ enum Entry {
 
 /// State, context and events of a call, with the limits and checks of a node.
 ///
-/// A contract reaches it as a [`Host`]; there a refusal is remembered, the function answers as if
-/// the key were absent, and the call fails when the contract returns. The functions named as the
-/// module's imports ([`MockHost::state_get`] and so on) return refusals: an adapter for a WASM
-/// engine uses them.
+/// A contract uses this type as a [`Host`]. Through that trait, a refusal is recorded, the function returns as if the
+/// key were absent, and the call fails when the contract returns. The methods named after the module's imports
+/// ([`MockHost::state_get`] and so on) return refusals directly, for use by an adapter for a WASM engine.
 #[derive(Clone)]
 pub struct MockHost {
     context: CallContext,
@@ -42,7 +41,7 @@ pub struct MockHost {
 }
 
 impl MockHost {
-    /// An empty state.
+    /// Creates a host with an empty state.
     pub fn new(context: CallContext) -> MockHost {
         MockHost {
             context,
@@ -53,7 +52,7 @@ impl MockHost {
         }
     }
 
-    /// The same state, without events, as the host of another call.
+    /// Returns the host for another call, with a copy of this state and no events.
     #[must_use]
     pub fn next_call(&self, context: CallContext, read_only: bool) -> MockHost {
         MockHost {
@@ -65,17 +64,17 @@ impl MockHost {
         }
     }
 
-    /// Whether both hold the same keys, values and record logs.
+    /// Whether both hosts hold the same keys, values and record logs.
     pub fn has_state_of(&self, other: &MockHost) -> bool {
         self.entries == other.entries
     }
 
-    /// What was emitted in this call: (topic, payload).
+    /// Returns the events emitted in this call, as (topic, payload).
     pub fn events(&self) -> &[(String, Vec<u8>)] {
         &self.events
     }
 
-    /// The call's result once the contract returned: its own, unless the host refused something.
+    /// Returns the final result of the call: the contract's `result`, unless the host refused an operation.
     ///
     /// # Errors
     /// The first refusal, or the contract's rejection.
@@ -86,15 +85,15 @@ impl MockHost {
         }
     }
 
-    /// The context of the call.
+    /// Returns the context of the call.
     pub fn call_context(&self) -> &CallContext {
         &self.context
     }
 
-    /// Import `state_get`.
+    /// Implements the import `state_get`.
     ///
     /// # Errors
-    /// [`Refusal`], as of all these functions.
+    /// A [`Refusal`] if the host refuses the operation. The same applies to the other imports.
     pub fn state_get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         match self.entries.get(self.checked(key)?) {
             None => Ok(None),
@@ -103,7 +102,7 @@ impl MockHost {
         }
     }
 
-    /// Import `state_set`.
+    /// Implements the import `state_set`.
     pub fn state_set(&mut self, key: &[u8], value: &[u8]) -> Result<(), Refusal> {
         self.check_write(value.len())?;
         self.state_get(key)?;
@@ -111,7 +110,7 @@ impl MockHost {
         Ok(())
     }
 
-    /// Import `state_remove`.
+    /// Implements the import `state_remove`.
     pub fn state_remove(&mut self, key: &[u8]) -> Result<(), Refusal> {
         self.check_write(0)?;
         self.state_get(key)?;
@@ -119,7 +118,7 @@ impl MockHost {
         Ok(())
     }
 
-    /// Import `state_scan`.
+    /// Implements the import `state_scan`.
     pub fn state_scan(
         &self,
         prefix: &[u8],
@@ -153,7 +152,7 @@ impl MockHost {
         Ok(page.collect())
     }
 
-    /// Import `log_append`.
+    /// Implements the import `log_append`.
     pub fn log_append(&mut self, key: &[u8], payload: &[u8]) -> Result<u64, Refusal> {
         self.check_write(payload.len())?;
         self.log_len(key)?;
@@ -168,18 +167,18 @@ impl MockHost {
         }
     }
 
-    /// Import `log_read`: the encoded entry.
+    /// Implements the import `log_read`: returns the encoded entry.
     pub fn log_read(&self, key: &[u8], index: u64) -> Result<Option<Vec<u8>>, Refusal> {
         let entries = self.log(key)?;
         Ok(usize::try_from(index).ok().and_then(|index| entries.get(index)).cloned())
     }
 
-    /// Import `log_len`.
+    /// Implements the import `log_len`.
     pub fn log_len(&self, key: &[u8]) -> Result<u64, Refusal> {
         self.log(key).map(|entries| entries.len() as u64)
     }
 
-    /// Import `emit`.
+    /// Implements the import `emit`.
     pub fn emit_event(&mut self, topic: &str, payload: &[u8]) -> Result<(), Refusal> {
         self.check_write(0)?;
         if !is_topic(topic.as_bytes()) {

@@ -1,4 +1,4 @@
-//! A ledger of one contract: state that outlives calls.
+//! A mock ledger for one contract, which keeps state between calls.
 
 use alloc::{boxed::Box, string::String, vec::Vec};
 
@@ -14,8 +14,7 @@ use precinto_protocol::{
 use super::{ContractRunner, Entry, Failure, MockHost, Native};
 use crate::Contract;
 
-/// Time of the first block, milliseconds since 1970: a date people recognize in failures,
-/// 2026-01-01.
+/// Time of the first block, Unix time in milliseconds: 2026-01-01, which is easy to recognize in test failures.
 const START_MS: u64 = 1_767_225_600_000;
 
 /// Ledger time between two calls.
@@ -26,24 +25,24 @@ const CHANNEL: Hash = Hash([0xcc; 32]);
 /// Id of the contract under test.
 const CONTRACT: u32 = 7;
 
-/// Runs one contract call by call, each in a block of its own, and keeps its state. A call that
-/// fails leaves nothing.
+/// A mock ledger that runs each call of one contract in its own block and keeps the state. A failed call leaves no
+/// writes and no events.
 pub struct MockLedger {
     runner: Box<dyn ContractRunner>,
     host: MockHost,
     height: u64,
-    /// Time of the next block, milliseconds since 1970; a call moves it on by one second.
+    /// Time of the next block, Unix time in milliseconds. Each call advances it by one second.
     pub time_ms: u64,
 }
 
 impl MockLedger {
-    /// An empty ledger of the contract that `runner` runs.
+    /// Creates an empty ledger for the contract that `runner` runs.
     pub fn new(runner: impl ContractRunner + 'static) -> MockLedger {
         let host = MockHost::new(context(0, START_MS, &[]));
         MockLedger { runner: Box::new(runner), host, height: 0, time_ms: START_MS }
     }
 
-    /// An empty ledger of a contract compiled into the test.
+    /// Creates an empty ledger for a contract that is compiled into the test.
     pub fn native<C: Contract + 'static>() -> MockLedger {
         MockLedger::new(Native::<C>::new())
     }
@@ -51,7 +50,7 @@ impl MockLedger {
     /// Executes a transaction of `signers` (the author first) and returns the encoded result.
     ///
     /// # Errors
-    /// The contract's rejection or the host's refusal; the state is as before.
+    /// The contract's rejection or the host's refusal. The state is then unchanged.
     pub fn call<A: Encode<()>>(
         &mut self,
         signers: &[Signer],
@@ -77,28 +76,28 @@ impl MockLedger {
         self.runner.run(&mut host, Entry::Query, &input(method, args))
     }
 
-    /// What the last successful call emitted: (topic, payload).
+    /// Returns the events of the last successful call, as (topic, payload).
     pub fn events(&self) -> &[(String, Vec<u8>)] {
         self.host.events()
     }
 
-    /// The host with the state as the last successful call left it, to look into it.
+    /// Returns the host, for inspecting the state after the last successful call.
     pub fn host(&mut self) -> &mut MockHost {
         &mut self.host
     }
 
-    /// The channel: what signatures are made for.
+    /// Returns the channel's hash, to which signatures are bound.
     pub fn channel(&self) -> Hash {
         CHANNEL
     }
 
-    /// Height of the last block.
+    /// Returns the height of the last block.
     pub fn height(&self) -> u64 {
         self.height
     }
 }
 
-/// A signer of `member` with these roles, and a key id made of both.
+/// Returns a test signer of `member` with these roles. Its key id is derived from the member and the roles.
 pub fn signer(member: &str, roles: &[Role]) -> Signer {
     let names: Vec<u8> = roles.iter().flat_map(|role| role.name().bytes()).collect();
     Signer {

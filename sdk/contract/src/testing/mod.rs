@@ -1,4 +1,4 @@
-//! A ledger in memory, for the tests of contracts.
+//! An in-memory ledger for testing contracts.
 //!
 //! ```
 //! use precinto_contract::{Contract, Host, Key, Rejection, Result, testing::{MockLedger, signer}};
@@ -44,7 +44,7 @@ use precinto_protocol::{
 
 use crate::{Contract, Rejection, rejection::output};
 
-/// The entry points of a contract that have methods.
+/// The entry point through which a contract's method is invoked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Entry {
     /// A method that may write.
@@ -53,13 +53,13 @@ pub enum Entry {
     Query,
 }
 
-/// Why a call left nothing behind.
+/// The error of a failed call: a rejection by the contract or a refusal by the host.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{code}: {message}")]
 pub struct Failure {
-    /// Code of the contract, or of the host.
+    /// The error code, from the contract or the host.
     pub code: String,
-    /// For people.
+    /// Human-readable description of the failure.
     pub message: String,
 }
 
@@ -77,10 +77,10 @@ impl From<Refusal> for Failure {
 
 /// Runs a contract: natively ([`Native`]), or as the built module in a WASM engine.
 pub trait ContractRunner {
-    /// Runs one entry point. What `host` holds after a failure is dropped by the caller.
+    /// Runs one entry point. After a failure, the caller discards the state of `host`.
     ///
     /// # Errors
-    /// What the contract rejected or the host refused.
+    /// The contract's rejection or the host's refusal.
     fn run(
         &self,
         host: &mut MockHost,
@@ -89,12 +89,12 @@ pub trait ContractRunner {
     ) -> Result<Vec<u8>, Failure>;
 }
 
-/// Runs a contract compiled into the test. Its output is held to a node's rules; fuel, memory and
-/// stack are limited only in an engine.
+/// Runs a contract that is compiled into the test. Its output is checked by the same rules as on a node, but fuel,
+/// memory and stack are limited only in a WASM engine.
 pub struct Native<C>(PhantomData<C>);
 
 impl<C> Native<C> {
-    /// A runner of `C`.
+    /// Creates a runner for the contract `C`.
     pub fn new() -> Native<C> {
         Native(PhantomData)
     }
@@ -121,7 +121,7 @@ impl<C: Contract> ContractRunner for Native<C> {
     }
 }
 
-/// What a node makes of a method's result, whose encoding may have `limit` bytes.
+/// Applies a node's output checks to a method's result, whose encoding may have at most `limit` bytes.
 fn received(result: crate::Result<Vec<u8>>, limit: usize) -> crate::Result<Vec<u8>> {
     let has_bad_code = result.as_ref().is_err_and(|it| !is_code(it.code.as_bytes()));
     if has_bad_code || cbor::encode(&output(result.clone())).len() > limit {

@@ -1,4 +1,4 @@
-//! An authorization, and the calls that grant and change it.
+//! AEO authorizations, and the calls that grant and change them.
 
 use alloc::{string::String, vec::Vec};
 
@@ -8,7 +8,7 @@ use super::Date;
 use crate::{hash::Hash, identity::MemberId, names::named};
 
 named! {
-    /// What an authorization is for (UCC Art. 38); an operator may hold both.
+    /// The type of an authorization (UCC Art. 38). An operator may hold both types.
     #[derive(PartialOrd, Ord)]
     pub enum AeoType {
         /// Customs simplifications.
@@ -19,16 +19,16 @@ named! {
 }
 
 named! {
-    /// What the operator does in the supply chain, as far as the authorization covers it.
+    /// An operator's role in the supply chain. An authorization covers one or more roles.
     #[derive(PartialOrd, Ord)]
     pub enum SupplyChainRole {
-        /// Makes goods.
+        /// Manufactures goods.
         Manufacturer = 0, "manufacturer";
-        /// Brings goods in.
+        /// Imports goods.
         Importer = 1, "importer";
-        /// Sends goods out.
+        /// Exports goods.
         Exporter = 2, "exporter";
-        /// Declares for others; without benefit in some arrangements.
+        /// Lodges declarations for others. Some arrangements grant no benefits to this role.
         Broker = 3, "broker";
         /// Organizes transport.
         Forwarder = 4, "forwarder";
@@ -40,7 +40,7 @@ named! {
         RailOperator = 7, "rail-operator";
         /// Carries parcels.
         ParcelOperator = 8, "parcel-operator";
-        /// Keeps a warehouse.
+        /// Operates a warehouse.
         WarehouseKeeper = 9, "warehouse-keeper";
         /// Runs a port.
         PortOperator = 10, "port-operator";
@@ -56,35 +56,35 @@ named! {
 }
 
 named! {
-    /// Status of an authorization as last recorded. That it expired is not recorded: it follows
-    /// from the validity and the time that is asked about ([`super::Standing`]).
+    /// The last recorded status of an authorization. Expiry is not recorded: it is derived from the validity period and
+    /// the queried time ([`super::Standing`]).
     pub enum AeoStatus {
-        /// In force within its validity.
+        /// In force during its validity period.
         Valid = 0, "valid";
         /// Not in force until reinstated.
         Suspended = 1, "suspended";
-        /// Ended by the member, for ever.
+        /// Permanently ended by the member.
         Revoked = 2, "revoked";
-        /// Given up by its holder, for ever.
+        /// Permanently withdrawn at the holder's request.
         Withdrawn = 3, "withdrawn";
-        /// Void from the beginning, for ever.
+        /// Permanently void from the beginning.
         Annulled = 4, "annulled";
     }
 }
 
 impl AeoStatus {
-    /// Whether nothing can follow: a new grant gets a new number.
+    /// Whether the status is final. A new grant then needs a new number.
     pub fn is_terminal(self) -> bool {
         matches!(self, AeoStatus::Revoked | AeoStatus::Withdrawn | AeoStatus::Annulled)
     }
 }
 
 named! {
-    /// What happened to an authorization.
+    /// The kind of change that a [`Transition`] records.
     pub enum Action {
         /// Granted.
         Certify = 0, "certify";
-        /// Its terms changed, its status did not.
+        /// Amended: the terms changed, but the status did not.
         Amend = 1, "amend";
         /// Suspended.
         Suspend = 2, "suspend";
@@ -92,7 +92,7 @@ named! {
         Reinstate = 3, "reinstate";
         /// Revoked.
         Revoke = 4, "revoke";
-        /// Given up by its holder.
+        /// Withdrawn at the holder's request.
         Withdraw = 5, "withdraw";
         /// Declared void from the beginning.
         Annul = 6, "annul";
@@ -100,9 +100,9 @@ named! {
 }
 
 named! {
-    /// Why a status changed, in classes that partners can act on (after UCC DA Art. 28 to 34).
+    /// The reason for a status change, in classes that partners can act on (based on UCC DA Art. 28 to 34).
     pub enum ReasonClass {
-        /// The holder asked for it.
+        /// The holder requested the change.
         HolderRequest = 0, "holder-request";
         /// A criterion or condition is no longer met, or met again.
         Criteria = 1, "criteria";
@@ -116,19 +116,19 @@ named! {
         Security = 5, "security";
         /// Under examination, nothing established yet.
         Examination = 6, "examination";
-        /// The holder merged, split, or ceased.
+        /// The holder merged, split, or ceased to exist.
         Restructuring = 7, "restructuring";
-        /// The administration's own mistake is put right.
+        /// The administration corrects its own mistake.
         Correction = 8, "correction";
         /// Granted on incorrect or incomplete information.
         FalseInformation = 9, "false-information";
     }
 }
 
-/// An identifier that the member's law publishes.
+/// An operator's identifier that is public under the member's law.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PublicIdentifier {
-    /// A [`super::Scheme`] by name: `eori`, `pe-ruc`.
+    /// Name of a [`super::Scheme`], such as `eori` or `pe-ruc`.
     #[n(0)]
     pub scheme: String,
     /// Normalized identifier ([`super::Scheme::normalize`]).
@@ -136,22 +136,22 @@ pub struct PublicIdentifier {
     pub value: String,
 }
 
-/// What the member grants and may amend.
+/// The terms of an authorization, which the member grants and may amend.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Terms {
-    /// Sorted, unique, not empty.
+    /// The granted types: sorted, unique, not empty.
     #[n(0)]
     pub types: Vec<AeoType>,
-    /// Sorted, unique, not empty.
+    /// The covered roles: sorted, unique, not empty.
     #[n(1)]
     pub roles: Vec<SupplyChainRole>,
-    /// Last day of validity; without one it is valid until it is ended (as in the EU).
+    /// Last day of validity. If `None`, the authorization is valid until it is ended (as in the EU).
     #[n(2)]
     pub valid_until: Option<Date>,
-    /// Whether the holder consents to benefits abroad, and so to being known there.
+    /// Whether the holder consents to benefits abroad, and therefore to being identified there.
     #[n(3)]
     pub consent: bool,
-    /// Present where the member's law publishes it.
+    /// The operator's identifier, if it is public under the member's law.
     #[n(4)]
     pub identifier: Option<PublicIdentifier>,
     /// Commitment of the private record (names, addresses, contacts), if there is one.
@@ -165,34 +165,34 @@ pub struct Authorization {
     /// The operator's lookup tag.
     #[n(0)]
     pub operator: Hash,
-    /// The member that granted it; only its officers change it.
+    /// The member that granted the authorization. Only that member's officers can change it.
     #[n(1)]
     pub member: MemberId,
-    /// The member's authorization number, used once.
+    /// The authorization number, which the member never reuses.
     #[n(2)]
     pub number: String,
-    /// First day of validity of the present period. A renewal or a correction changes it.
+    /// First day of the current validity period. A renewal or a correction changes it.
     #[n(3)]
     pub valid_from: Date,
-    /// What is granted.
+    /// The granted terms.
     #[n(4)]
     pub terms: Terms,
-    /// Status.
+    /// The recorded status.
     #[n(5)]
     pub status: AeoStatus,
-    /// When the status takes effect, milliseconds since 1970.
+    /// Effective time of the status, Unix time in milliseconds.
     #[n(6)]
     pub effective_ms: u64,
-    /// Ledger time of the last transition, milliseconds since 1970.
+    /// Ledger time of the last transition, Unix time in milliseconds.
     #[n(7)]
     pub recorded_ms: u64,
-    /// When the terms take effect, milliseconds since 1970.
+    /// Effective time of the terms, Unix time in milliseconds.
     #[n(8)]
     pub terms_ms: u64,
 }
 
-/// Method `certify`: the caller's member grants an authorization. Takes effect at the beginning of
-/// its first day, which may be long past when a list is imported.
+/// Arguments of the method `certify`: the caller's member grants an authorization. It takes effect at the start of its
+/// first day, which may be long past in a bulk import.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Certify {
     /// The operator's lookup tag.
@@ -204,12 +204,12 @@ pub struct Certify {
     /// First day of validity.
     #[n(2)]
     pub valid_from: Date,
-    /// What is granted.
+    /// The granted terms.
     #[n(3)]
     pub terms: Terms,
 }
 
-/// Method `amend`: other terms, same status. Arguments.
+/// Arguments of the method `amend`, which changes the terms and keeps the status.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Amend {
     /// The operator's lookup tag.
@@ -218,17 +218,17 @@ pub struct Amend {
     /// The authorization's number.
     #[n(1)]
     pub number: String,
-    /// When the new terms take effect, milliseconds since 1970; absent: when it is recorded, but not
-    /// before the first day of validity. If the old or the new last day has passed, that day's end is the default.
+    /// Effective time of the new terms, Unix time in milliseconds. Defaults to the time of recording, but not before
+    /// the first day of validity. If the old or the new last day has passed, that day's end is the default.
     #[n(2)]
     pub effective_ms: Option<u64>,
-    /// All terms as they are to be.
+    /// The complete new terms, including the unchanged ones.
     #[n(3)]
     pub terms: Terms,
 }
 
-/// Methods `suspend`, `reinstate` and `withdraw`, which take effect by one officer's call, and
-/// `revoke` and `annul`, which become a [`super::PendingAction`]: arguments.
+/// Arguments of the methods that change a status. `suspend`, `reinstate` and `withdraw` take effect with one officer's
+/// call; `revoke` and `annul` create a [`super::PendingAction`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ChangeStatus {
     /// The operator's lookup tag.
@@ -237,15 +237,15 @@ pub struct ChangeStatus {
     /// The authorization's number.
     #[n(1)]
     pub number: String,
-    /// When the change takes effect, milliseconds since 1970; absent: when it is recorded (a
-    /// revocation: when it is approved), but not before the first day of validity. `annul` takes
-    /// effect at the beginning of the validity whatever is stated here.
+    /// Effective time of the change, Unix time in milliseconds. Defaults to the time of recording (for a revocation, of
+    /// approval), but not before the first day of validity. `annul` ignores this field and takes effect at the start of
+    /// the validity period.
     #[n(2)]
     pub effective_ms: Option<u64>,
-    /// Why.
+    /// The reason for the change.
     #[n(3)]
     pub class: ReasonClass,
-    /// The member's own reference of its decision, `[A-Za-z0-9./-]{0,64}`; no personal data.
+    /// The member's own reference for its decision, `[A-Za-z0-9./-]{0,64}`. Must not contain personal data.
     #[n(4)]
     pub reference: String,
 }
@@ -255,25 +255,25 @@ pub struct ChangeStatus {
 /// `aeo.reinstated`, `aeo.revoked`, `aeo.withdrawn` and `aeo.annulled`.
 #[derive(Clone, PartialEq, Eq, Debug, Decode)]
 pub struct Transition {
-    /// What happened.
+    /// The kind of change.
     #[n(0)]
     pub action: Action,
-    /// When it takes effect, milliseconds since 1970.
+    /// Effective time of the change, Unix time in milliseconds.
     #[n(1)]
     pub effective_ms: u64,
-    /// Why; absent for `certify`, and for `amend` unless it corrects a first day.
+    /// The reason for the change. Absent for `certify`, and for `amend` unless it corrects a first day.
     #[n(2)]
     pub class: Option<ReasonClass>,
-    /// The member's reference of its decision; may be empty.
+    /// The member's reference for its decision; may be empty.
     #[n(3)]
     pub reference: String,
-    /// Who proposed what a second person approved; absent where one was enough.
+    /// The proposer, if the change needed four-eyes approval.
     #[n(4)]
     pub proposed_by: Option<super::Person>,
-    /// Who did it, or approved it.
+    /// The person who made or approved the change.
     #[n(5)]
     pub by: super::Person,
-    /// The authorization as recorded with it.
+    /// The authorization as recorded with this transition.
     #[n(6)]
     pub authorization: Authorization,
 }

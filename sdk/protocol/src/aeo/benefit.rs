@@ -1,4 +1,4 @@
-//! Is a benefit due? The answer of mutual recognition, with its reason.
+//! Benefit queries: whether an operator is eligible under a mutual recognition arrangement, and why.
 
 use alloc::{
     collections::BTreeSet,
@@ -17,61 +17,61 @@ use crate::{
 /// result is [`BenefitAnswer`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BenefitQuery {
-    /// The arrangement.
+    /// Id of the arrangement.
     #[n(0)]
     pub mra: String,
-    /// Who would grant the benefit: the administration at whose border the operator appears.
+    /// The member that would grant the benefit: the administration at whose border the operator appears.
     #[n(1)]
     pub member: MemberId,
-    /// Who authorized the operator.
+    /// The member that authorized the operator.
     #[n(2)]
     pub partner: MemberId,
     /// Lookup tag of the identifier under which the operator appears.
     #[n(3)]
     pub tag: Hash,
-    /// What the operator does in this consignment.
+    /// The operator's role in this consignment.
     #[n(4)]
     pub role: SupplyChainRole,
-    /// The type the benefit asks for.
+    /// The type that the benefit requires.
     #[n(5)]
     pub aeo_type: AeoType,
-    /// As of when.
+    /// The effective and recorded times to query; `None` for the present.
     #[n(6)]
     pub as_of: Option<AsOf>,
 }
 
 named! {
-    /// Why a benefit is due or not. Of several authorizations the one that comes closest decides;
-    /// of several reasons the first in this order.
+    /// The reason why a benefit is due or not. If there are several authorizations, the one closest to eligibility
+    /// decides. If several reasons apply to an authorization, the first in this order is reported.
     #[derive(PartialOrd, Ord)]
     pub enum BenefitReason {
-        /// No arrangement of this id.
+        /// No arrangement has this id.
         UnknownMra = 0, "unknown-mra";
-        /// The administration that asks is no party.
+        /// The member that would grant the benefit is not a party.
         MemberNotParty = 1, "member-not-party";
-        /// The partner is no party.
+        /// The partner is not a party.
         PartnerNotParty = 2, "partner-not-party";
-        /// One of the two has not accepted it.
+        /// The member or the partner has not accepted the arrangement.
         MraNotAccepted = 3, "mra-not-accepted";
-        /// Not yet applied between the two.
+        /// The arrangement is not yet in force between the member and the partner.
         MraNotYetInForce = 4, "mra-not-yet-in-force";
-        /// No longer applied between the two.
+        /// The arrangement is no longer in force between the member and the partner.
         MraEnded = 5, "mra-ended";
         /// The arrangement does not recognize the type.
         TypeNotRecognized = 6, "type-not-recognized";
-        /// The arrangement gives this role no benefit.
+        /// The arrangement grants no benefits to this role.
         RoleNotRecognized = 7, "role-not-recognized";
-        /// The partner authorized no operator with this identifier.
+        /// The partner has not authorized an operator with this identifier.
         UnknownOperator = 8, "unknown-operator";
-        /// Annulled: void from the beginning.
+        /// The authorization is annulled: void from the beginning.
         Annulled = 9, "annulled";
-        /// Revoked.
+        /// The authorization is revoked.
         Revoked = 10, "revoked";
-        /// Given up by its holder.
+        /// The authorization is withdrawn at its holder's request.
         Withdrawn = 11, "withdrawn";
-        /// Expired.
+        /// The authorization has expired.
         Expired = 12, "expired";
-        /// Its first day has not come.
+        /// The authorization is not yet valid.
         NotYetValid = 13, "not-yet-valid";
         /// The authorization is not of this type.
         TypeNotHeld = 14, "type-not-held";
@@ -79,26 +79,26 @@ named! {
         RoleNotHeld = 15, "role-not-held";
         /// The holder did not consent.
         NoConsent = 16, "no-consent";
-        /// Suspended.
+        /// The authorization is suspended.
         Suspended = 17, "suspended";
-        /// Due.
+        /// The benefit is due.
         Due = 18, "due";
     }
 }
 
-/// Whether a benefit is due, and why.
+/// The result of a [`BenefitQuery`]: whether a benefit is due, and why.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BenefitAnswer {
-    /// Why; due if [`BenefitReason::Due`].
+    /// The reason for the result. The benefit is due only with [`BenefitReason::Due`].
     #[n(0)]
     pub reason: BenefitReason,
-    /// Since when that has been so, where that is known, milliseconds since 1970.
+    /// The time since which the reason applies, if known, Unix time in milliseconds.
     #[n(1)]
     pub since_ms: Option<u64>,
-    /// The authorization that decided, if any.
+    /// The authorization that decided the result, if any.
     #[n(2)]
     pub authorization: Option<StandingAuthorization>,
-    /// The times it is true for.
+    /// The effective and recorded times to which the result applies.
     #[n(3)]
     pub as_of: AsOf,
 }
@@ -109,8 +109,8 @@ impl BenefitAnswer {
         self.reason == BenefitReason::Due
     }
 
-    /// Returns the answer in which a removed member has left the arrangement at its removal. The contract cannot see the
-    /// registry, so nodes apply this to its answers.
+    /// Returns this result adjusted so that a removed member has left the arrangement at its removal. The contract
+    /// cannot read the registry, so nodes apply this function to the contract's results.
     #[must_use]
     pub fn after_removals(self, query: &BenefitQuery, former: &[FormerMember]) -> BenefitAnswer {
         let is_party =
@@ -133,7 +133,7 @@ impl BenefitAnswer {
 
 type Reasoned = (BenefitReason, Option<u64>);
 
-/// The answer, from the arrangement and the operator's authorizations as they stood.
+/// Evaluates a benefit query against the arrangement and the operator's authorizations at `as_of`.
 pub fn benefit(
     query: &BenefitQuery,
     as_of: AsOf,
@@ -161,8 +161,8 @@ pub fn benefit(
     }
 }
 
-/// Since when the arrangement is applied between the two, or why it is not. An arrangement is
-/// effective from its agreed day, and known from its acceptance.
+/// Returns the time since which the arrangement is in force between the two members, or the reason why it is not. An
+/// arrangement is effective from its agreed day, and known from its acceptance.
 fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u64, Reasoned> {
     use BenefitReason::{
         MemberNotParty, MraEnded, MraNotAccepted, MraNotYetInForce, PartnerNotParty,
@@ -206,7 +206,7 @@ fn arrangement(query: &BenefitQuery, as_of: AsOf, mra: Option<&Mra>) -> Result<u
     Ok(since_ms)
 }
 
-/// When the terms let the arrangement begin between the two.
+/// Returns the time at which the terms start the arrangement between the two members.
 fn applied_ms(query: &BenefitQuery, mra: &Mra) -> u64 {
     let mut pair = [&query.member, &query.partner];
     pair.sort();
@@ -215,7 +215,7 @@ fn applied_ms(query: &BenefitQuery, mra: &Mra) -> u64 {
     own.unwrap_or(mra.terms.valid_from).max(mra.terms.valid_from).start_ms()
 }
 
-/// What one authorization gives, under an arrangement applied since `in_force_ms`.
+/// Evaluates one authorization under an arrangement that has been in force since `in_force_ms`.
 fn judge(
     query: &BenefitQuery,
     mra: Option<&Mra>,
@@ -315,7 +315,7 @@ pub fn explain_with(query: &BenefitQuery, answer: &BenefitAnswer, removals: &Rem
     text
 }
 
-/// A time for people, in UTC.
+/// Formats a time for display, in UTC.
 fn day(time_ms: u64) -> String {
     let minutes = time_ms / 60_000 % (24 * 60);
     match minutes {

@@ -13,12 +13,12 @@ pub struct Date(#[n(0)] pub u32);
 pub const DAY_MS: u64 = 86_400_000;
 
 impl Date {
-    /// The UTC date of a time in milliseconds since 1970.
+    /// Returns the UTC date of a Unix time in milliseconds.
     pub fn of_ms(time_ms: u64) -> Date {
         Date(u32::try_from(time_ms / DAY_MS).unwrap_or(u32::MAX))
     }
 
-    /// Parses `YYYY-MM-DD`, from 1970 on. `None` if it is no such date.
+    /// Parses `YYYY-MM-DD`. Returns `None` unless the text is a valid date in 1970 or later.
     pub fn parse(text: &str) -> Option<Date> {
         let bytes = text.as_bytes();
         if bytes.len() != 10 || bytes[4] != b'-' || bytes[7] != b'-' {
@@ -36,7 +36,7 @@ impl Date {
         Some(Date(days_before_year(year) + months + day - 1))
     }
 
-    /// Year, month (1 to 12) and day (1 to 31).
+    /// Returns the year, the month (1 to 12) and the day (1 to 31).
     pub fn civil(self) -> (u32, u32, u32) {
         // The estimate is never too high and at most one year too low.
         let mut year = 1970 + (u64::from(self.0) * 400 / 146_097) as u32;
@@ -84,15 +84,15 @@ fn days_before_year(year: u32) -> u32 {
 }
 
 impl Date {
-    /// 9999-12-31: later dates have no text form (RFC 3339).
+    /// The last supported date, 9999-12-31. Later dates have no RFC 3339 representation.
     pub const LAST: Date = Date(2_932_896);
 
-    /// The first millisecond (UTC) of the day.
+    /// Returns the first millisecond of the day (UTC), as Unix time.
     pub fn start_ms(self) -> u64 {
         u64::from(self.0) * DAY_MS
     }
 
-    /// The first millisecond (UTC) after the day.
+    /// Returns the first millisecond after the day (UTC), as Unix time.
     pub fn end_ms(self) -> u64 {
         self.start_ms() + DAY_MS
     }

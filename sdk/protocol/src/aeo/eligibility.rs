@@ -1,4 +1,4 @@
-//! Eligibility for MRA benefits when the question leaves the type or the role open.
+//! Eligibility for MRA benefits when the query does not specify the type or the role.
 
 use alloc::{collections::BTreeSet, vec::Vec};
 
@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{governance::FormerMember, hash::Hash, identity::MemberId};
 
-/// A question about the benefits of one identifier. An absent field stands for any value.
+/// A query for the benefits of one identifier. An absent field matches any value.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Question {
@@ -34,7 +34,7 @@ pub struct Eligibility {
     pub query: BenefitQuery,
     /// The result of that query.
     pub answer: BenefitAnswer,
-    /// The evaluated authorization; absent if the identifier leads to none of this issuer.
+    /// The evaluated authorization; absent if the identifier resolves to no authorization of this issuer.
     pub authorization: Option<StandingAuthorization>,
     /// The eligible types. Each is eligible in each of `roles`.
     pub types: BTreeSet<AeoType>,
@@ -43,7 +43,7 @@ pub struct Eligibility {
 }
 
 impl Question {
-    /// Creates the question about all parties, issuers, types and roles.
+    /// Creates a query for all parties, issuers, types and roles.
     pub fn new(tag: Hash, as_of: AsOf) -> Question {
         Question { tag, as_of, party: None, issuer: None, aeo_type: None, role: None }
     }

@@ -1,11 +1,11 @@
 //! Identifier equivalence: one operator, several identifiers.
 //!
-//! A declaration says that an identifier (the *alias*) means an operator. Whom it concerns depends
-//! on who declares it, so that nobody can borrow the good name of another's operator:
-//! * by the member that granted the authorizations (modes `sender`, `adopted`, `common`): the alias
-//!   leads everybody to *that member's* authorizations of the operator;
-//! * by a member that receives (mode `receiver`): the alias leads *that member alone* to the
-//!   operator's authorizations.
+//! A declaration states that an identifier (the *alias*) refers to an operator. Its scope depends on the declaring
+//! member, so that nobody can borrow the reputation of another member's operator:
+//! * Declared by the member that granted the authorizations (modes `sender`, `adopted`, `common`): the alias resolves,
+//!   for everyone, to *that member's* authorizations of the operator.
+//! * Declared by a receiving member (mode `receiver`): the alias resolves to the operator's authorizations for *that
+//!   member alone*.
 
 use alloc::vec::Vec;
 
@@ -15,59 +15,58 @@ use super::PublicIdentifier;
 use crate::{hash::Hash, identity::MemberId, names::named};
 
 named! {
-    /// How two administrations come to speak of one operator (identity models of the WCO's AEO
-    /// arrangements).
+    /// The way in which two administrations identify the same operator (identity models of the WCO's AEO arrangements).
     pub enum AliasMode {
         /// The receiving member translates the sender's identifier into its own.
         Receiver = 0, "receiver";
-        /// The granting member translates into the partner's identifier.
+        /// The granting member translates its identifier into the partner's.
         Sender = 1, "sender";
-        /// The granting member adopted an identifier that a partner gave.
+        /// The granting member adopted an identifier that a partner assigned.
         Adopted = 2, "adopted";
-        /// Both use a common identifier (DUNS, TIN).
+        /// Both members use a common identifier (DUNS, TIN).
         Common = 3, "common";
     }
 }
 
-/// From when to when a declaration was in force, in ledger time, milliseconds since 1970.
+/// A period in which an alias declaration was in force. Times are ledger time, Unix time in milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Period {
-    /// First.
+    /// Start of the period, inclusive.
     #[n(0)]
     pub from_ms: u64,
-    /// When it was retired, exclusive.
+    /// End of the period, exclusive; `None` until the alias is retired.
     #[n(1)]
     pub until_ms: Option<u64>,
-    /// How it came about, as declared for this period.
+    /// The mode declared for this period.
     #[n(2)]
     pub mode: AliasMode,
 }
 
-/// A declaration. Also the payload of the events `aeo.alias-declared` and `aeo.alias-retired`.
+/// An alias declaration. Also the payload of the events `aeo.alias-declared` and `aeo.alias-retired`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Alias {
     /// Lookup tag of the alias.
     #[n(0)]
     pub alias: Hash,
-    /// Lookup tag of the operator it means.
+    /// Lookup tag of the operator to which the alias refers.
     #[n(1)]
     pub operator: Hash,
-    /// Who declared it.
+    /// The member that declared the alias.
     #[n(2)]
     pub member: MemberId,
-    /// How it came about, as last declared.
+    /// The most recently declared mode.
     #[n(3)]
     pub mode: AliasMode,
-    /// The alias in clear where the member's law publishes it.
+    /// The alias in plaintext, if it is public under the member's law.
     #[n(4)]
     pub identifier: Option<PublicIdentifier>,
-    /// When it was in force, oldest first; only the last can be open.
+    /// The periods in which the alias was in force, oldest first. Only the last one can be open.
     #[n(5)]
     pub periods: Vec<Period>,
 }
 
 impl Alias {
-    /// How the declaration in force at a ledger time came about; none if none was.
+    /// Returns the mode at a ledger time; `None` if the declaration was not in force then.
     pub fn mode_at(&self, time_ms: u64) -> Option<AliasMode> {
         let covers = |period: &&Period| {
             period.from_ms <= time_ms && period.until_ms.is_none_or(|until| time_ms < until)
@@ -75,8 +74,8 @@ impl Alias {
         self.periods.iter().find(covers).map(|period| period.mode)
     }
 
-    /// Whether the declaration, as recorded at `known_ms`, leads `viewer` to `issuer`'s authorizations of `operator`.
-    /// An absent viewer stands for any member.
+    /// Whether the alias, as recorded at `known_ms`, resolves for `viewer` to `issuer`'s authorizations of `operator`.
+    /// An absent viewer matches any member.
     pub fn reaches(
         &self,
         operator: Hash,
@@ -88,13 +87,12 @@ impl Alias {
         mode.is_some_and(|mode| self.leads(mode, viewer.or(Some(&self.member)), issuer))
     }
 
-    /// Whether it is in force until it is retired.
+    /// Whether the last period is open: the alias has not been retired.
     pub fn is_open(&self) -> bool {
         self.periods.last().is_some_and(|period| period.until_ms.is_none())
     }
 
-    /// Whether, declared in `mode`, it leads `viewer` to the authorizations that `granting` gave the
-    /// operator.
+    /// Whether the alias, if declared in `mode`, resolves for `viewer` to the authorizations that `granting` issued.
     pub fn leads(&self, mode: AliasMode, viewer: Option<&str>, granting: &str) -> bool {
         match mode {
             AliasMode::Receiver => viewer == Some(self.member.as_str()),
@@ -103,24 +101,24 @@ impl Alias {
     }
 }
 
-/// Method `declare-alias`: arguments.
+/// Arguments of the method `declare-alias`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DeclareAlias {
     /// Lookup tag of the alias.
     #[n(0)]
     pub alias: Hash,
-    /// Lookup tag of the operator; another than the alias.
+    /// Lookup tag of the operator; must differ from `alias`.
     #[n(1)]
     pub operator: Hash,
-    /// How it came about.
+    /// The mode of the declaration.
     #[n(2)]
     pub mode: AliasMode,
-    /// The alias in clear where the member's law publishes it.
+    /// The alias in plaintext, if it is public under the member's law.
     #[n(3)]
     pub identifier: Option<PublicIdentifier>,
 }
 
-/// Method `retire-alias`: arguments.
+/// Arguments of the method `retire-alias`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RetireAlias {
     /// Lookup tag of the alias.

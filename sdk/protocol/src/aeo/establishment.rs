@@ -7,7 +7,7 @@ use alloc::{format, string::String};
 
 use super::{Scheme, Standing, StandingAuthorization};
 
-/// Characters of a CNPJ that name the company.
+/// Number of leading characters of a CNPJ that identify the company.
 pub const CNPJ_ROOT_CHARS: usize = 8;
 
 /// Returns the CNPJ of the head office of the company with this root.
@@ -30,7 +30,7 @@ pub fn head_office(scheme: Scheme, identifier: &str) -> Option<String> {
     of_root(&cnpj[..CNPJ_ROOT_CHARS]).filter(|it| it != cnpj).map(|it| format!("{country}{it}"))
 }
 
-/// Whether a branch's `own` authorizations decide for it, whatever its head office holds.
+/// Whether a branch's `own` authorizations take precedence over its head office's: true if one is valid or suspended.
 pub fn decides_alone<'a>(own: impl IntoIterator<Item = &'a StandingAuthorization>) -> bool {
     own.into_iter().any(|it| matches!(it.standing, Standing::Valid | Standing::Suspended))
 }

@@ -1,9 +1,8 @@
-//! Identifiers of operators: how each register writes them, and their check digits.
+//! Operator identifiers: the format and the check digits of each register.
 //!
-//! An identifier is text, never a number: some have letters (the CNPJ from July 2026 on), some begin
-//! with zeros, which spreadsheets drop. Normalization makes one text of all that people write, so
-//! that one operator has one lookup tag; a check digit that does not fit is refused, because a tag
-//! of a mistyped identifier could never be told from a right one.
+//! An identifier is text, never a number: some contain letters (the CNPJ from July 2026 on), and some begin with zeros,
+//! which spreadsheets drop. Normalization maps all spellings to one text, so that an operator has one lookup tag. A
+//! wrong check digit is rejected, because the tag of a mistyped identifier cannot be distinguished from a correct tag.
 
 use alloc::{format, string::String, vec::Vec};
 
@@ -13,8 +12,8 @@ use sha2::Sha256;
 use super::spelling::{damage, is_digits, plain};
 use crate::{hash::Hash, names::named};
 
-/// A normalized identifier, at most this many characters (WCO TIN; the length is confirmed by no
-/// public text, so members may want another).
+/// Maximum length of a normalized identifier, in characters (WCO TIN). No public text confirms this length, so members
+/// may want a different one.
 pub const MAX_IDENTIFIER_CHARS: usize = 35;
 
 named! {
@@ -25,7 +24,7 @@ named! {
         Eori = 0, "eori";
         /// WCO Trader Identification Number: a country and up to 33 characters.
         Tin = 1, "tin";
-        /// Authorization number as a partner declares it (Singapore: `AEOSG` and 12).
+        /// Authorization number as a partner declares it (Singapore: `AEOSG` and 12 characters).
         Aeo = 2, "aeo";
         /// Data Universal Numbering System: nine digits.
         Duns = 3, "duns";
@@ -51,30 +50,30 @@ named! {
         PeRuc = 13, "pe-ruc";
         /// Paraguay: RUC, up to eight digits and a check digit.
         PyRuc = 14, "py-ruc";
-        /// United States: manufacturer id (MID), made of name and address.
+        /// United States: manufacturer id (MID), derived from the name and the address.
         UsMid = 15, "us-mid";
         /// Uruguay: RUT, twelve digits.
         UyRut = 16, "uy-rut";
     }
 }
 
-/// Why a text is no identifier of a scheme.
+/// The reason why a text is not a valid identifier of a scheme.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum IdentifierError {
-    /// Characters or length do not fit.
+    /// The characters or the length do not match the scheme's format.
     #[error("{text:?} is not a valid {scheme}: expected {expected}")]
     Shape {
-        /// What was written.
+        /// The input text.
         text: String,
         /// The scheme's name.
         scheme: &'static str,
-        /// What it must look like.
+        /// Description of the expected format.
         expected: &'static str,
     },
-    /// The check digit does not fit the rest: a typing error.
+    /// The check digit is wrong, which indicates a typing error.
     #[error("{text:?} is not a valid {scheme}: wrong check digit")]
     CheckDigit {
-        /// What was written.
+        /// The input text.
         text: String,
         /// The scheme's name.
         scheme: &'static str,
@@ -82,7 +81,7 @@ pub enum IdentifierError {
 }
 
 impl Scheme {
-    /// What its identifiers look like, for people.
+    /// Returns a human-readable description of the scheme's format.
     pub fn expected(self) -> &'static str {
         match self {
             Scheme::Eori => "a country code and 1 to 15 letters or digits",
@@ -119,8 +118,8 @@ impl Scheme {
         Ok(identifier)
     }
 
-    /// Like [`Scheme::normalize`], but also accepts an RFC whose check digit does not fit, because
-    /// Mexico has issued such RFCs. Use this method for lookups, changes and records.
+    /// Like [`Scheme::normalize`], but also accepts an RFC with a wrong check digit, because Mexico has issued such
+    /// RFCs. Use this method for lookups, changes and records.
     ///
     /// # Errors
     /// See [`Scheme::normalize`].
@@ -154,7 +153,7 @@ impl Scheme {
         Ok(identifier)
     }
 
-    /// Upper-case without separators; `None` if anything else is in it, or it is too long.
+    /// Returns the text in upper case without separators; `None` if it has an invalid character or is too long.
     fn significant(self, text: &str) -> Option<String> {
         let mut written = String::with_capacity(text.len().min(MAX_IDENTIFIER_CHARS + 1));
         for character in text.chars().filter_map(plain) {
@@ -174,8 +173,7 @@ impl Scheme {
         Some(written)
     }
 
-    /// Puts back the zeros that a register of fixed length begins with, and takes away those that
-    /// one of variable length does not have.
+    /// Restores the leading zeros in a fixed-length register, and removes them in a variable-length register.
     fn with_zeros(self, written: &str) -> String {
         match self {
             // Their check digits tell whether zeros were all that was missing.
@@ -223,8 +221,8 @@ impl Scheme {
         }
     }
 
-    /// Whether the check characters fit, for an identifier of the right shape. True where the register
-    /// publishes no rule, or no longer holds to it (Ecuador).
+    /// Whether the check characters of a well-formed identifier are correct. True if the register publishes no rule, or
+    /// no longer follows it (Ecuador).
     fn check_fits(self, identifier: &str) -> bool {
         let rule = match self {
             Scheme::ArCuit => Check { weights: &[2, 3, 4, 5, 6, 7], characters: "123456789-0" },
@@ -263,14 +261,14 @@ pub(super) fn cnpj_check_digit(start: &str) -> Option<char> {
 /// A check character modulo 11: the sum of the characters' values, each times its weight, counted
 /// from the right, gives a remainder.
 struct Check {
-    /// From the right; begins again where the identifier is longer.
+    /// The weights, from the right. They repeat if the identifier is longer.
     weights: &'static [u32],
-    /// The check character for each of 11 less the remainder, from 1 to 11; `-` where none exists.
+    /// The check characters, indexed by 11 minus the remainder (1 to 11); `-` where none exists.
     characters: &'static str,
 }
 
 impl Check {
-    /// Whether the last character is the one the others ask for.
+    /// Whether the last character is the check character of the preceding ones.
     fn fits(&self, identifier: &str) -> bool {
         let Some((last, body)) = identifier.as_bytes().split_last() else { return false };
         // Letters count from their place in ASCII (alphanumeric CNPJ); digits are their value.
@@ -287,8 +285,8 @@ impl Check {
     }
 }
 
-/// The check character of an RFC (SAT, annex of the rules of operation): companies' have a blank
-/// in front.
+/// Verifies the check character of an RFC (SAT, annex of the rules of operation). A company's RFC is padded with a
+/// leading space.
 fn rfc_check(identifier: &str) -> bool {
     const ALPHABET: &str = "0123456789ABCDEFGHIJKLMN&OPQRSTUVWXYZ Ñ";
     let value = |c: char| ALPHABET.chars().position(|known| known == c).map(|at| at as u32);
@@ -331,12 +329,12 @@ fn has_country(identifier: &str) -> bool {
     identifier.len() >= 2 && identifier.bytes().take(2).all(|byte| byte.is_ascii_uppercase())
 }
 
-/// The lookup tag of a normalized identifier in a channel.
+/// Returns the lookup tag of a normalized identifier under a channel's lookup key.
 pub fn lookup_tag(lookup_key: &[u8; 32], scheme: Scheme, identifier: &str) -> Hash {
     tag(lookup_key, scheme.name(), identifier)
 }
 
-/// The same for identifiers of all kinds, whose schemes have different names.
+/// Returns the lookup tag of any kind of identifier. Scheme names are unique across all kinds.
 pub(crate) fn tag(lookup_key: &[u8; 32], scheme: &str, identifier: &str) -> Hash {
     let mut mac =
         Hmac::<Sha256>::new_from_slice(lookup_key).expect("HMAC takes a key of any length");

@@ -1,25 +1,24 @@
-//! Calls, records and events of the `aeo` contract: who is an Authorized Economic Operator, and
-//! to whom that is of use.
+//! Calls, records and events of the `aeo` contract, which records the authorizations of Authorized Economic Operators
+//! (AEOs) and the mutual recognition arrangements under which they get benefits.
 //!
 //! # State
-//! An operator is known by its lookup tag, HMAC-SHA-256(channel lookup key, scheme, normalized
-//! identifier): searchable for those who hold the key, opaque to others.
+//! An operator is identified by its lookup tag, HMAC-SHA-256(channel lookup key, scheme, normalized identifier).
+//! Holders of the key can search by tag; to everyone else a tag is opaque.
 //!
 //! | key | value |
 //! |---|---|
-//! | ([`AUTHORIZATION`], tag, member, number) | [`Authorization`]: all of one operator are one provable prefix |
+//! | ([`AUTHORIZATION`], tag, member, number) | [`Authorization`]; one prefix proof covers all those of an operator |
 //! | ([`HISTORY`], tag, member, number) | record log of [`Transition`]s |
 //! | ([`TIME_LINE`], tag, member, number) | [`Moment`]s, one per transition; absent while there is only the grant |
-//! | ([`NUMBER`], member, number) | the operator's tag: a member uses a number once |
-//! | ([`PENDING`], member, tag, number) | [`PendingAction`] that waits for a second person |
-//! | ([`ALIAS`], alias tag, member, operator tag) | [`Alias`]: all meanings of one identifier are one provable prefix |
-//! | ([`ALIAS_OF`], operator tag, member, alias tag) | empty: the same from the operator's side |
+//! | ([`NUMBER`], member, number) | the operator's tag; a member never reuses a number |
+//! | ([`PENDING`], member, tag, number) | [`PendingAction`] that awaits four-eyes approval |
+//! | ([`ALIAS`], alias tag, member, operator tag) | [`Alias`]; one prefix proof covers all declarations of an alias |
+//! | ([`ALIAS_OF`], operator tag, member, alias tag) | empty: index of aliases by operator |
 //! | ([`MRA`], id) | [`Mra`] |
 //!
-//! # Two times
-//! Every transition has an *effective* time, which its member states, and a *recorded* time, which
-//! the ledger adds. [`standing`] derives from a history what was the case at one time as it was
-//! known at another.
+//! # Effective time and recorded time
+//! Every transition has an *effective* time, which its member states, and a *recorded* time, which the ledger adds.
+//! [`standing`] derives from a history the status at an effective time, as it was known at a recorded time.
 
 pub mod authorization;
 pub mod benefit;
@@ -71,5 +70,5 @@ pub const ALIAS_OF: &[u8] = b"o";
 /// First component of the keys of [`Mra`]s.
 pub const MRA: &[u8] = b"m";
 
-/// An authorization number, at most this many bytes (so that a key fits its limit).
+/// Maximum length of an authorization number in bytes, so that state keys stay within their size limit.
 pub const MAX_NUMBER_BYTES: usize = 24;

@@ -1,4 +1,4 @@
-//! Mutual recognition arrangements (MRA), as far as the question "is a benefit due?" needs them.
+//! Mutual recognition arrangements (MRA), with the terms that decide whether a benefit is due.
 
 use alloc::{string::String, vec::Vec};
 
@@ -7,24 +7,24 @@ use minicbor::{Decode, Encode};
 use super::{AeoType, AsOf, Authorization, Date, SupplyChainRole};
 use crate::{hash::Hash, identity::MemberId};
 
-/// An arrangement's id `[a-z0-9-]`, at most this many bytes.
+/// Maximum length of an arrangement's id (`[a-z0-9-]`), in bytes.
 pub const MAX_MRA_ID_BYTES: usize = 32;
 
-/// From when an arrangement of many is applied between two of them.
+/// The start date of a multilateral arrangement between two of its parties.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PairActivation {
-    /// One party; before the other in order.
+    /// The party whose id sorts first.
     #[n(0)]
     pub a: MemberId,
-    /// The other.
+    /// The party whose id sorts second.
     #[n(1)]
     pub b: MemberId,
-    /// First day.
+    /// First day on which the arrangement is in force between the two parties.
     #[n(2)]
     pub from: Date,
 }
 
-/// What was agreed. Never changes: other terms are another arrangement.
+/// The terms of an arrangement. They never change: different terms need a new arrangement.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct MraTerms {
     /// Two or more members, sorted, unique.
@@ -39,13 +39,13 @@ pub struct MraTerms {
     /// Whether the holder's consent is needed.
     #[n(3)]
     pub needs_consent: bool,
-    /// First day.
+    /// First day of validity.
     #[n(4)]
     pub valid_from: Date,
-    /// Last day, if it ends by itself.
+    /// Last day of validity, if the arrangement has a fixed term.
     #[n(5)]
     pub valid_until: Option<Date>,
-    /// Pairs that start later than the whole: sorted by (a, b), unique.
+    /// Pairs of parties that start later than `valid_from`: sorted by (a, b), unique.
     #[n(6)]
     pub activations: Vec<PairActivation>,
     /// SHA-256 of the legal text.
@@ -59,42 +59,42 @@ pub struct Acceptance {
     /// The party.
     #[n(0)]
     pub member: MemberId,
-    /// Ledger time, milliseconds since 1970.
+    /// Ledger time of recording, Unix time in milliseconds.
     #[n(1)]
     pub accepted_ms: u64,
 }
 
-/// A party's leaving.
+/// A party's departure from an arrangement.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Departure {
     /// The party.
     #[n(0)]
     pub member: MemberId,
-    /// When it takes effect, milliseconds since 1970; not before it is recorded.
+    /// Effective time of the departure, Unix time in milliseconds; never before `recorded_ms`.
     #[n(1)]
     pub effective_ms: u64,
-    /// Ledger time, milliseconds since 1970.
+    /// Ledger time of recording, Unix time in milliseconds.
     #[n(2)]
     pub recorded_ms: u64,
 }
 
-/// An arrangement with all that happened to it. Also the payload of the events
-/// `aeo.mra-proposed`, `aeo.mra-accepted` and `aeo.mra-left`.
+/// An arrangement with its acceptances and departures. Also the payload of the events `aeo.mra-proposed`,
+/// `aeo.mra-accepted` and `aeo.mra-left`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Mra {
-    /// Its id.
+    /// Id of the arrangement.
     #[n(0)]
     pub id: String,
-    /// What was agreed.
+    /// The agreed terms.
     #[n(1)]
     pub terms: MraTerms,
-    /// Who proposed it, and by that accepted it.
+    /// The member that proposed the arrangement, and thereby accepted it.
     #[n(2)]
     pub proposed_by: MemberId,
-    /// In order of time.
+    /// The acceptances, oldest first.
     #[n(3)]
     pub acceptances: Vec<Acceptance>,
-    /// In order of time.
+    /// The departures, oldest first.
     #[n(4)]
     pub departures: Vec<Departure>,
 }
@@ -108,8 +108,7 @@ impl Mra {
 }
 
 impl MraTerms {
-    /// Whether an authorization is of a kind that is recognized: granted by a party, with a type
-    /// and a role in common.
+    /// Whether these terms recognize an authorization: a party granted it, and it has a recognized type and role.
     pub fn covers(&self, authorization: &Authorization) -> bool {
         let terms = &authorization.terms;
         self.parties.contains(&authorization.member)
@@ -118,32 +117,32 @@ impl MraTerms {
     }
 }
 
-/// Method `propose-mra`: arguments. The caller's member is a party.
+/// Arguments of the method `propose-mra`. The caller's member must be a party.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ProposeMra {
-    /// A new id.
+    /// Id of the new arrangement; must be unused.
     #[n(0)]
     pub id: String,
-    /// What is proposed.
+    /// The proposed terms.
     #[n(1)]
     pub terms: MraTerms,
 }
 
-/// Method `accept-mra`: arguments.
+/// Arguments of the method `accept-mra`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AcceptMra {
-    /// Its id.
+    /// Id of the arrangement.
     #[n(0)]
     pub id: String,
 }
 
-/// Method `leave-mra`: arguments.
+/// Arguments of the method `leave-mra`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct LeaveMra {
-    /// Its id.
+    /// Id of the arrangement.
     #[n(0)]
     pub id: String,
-    /// When it takes effect, milliseconds since 1970; the time of recording if earlier.
+    /// Effective time of the departure, Unix time in milliseconds. A past time is replaced by the time of recording.
     #[n(1)]
     pub effective_ms: u64,
 }

@@ -1,4 +1,4 @@
-//! Maker and checker: what ends an authorization for ever needs two persons of its member.
+//! Four-eyes approval (maker-checker): revoking or annulling an authorization needs two persons of its member.
 
 use alloc::string::String;
 
@@ -12,11 +12,11 @@ use crate::{
     transaction::TransactionId,
 };
 
-/// How long a pending action can be approved: seven days of ledger time, so that a forgotten one
-/// does not take effect long after its reason has gone.
+/// Time allowed for approving a pending action: seven days of ledger time. The limit prevents a forgotten action from
+/// taking effect long after its reason has ceased.
 pub const PENDING_FOR_MS: u64 = 7 * super::DAY_MS;
 
-/// Who acted, as the ledger sees it: a key, and the pseudonym where a node signed for an officer.
+/// A person as the ledger identifies them: a key, and a pseudonym if a node signed for an officer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Person {
     /// The signing key.
@@ -28,13 +28,13 @@ pub struct Person {
 }
 
 impl Person {
-    /// Who stands behind a signature.
+    /// Returns the person that a signer represents.
     pub fn of(signer: &Signer) -> Person {
         Person { key_id: signer.key_id, pseudonym: signer.pseudonym }
     }
 
-    /// Whether these are two persons as far as the ledger can tell: officers are told apart by their
-    /// pseudonyms, whichever node signed for them; anyone else by the key.
+    /// Whether `self` and `other` are different persons. If both have pseudonyms, the pseudonyms are compared,
+    /// whichever nodes signed. Otherwise, the keys are compared.
     pub fn is_other_than(&self, other: &Person) -> bool {
         match (self.pseudonym, other.pseudonym) {
             (Some(one), Some(another)) => one != another,
@@ -43,14 +43,14 @@ impl Person {
     }
 }
 
-/// A revocation or annulment that waits for a second person of the member. Also the payload of
-/// the events `aeo.proposed` and `aeo.declined`.
+/// A revocation or annulment that awaits approval by a second person of the member. Also the payload of the events
+/// `aeo.proposed` and `aeo.declined`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PendingAction {
     /// The operator's lookup tag.
     #[n(0)]
     pub operator: Hash,
-    /// The member.
+    /// The member that granted the authorization.
     #[n(1)]
     pub member: MemberId,
     /// The authorization's number.
@@ -59,37 +59,37 @@ pub struct PendingAction {
     /// `Revoke` or `Annul`.
     #[n(3)]
     pub action: Action,
-    /// When it is to take effect, milliseconds since 1970; absent: when it is approved.
+    /// Effective time of the action, Unix time in milliseconds; `None` for the time of approval.
     #[n(4)]
     pub effective_ms: Option<u64>,
-    /// Why.
+    /// The reason for the action.
     #[n(5)]
     pub class: ReasonClass,
-    /// The member's reference of its decision.
+    /// The member's reference for its decision.
     #[n(6)]
     pub reference: String,
-    /// Who proposed it: may decline it, but not approve it.
+    /// The proposer, who may decline the action but not approve it.
     #[n(7)]
     pub proposed_by: Person,
-    /// The proposing transaction, by which it is approved or declined.
+    /// Id of the proposing transaction, which a call to approve or decline must name.
     #[n(8)]
     pub proposal: TransactionId,
     /// Ledger time of the proposal.
     #[n(9)]
     pub proposed_ms: u64,
-    /// Last ledger time at which it can be approved.
+    /// Last ledger time at which the action can be approved.
     #[n(10)]
     pub expires_ms: u64,
 }
 
-/// Methods `approve` and `decline`: arguments. The authorization is found by its number, which the
-/// member uses once.
+/// Arguments of the methods `approve` and `decline`. The number identifies the authorization, because a member never
+/// reuses a number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Decide {
     /// The authorization's number.
     #[n(0)]
     pub number: String,
-    /// The proposing transaction: what is approved is what was seen.
+    /// Id of the proposing transaction. It ensures that the caller decides on the proposal that they saw.
     #[n(1)]
     pub proposal: TransactionId,
 }

@@ -99,8 +99,8 @@ impl ProvenOperators {
         })
     }
 
-    /// Returns the authorizations to which an identifier leads `viewer`, or any member if `viewer` is
-    /// absent, sorted by operator, issuer and number. [`Removals::authorization`] returns the status to report.
+    /// Returns the authorizations to which an identifier resolves for `viewer` (for any member if `None`), sorted by
+    /// operator, issuer and number. [`Removals::authorization`] returns the status to report.
     pub fn authorizations(
         &self,
         tag: Hash,
@@ -118,7 +118,7 @@ impl ProvenOperators {
         histories.filter_map(|history| standing(history, as_of)).filter(is_reached).collect()
     }
 
-    /// Decides a question under an arrangement; `None` is an arrangement that is proven absent.
+    /// Evaluates a query under an arrangement. Pass `None` for an arrangement that is proven absent.
     pub fn decide(&self, mra: Option<&Mra>, question: &Question) -> Decision {
         let Question { tag, as_of, .. } = *question;
         let mut results = Vec::new();

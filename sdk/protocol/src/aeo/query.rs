@@ -1,5 +1,4 @@
-//! What can be asked about authorizations. Every query that takes an [`AsOf`] answers for the
-//! present, both times being ledger time, where it is absent.
+//! Queries of the `aeo` contract. If a query's [`AsOf`] is absent, both times default to the current ledger time.
 
 use alloc::{string::String, vec::Vec};
 
@@ -10,56 +9,56 @@ use super::{
 };
 use crate::{hash::Hash, identity::MemberId};
 
-/// What was the case at one time as it was known at another, milliseconds since 1970.
+/// The two times of a bitemporal query, as Unix time in milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AsOf {
-    /// The time that is asked about.
+    /// Effective time: the time for which the status is requested.
     #[n(0)]
     pub effective_ms: u64,
-    /// Only what the ledger had recorded by then counts.
+    /// Recorded time: only changes that the ledger had recorded by this time count.
     #[n(1)]
     pub recorded_ms: u64,
 }
 
-/// An authorization as it stood.
+/// An authorization and its status at the queried times.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct StandingAuthorization {
-    /// With the status and terms that counted then.
+    /// The authorization, with the recorded status and the terms that applied then.
     #[n(0)]
     pub authorization: Authorization,
-    /// How it stood.
+    /// The status at the effective time, taking the validity period into account.
     #[n(1)]
     pub standing: Standing,
-    /// Since when it stood so, milliseconds since 1970.
+    /// The time since which `standing` has applied, Unix time in milliseconds.
     #[n(2)]
     pub since_ms: u64,
-    /// Since when its terms were what they were, milliseconds since 1970.
+    /// The time since which the terms have applied, Unix time in milliseconds.
     #[n(3)]
     pub terms_ms: u64,
 }
 
-/// Query `find`: what an identifier leads to, directly and by aliases. The result is [`FindAnswer`].
+/// Query `find`: resolves an identifier to operators, directly and through aliases. The result is [`FindAnswer`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct FindQuery {
     /// Lookup tag of the identifier.
     #[n(0)]
     pub tag: Hash,
-    /// Who looks: its own translations count too ([`AliasMode::Receiver`]).
+    /// The querying member, whose own aliases in mode [`AliasMode::Receiver`] also apply.
     #[n(1)]
     pub viewer: Option<MemberId>,
-    /// As of when.
+    /// The effective and recorded times to query; `None` for the present.
     #[n(2)]
     pub as_of: Option<AsOf>,
 }
 
-/// What an identifier leads to.
+/// The result of a [`FindQuery`]: the operators to which an identifier resolves.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct FindAnswer {
-    /// The times it is true for.
+    /// The effective and recorded times to which the result applies.
     #[n(0)]
     pub as_of: AsOf,
-    /// The operator of the tag itself first, then those that aliases lead to, by tag. Operators
-    /// without an authorization then are left out.
+    /// The operator with the queried tag first, then the operators found through aliases, sorted by tag. Operators
+    /// without an authorization at `as_of` are omitted.
     #[n(1)]
     pub operators: Vec<FoundOperator>,
 }
@@ -67,51 +66,50 @@ pub struct FindAnswer {
 /// An operator and its authorizations.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct FoundOperator {
-    /// Its lookup tag.
+    /// The operator's lookup tag.
     #[n(0)]
     pub operator: Hash,
-    /// The declarations that led to it; none where the tag is its own.
+    /// The alias declarations that resolved to this operator; empty if the queried tag is the operator's own.
     #[n(1)]
     pub via: Vec<Via>,
-    /// By member and number.
+    /// The operator's authorizations, sorted by member and number.
     #[n(2)]
     pub authorizations: Vec<StandingAuthorization>,
 }
 
-/// A declaration that led from an identifier to an operator.
+/// An alias declaration through which an identifier resolved to an operator.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Via {
-    /// Who declared it.
+    /// The member that declared the alias.
     #[n(0)]
     pub member: MemberId,
-    /// How it came about.
+    /// The mode of the declaration.
     #[n(1)]
     pub mode: AliasMode,
 }
 
-/// Query `number`: the authorization of this number. The result is an optional
-/// [`StandingAuthorization`].
+/// Query `number`: finds an authorization by its number. The result is an optional [`StandingAuthorization`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct NumberQuery {
-    /// The member that granted it.
+    /// The member that granted the authorization.
     #[n(0)]
     pub member: MemberId,
-    /// Its number.
+    /// The authorization's number.
     #[n(1)]
     pub number: String,
-    /// As of when.
+    /// The effective and recorded times to query; `None` for the present.
     #[n(2)]
     pub as_of: Option<AsOf>,
 }
 
-/// Query `history`: the transitions of one authorization. The result is a CBOR array of at most
-/// 100 [`crate::state::RecordLogEntry`]s, oldest first; go on with a higher `from`.
+/// Query `history`: the transitions of one authorization. The result is a CBOR array of at most 100
+/// [`crate::state::RecordLogEntry`]s, oldest first. Continue with a higher `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HistoryQuery {
     /// The operator's lookup tag.
     #[n(0)]
     pub operator: Hash,
-    /// The member that granted it.
+    /// The member that granted the authorization.
     #[n(1)]
     pub member: MemberId,
     /// The authorization's number.
@@ -122,55 +120,55 @@ pub struct HistoryQuery {
     pub from: u64,
 }
 
-/// Query `list`: authorizations in key order, after a cursor. The result is [`ListPage`]. Pages that
-/// are asked with one `as_of` fit together, whatever is recorded meanwhile.
+/// Query `list`: authorizations in key order, after a cursor. The result is [`ListPage`]. Pages requested with the same
+/// `as_of` are consistent with each other, even if changes are recorded in between.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListQuery {
-    /// Which ones.
+    /// The conditions that listed authorizations must meet.
     #[n(0)]
     pub filter: ListFilter,
-    /// As of when.
+    /// The effective and recorded times to query; `None` for the present.
     #[n(1)]
     pub as_of: Option<AsOf>,
-    /// Cursor of the page before; empty for the first page.
+    /// Cursor from the previous page; empty for the first page.
     #[cbor(n(2), with = "minicbor::bytes")]
     pub after: Vec<u8>,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(3)]
     pub limit: u32,
 }
 
-/// Which authorizations are listed: those that meet every condition that is present.
+/// The filter of a [`ListQuery`]. An authorization is listed if it meets every condition that is present.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct ListFilter {
-    /// Granted by this member.
+    /// Only authorizations that this member granted.
     #[n(0)]
     pub member: Option<MemberId>,
-    /// Stood so.
+    /// Only authorizations with this status at the queried times.
     #[n(1)]
     pub standing: Option<Standing>,
-    /// Has this type.
+    /// Only authorizations of this type.
     #[n(2)]
     pub aeo_type: Option<AeoType>,
-    /// Has this role.
+    /// Only authorizations that cover this role.
     #[n(3)]
     pub role: Option<SupplyChainRole>,
-    /// Of a kind that this arrangement recognizes ([`super::MraTerms::covers`]).
+    /// Only authorizations that the arrangement with this id recognizes ([`super::MraTerms::covers`]).
     #[n(4)]
     pub mra: Option<String>,
-    /// Its last day comes by this day.
+    /// Only authorizations whose last day of validity is on or before this day.
     #[n(5)]
     pub ends_by: Option<Date>,
 }
 
-/// A page of authorizations. May hold fewer than asked for, even none, although more follow: a
-/// query looks at a bounded number of keys.
+/// A page of authorizations. A query examines a bounded number of keys, so a page may have fewer items than requested,
+/// or none, even if more follow.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListPage {
-    /// The times it is true for.
+    /// The effective and recorded times to which the result applies.
     #[n(0)]
     pub as_of: AsOf,
-    /// In key order.
+    /// The authorizations, in key order.
     #[n(1)]
     pub items: Vec<StandingAuthorization>,
     /// Cursor of the next page; empty when this is the last.
@@ -178,7 +176,7 @@ pub struct ListPage {
     pub next: Vec<u8>,
 }
 
-/// Query `aliases`: the declarations about one operator, by member and alias, also retired ones. The
+/// Query `aliases`: the alias declarations of one operator, including retired ones, sorted by member and alias. The
 /// result is a CBOR array of [`super::Alias`]es.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AliasesQuery {
@@ -187,24 +185,24 @@ pub struct AliasesQuery {
     pub operator: Hash,
 }
 
-/// Query `pending`: what waits for a second person of a member. The result is [`PendingPage`].
+/// Query `pending`: a member's actions that await four-eyes approval. The result is [`PendingPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PendingQuery {
     /// The member.
     #[n(0)]
     pub member: MemberId,
-    /// Cursor of the page before; empty for the first page.
+    /// Cursor from the previous page; empty for the first page.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub after: Vec<u8>,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(2)]
     pub limit: u32,
 }
 
-/// A page of pending actions; those that expired are among them until they are replaced.
+/// A page of pending actions. Expired actions are included until they are replaced.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PendingPage {
-    /// In key order.
+    /// The pending actions, in key order.
     #[n(0)]
     pub items: Vec<PendingAction>,
     /// Cursor of the next page; empty when this is the last.
@@ -212,10 +210,10 @@ pub struct PendingPage {
     pub next: Vec<u8>,
 }
 
-/// Query `mra`: the arrangement of this id. The result is an optional [`Mra`].
+/// Query `mra`: finds an arrangement by its id. The result is an optional [`Mra`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct MraQuery {
-    /// Its id.
+    /// Id of the arrangement.
     #[n(0)]
     pub id: String,
 }
@@ -223,21 +221,21 @@ pub struct MraQuery {
 /// Query `mras`: all arrangements by id. The result is [`MraPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct MrasQuery {
-    /// Id of the last arrangement of the page before; empty for the first page.
+    /// Id of the last arrangement of the previous page; empty for the first page.
     #[n(0)]
     pub after: String,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(1)]
     pub limit: u32,
 }
 
-/// A page of arrangements; may hold fewer than asked for although more follow.
+/// A page of arrangements. It may have fewer items than requested even if more follow.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct MraPage {
-    /// By id.
+    /// The arrangements, sorted by id.
     #[n(0)]
     pub items: Vec<Mra>,
-    /// Whether more follow the last one.
+    /// Whether more arrangements follow this page.
     #[n(1)]
     pub more: bool,
 }

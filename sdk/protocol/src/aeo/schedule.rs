@@ -14,14 +14,14 @@ use super::{
 };
 use crate::names::named;
 
-/// Result of the query `revision` from which the contract accepts [`Guarded`]. Earlier modules lack that query.
+/// Lowest result of the query `revision` at which the contract accepts [`Guarded`]. Earlier modules lack that query.
 pub const GUARDED_REVISION: u32 = 2;
 
-/// Result of the query `revision` from which the contract renews authorizations, corrects first days, and accepts
-/// changes of an authorization that has expired or ended.
+/// Lowest result of the query `revision` at which the contract renews authorizations, corrects first days, and accepts
+/// changes to an authorization that has expired or ended.
 pub const RENEWING_REVISION: u32 = 3;
 
-/// Greatest distance between ledger time and the effective time that a change states: a year. More is a typing error.
+/// Maximum distance between ledger time and a change's effective time: one year. More is treated as a typing error.
 pub const MAX_EFFECTIVE_DISTANCE_MS: u64 = 366 * super::DAY_MS;
 
 named! {
@@ -57,7 +57,7 @@ impl Term {
         }
     }
 
-    /// Gives `terms` the value that this term has in `source`.
+    /// Copies the value of this term from `source` to `terms`.
     pub fn copy(self, source: &Terms, terms: &mut Terms) {
         match self {
             Term::Types => terms.types.clone_from(&source.types),
@@ -70,27 +70,28 @@ impl Term {
     }
 }
 
-/// The second form of the arguments of `amend` and of the changes of status: the usual arguments, and a [`Guard`].
+/// The alternative argument format of `amend` and of the status changes: the usual arguments, and a [`Guard`].
 pub type Guarded<T> = (T, Guard);
 
-/// How a change relates to the authorization's other changes. The optional fields need [`RENEWING_REVISION`].
+/// Options that relate a change to the authorization's other changes. The optional fields need [`RENEWING_REVISION`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]
 pub struct Guard {
-    /// The version that the author saw. The change is refused if the authorization has another version.
+    /// The version that the author saw. The change is refused if the authorization has another version, except that a
+    /// status change may name the first of several versions that the last amendment recorded.
     #[n(0)]
     pub follows: Option<u32>,
     /// The terms in which an amendment may override amendments that take effect later.
     #[n(1)]
     pub overwrite: Vec<Term>,
     /// Whether the change cancels the one that is scheduled for the same time. The contract then records the change
-    /// with the effective time of the status or terms that continue, so that their "since" stays true.
+    /// with the effective time of the status or terms that continue, so that their start time stays correct.
     #[n(2)]
     pub cancels: bool,
     /// The first day of a new period that an amendment grants under the same number. Earlier days keep their terms.
     #[n(3)]
     pub renews_from: Option<Date>,
-    /// The right first day of the last period, with which an amendment replaces a mistyped one.
+    /// The corrected first day of the last period, with which an amendment replaces a mistyped one.
     #[n(4)]
     pub corrected_from: Option<Date>,
     /// Whether the proposal of a revocation also suspends the authorization, from the revocation's effective time.
@@ -102,7 +103,7 @@ impl Guard {
     /// Checks [`Guard::follows`] against the present version.
     ///
     /// # Errors
-    /// The message for the code `not-newest`.
+    /// Returns the message for the code `not-newest` if the versions differ.
     pub fn check_version(&self, version: usize) -> Result<(), String> {
         match self.follows {
             Some(seen) if seen as usize != version => Err(format!(
@@ -115,7 +116,7 @@ impl Guard {
     /// Checks that amending `before` to `amended` loses nothing of `later`, which takes effect at `later_ms`.
     ///
     /// # Errors
-    /// The message for the code `later-amendment`.
+    /// Returns the message for the code `later-amendment` if a term would be lost.
     pub fn check_amendment(
         &self,
         before: &Terms,
@@ -174,7 +175,7 @@ fn after(moments: &[Moment], time_ms: u64, of_status: bool) -> Vec<usize> {
 }
 
 named! {
-    /// What has become of a transition.
+    /// The phase of a transition: whether it has taken effect, will take effect, or was overridden.
     #[non_exhaustive]
     pub enum Phase {
         /// The grant, or a change that has taken effect.

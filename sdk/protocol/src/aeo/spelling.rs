@@ -44,7 +44,7 @@ pub fn normalize_number(text: &str) -> Option<String> {
     (1..=MAX_NUMBER_BYTES).contains(&number.len()).then_some(number)
 }
 
-/// Returns the types that `AEOC`, `AEOS` or `AEOF` (both) stands for, in any letter case.
+/// Parses `AEOC`, `AEOS` or `AEOF` (both types), in any letter case.
 pub fn parse_types(name: &str) -> Option<&'static [AeoType]> {
     const NAMES: [(&str, &[AeoType]); 3] =
         [("AEOC", &[AeoType::C]), ("AEOS", &[AeoType::S]), ("AEOF", &[AeoType::C, AeoType::S])];

@@ -1,9 +1,9 @@
-//! What was the case at one time, as it was known at another.
+//! Bitemporal status: the status of an authorization at an effective time, as it was known at a recorded time.
 //!
-//! Status and terms are looked at apart: each is what the *last recorded* transition of its kind
-//! says among those that were recorded by then and effective by then. So a transition recorded
-//! later overrides earlier ones from its effective time on, a transition that takes effect in
-//! the future changes nothing before, and what was known at an earlier time can be told for ever.
+//! Status and terms are evaluated separately. Each comes from the *last recorded* transition of its kind among those
+//! that were recorded by the recorded time and effective by the effective time. So a later transition overrides earlier
+//! ones from its effective time on, a scheduled transition changes nothing before it takes effect, and the result for a
+//! past recorded time can always be reproduced.
 
 use alloc::vec::Vec;
 
@@ -13,19 +13,19 @@ use super::{Action, AeoStatus, AsOf, Authorization, Date, StandingAuthorization,
 use crate::names::named;
 
 named! {
-    /// How an authorization stood at a time.
+    /// The status of an authorization at a given time, taking its validity period into account.
     pub enum Standing {
-        /// Granted, but its first day had not come.
+        /// Granted, but the validity period has not started.
         NotYetValid = 0, "not-yet-valid";
         /// In force.
         Valid = 1, "valid";
         /// Suspended.
         Suspended = 2, "suspended";
-        /// Its last day had passed.
+        /// The validity period has ended.
         Expired = 3, "expired";
         /// Ended by the member.
         Revoked = 4, "revoked";
-        /// Given up by its holder.
+        /// Withdrawn at the holder's request.
         Withdrawn = 5, "withdrawn";
         /// Void from the beginning.
         Annulled = 6, "annulled";
@@ -35,36 +35,34 @@ named! {
 /// A transition and the ledger time at which it was recorded.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Recorded {
-    /// Ledger time, milliseconds since 1970.
+    /// Ledger time of recording, Unix time in milliseconds.
     #[n(0)]
     pub recorded_ms: u64,
-    /// What was recorded.
+    /// The recorded transition.
     #[n(1)]
     pub transition: Transition,
 }
 
-/// What of a transition decides how an authorization stood: an entry of its time line, which is the
-/// concatenation of all of them, 17 bytes each: a past of many changes is looked through at a
-/// fraction of what its transitions would cost.
+/// The part of a transition that determines an authorization's status. The authorization's *time line* concatenates its
+/// moments, 17 bytes each, so a long history can be searched at a fraction of the cost of reading its transitions.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Moment {
-    /// When it was recorded: ledger time, milliseconds since 1970. Encoding: u64, big-endian.
+    /// Ledger time of recording, Unix time in milliseconds. Encoding: u64, big-endian.
     pub recorded_ms: u64,
-    /// When it takes effect, milliseconds since 1970. Encoding: u64, big-endian.
+    /// Effective time, Unix time in milliseconds. Encoding: u64, big-endian.
     pub effective_ms: u64,
-    /// The status it gave; none if it gave other terms. Encoding: a byte, the status's index in CBOR;
-    /// FF for none.
+    /// The new status; `None` for an amendment. Encoding: one byte, the status's index in CBOR, or FF for `None`.
     pub status: Option<AeoStatus>,
 }
 
-/// A moment in a time line, in bytes.
+/// Size of an encoded moment, in bytes.
 const MOMENT_BYTES: usize = 17;
 
-/// In the place of a status: other terms.
+/// The status byte of an amendment.
 const NO_STATUS: u8 = 0xff;
 
 impl Moment {
-    /// The time line of these.
+    /// Encodes moments as a time line.
     pub fn encode_line(moments: &[Moment]) -> Vec<u8> {
         let mut line = Vec::with_capacity(moments.len() * MOMENT_BYTES);
         for Moment { recorded_ms, effective_ms, status } in moments {
@@ -75,7 +73,7 @@ impl Moment {
         line
     }
 
-    /// The moments of a time line; `None` if it is none.
+    /// Decodes a time line; `None` if it is malformed.
     pub fn decode_line(line: &[u8]) -> Option<Vec<Moment>> {
         let (moments, rest) = line.as_chunks::<MOMENT_BYTES>();
         rest.is_empty().then(|| moments.iter().map(Moment::decode).collect())?
@@ -90,7 +88,7 @@ impl Moment {
         Some(Moment { recorded_ms: number(0)?, effective_ms: number(8)?, status })
     }
 
-    /// The moment of a recorded transition.
+    /// Returns the moment of a recorded transition.
     pub fn of(recorded: &Recorded) -> Moment {
         let Transition { action, effective_ms, authorization, .. } = &recorded.transition;
         Moment {
@@ -101,17 +99,17 @@ impl Moment {
     }
 }
 
-/// Which transitions of a history decide, by index.
+/// The indexes of the transitions in a history that determine the status and the terms.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Deciding {
-    /// The one whose status counts.
+    /// Index of the transition whose status applies.
     pub status: usize,
-    /// The one whose terms count.
+    /// Index of the transition whose terms apply.
     pub terms: usize,
 }
 
 impl Deciding {
-    /// Those that decide at `as_of`, from the moments of the whole history, oldest first. `None` if
+    /// Finds the transitions that apply at `as_of`. `moments` is the whole history, oldest first. Returns `None` if
     /// nothing was recorded by then.
     pub fn of(moments: &[Moment], as_of: AsOf) -> Option<Deciding> {
         // The grant counts before it takes effect: it is known to be coming.
@@ -130,8 +128,8 @@ impl Deciding {
         Some(deciding)
     }
 
-    /// The authorization of which `terms` was recorded with the transition whose terms count, with
-    /// the status that counts.
+    /// Returns `terms` with the status that applies. `terms` is the authorization as recorded with the transition at
+    /// index `self.terms`.
     pub fn authorization(self, moments: &[Moment], terms: Authorization) -> Option<Authorization> {
         let status = moments.get(self.status)?;
         // The status of the grant begins with the first day, which a correction may have moved.
@@ -145,8 +143,7 @@ impl Deciding {
     }
 }
 
-/// How an authorization stood, from its history, oldest first. `None` if nothing was recorded by
-/// then.
+/// Returns an authorization's status at `as_of` from its history, oldest first; `None` if nothing was recorded by then.
 pub fn standing(history: &[Recorded], as_of: AsOf) -> Option<StandingAuthorization> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let deciding = Deciding::of(&moments, as_of)?;
@@ -155,14 +152,14 @@ pub fn standing(history: &[Recorded], as_of: AsOf) -> Option<StandingAuthorizati
 }
 
 impl Authorization {
-    /// Whether it stands at `as_of` as recorded here: nothing was recorded after, and all of it had
-    /// taken effect. What came before does not matter then.
+    /// Whether this last recorded state applies at `as_of`: it was recorded by then, and its status and terms had taken
+    /// effect. If so, the earlier history is not needed.
     pub fn is_settled(&self, as_of: AsOf) -> bool {
         self.recorded_ms <= as_of.recorded_ms
             && self.effective_ms.max(self.terms_ms) <= as_of.effective_ms
     }
 
-    /// How it stands at a time by its status and validity, which decide then.
+    /// Returns the status at `at_ms`, assuming that this recorded status and validity period apply at that time.
     pub fn stand(self, at_ms: u64) -> StandingAuthorization {
         let Authorization { effective_ms, terms_ms, .. } = self;
         let starts_ms = self.valid_from.start_ms();

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{identity::MemberId, proof::Removals};
 
-/// The question whether a party owes benefits to an operator. An absent type or role stands for any.
+/// A query for whether a party owes benefits to an operator. An absent type or role matches any value.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct Inquiry {
@@ -55,15 +55,15 @@ impl Verdict {
 }
 
 impl Inquiry {
-    /// Creates the question about any type and role.
+    /// Creates a query for any type and role.
     pub fn new(party: MemberId, as_of: AsOf) -> Inquiry {
         Inquiry { party, as_of, aeo_type: None, role: None }
     }
 
     /// Decides among the authorizations of one operator; `None` if there are none. `mras` is sorted by id.
     ///
-    /// An authorization that an arrangement in force covers comes first, by its reason. Then come a valid one, the
-    /// reason, the latest first day, and the greatest issuer and number.
+    /// Authorizations that an arrangement in force covers rank first, ordered by reason. Ties are broken by valid
+    /// status, then reason, then the latest first day, then the greatest issuer and number.
     pub fn verdict(
         &self,
         authorizations: &[StandingAuthorization],

@@ -38,7 +38,7 @@ pub struct CopyFacts {
     pub is_replaced: bool,
     /// Whether the member owns the record, or an agreement in force covers the version.
     pub is_covered: bool,
-    /// Whether the owner or the member has ordered the erasure, or a needed consent is missing.
+    /// Whether the owner or the member has ordered the erasure, or a required consent is missing.
     pub is_barred: bool,
     /// Whether the retention period has ended.
     pub is_expired: bool,
@@ -65,12 +65,12 @@ impl CopyState {
         !matches!(self, CopyState::Expired | CopyState::Erased)
     }
 
-    /// Whether the owner still asserts the document, so that its findings and files hold.
+    /// Whether the owner still asserts the document, so that its findings and files remain valid.
     pub fn stands(self) -> bool {
         matches!(self, CopyState::Current | CopyState::Uncovered)
     }
 
-    /// Whether the document is delivered, and enters counts, names, scores and training.
+    /// Whether the document is delivered, and is used for counts, names, scores and training.
     pub fn is_usable(self) -> bool {
         self == CopyState::Current
     }

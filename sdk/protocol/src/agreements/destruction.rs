@@ -1,4 +1,4 @@
-//! Declarations that received records are destroyed.
+//! Declarations that received records have been erased.
 
 use minicbor::{Decode, Encode};
 
@@ -8,47 +8,47 @@ use crate::{
     records::RecordId,
 };
 
-/// Method `destroyed`: arguments. A node of the caller's member has destroyed all versions that it had of a record, and the
+/// Arguments of the method `destroyed`: a node of the caller's member has erased all its versions of a record, and the
 /// secrets of their commitments.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Destroyed {
-    /// Which record.
+    /// The erased record.
     #[n(0)]
     pub record: RecordRef,
-    /// The node, as its member says.
+    /// The node that erased its copy, as stated by its member.
     #[n(1)]
     pub node: NodeId,
 }
 
-/// A member's declaration that one of its nodes has destroyed what it had of a record. Also the payload of the event
+/// A member's declaration that one of its nodes has erased its copy of a record. Also the payload of the event
 /// `agreements.destroyed`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Destruction {
-    /// Which record.
+    /// The erased record.
     #[n(0)]
     pub record: RecordRef,
-    /// The member that had it.
+    /// The member that held the copy.
     #[n(1)]
     pub holder: MemberId,
-    /// Ledger time, milliseconds since 1970.
+    /// Ledger time of the declaration, Unix time in milliseconds.
     #[n(2)]
     pub declared_ms: u64,
-    /// The node that had a copy: each of a member's nodes has its own.
+    /// The node that held the copy. Each of a member's nodes has its own copy.
     #[n(3)]
     pub node: NodeId,
 }
 
-/// A record, whoever's it is. Arguments of the query `destructions`, whose result is an array of all [`Destruction`]s of
-/// the record, by holder and node.
+/// A reference to a record of any member. Also the arguments of the query `destructions`, whose result is an array of
+/// all [`Destruction`]s of the record, sorted by holder and node.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct RecordRef {
     /// The member that owns the record.
     #[n(0)]
     pub owner: MemberId,
-    /// What it is about.
+    /// The record's type.
     #[n(1)]
     pub record_type: RecordType,
-    /// Its id.
+    /// The record's id.
     #[n(2)]
     pub id: RecordId,
 }

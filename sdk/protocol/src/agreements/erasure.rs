@@ -20,13 +20,13 @@ pub struct EraseReplaced {
     /// The record.
     #[n(0)]
     pub record: RecordRef,
-    /// Number of the first version that stays. The newest document stays in any case.
+    /// Number of the first version to retain. The newest document is always retained.
     #[n(1)]
     pub before: u32,
     /// Ledger time of the order, Unix time in milliseconds; 0 in a call.
     #[n(2)]
     pub ordered_ms: u64,
-    /// Pseudonym of the second person, if the member requires four-eyes approval.
+    /// Pseudonym of the approver, if the member requires four-eyes approval.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
@@ -43,8 +43,8 @@ impl EraseReplaced {
     }
 }
 
-/// Method `destroyed-replaced`: a node of the caller's member holds no replaced version of a record before a number. Also
-/// the stored declaration, and the payload of the event `agreements.replaced-destroyed`.
+/// Method `destroyed-replaced`: a node of the caller's member holds no replaced version of a record numbered below
+/// `before`. Also the stored declaration, and the payload of the event `agreements.replaced-destroyed`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct ReplacedDestroyed {
@@ -62,7 +62,7 @@ impl ReplacedDestroyed {
     /// Topic of the event.
     pub const TOPIC: &str = "agreements.replaced-destroyed";
 
-    /// Creates the arguments with which a member's node answers an order.
+    /// Creates the arguments with which a member's node confirms that it has executed an order.
     pub fn new(order: EraseReplaced, holder: MemberId, node: NodeId) -> ReplacedDestroyed {
         let declaration = Destruction { record: order.record, holder, declared_ms: 0, node };
         ReplacedDestroyed { declaration, before: order.before }

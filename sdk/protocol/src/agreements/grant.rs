@@ -1,4 +1,4 @@
-//! What a member may have of another's records, and why not.
+//! Access decisions: which of an owner's records a member may receive, or why access is denied.
 
 use alloc::vec::Vec;
 
@@ -12,39 +12,39 @@ use crate::{
 };
 
 named! {
-    /// Why a member gets no record. Of several agreements the one that comes closest decides, so of several
-    /// obstacles the last in this order.
+    /// The reason why a member may not receive a record. If there are several agreements, the one closest to granting
+    /// access decides: the obstacle that comes last in this order is reported.
     #[derive(PartialOrd, Ord)]
     pub enum Obstacle {
-        /// The two have no agreement with each other.
+        /// The two members have no agreement with each other.
         NoAgreement = 0, "no-agreement";
-        /// Under none of their agreements are records of this type shared.
+        /// None of the two members' agreements shares records of this type.
         NotShared = 1, "not-shared";
-        /// One of the two has not signed.
+        /// One of the two members has not signed the agreement.
         NotSigned = 2, "not-signed";
-        /// One of the two has left, or the last day has passed.
+        /// One of the two members has left the agreement, or its last day has passed.
         Ended = 3, "agreement-ended";
-        /// The first day has not come.
+        /// The agreement's validity period has not started.
         NotYetValid = 4, "not-yet-valid";
-        /// One of the two suspends the agreement.
+        /// One of the two members has suspended the agreement.
         Suspended = 5, "agreement-suspended";
         /// Only other records of this type are shared.
         OutOfScope = 6, "out-of-scope";
-        /// It was shared for a time, which is over.
+        /// The record was shared, but its retention period has ended.
         RetentionOver = 7, "retention-over";
     }
 }
 
-/// A record that a member asks for, or any record of a type.
+/// A request for access to one record, or to any record of a type.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Asked<'a> {
-    /// Whose it is.
+    /// The member that owns the record.
     pub owner: &'a str,
-    /// Who would have it.
+    /// The member that would receive the record.
     pub receiver: &'a str,
-    /// What it is about.
+    /// The record's type.
     pub record_type: RecordType,
-    /// The public facts that agreements go by; `None` for any record of the type.
+    /// The public facts that are checked against an agreement's scope; `None` for any record of the type.
     pub facts: Option<ScopeFacts<'a>>,
 }
 
@@ -53,30 +53,30 @@ pub struct Asked<'a> {
 pub struct ScopeFacts<'a> {
     /// HS chapter of the goods; 0 for none or several.
     pub chapter: u8,
-    /// What was irregular.
+    /// The categories of the irregularities.
     pub categories: &'a [Category],
-    /// Types of the authorization that the details belong to, as it stands.
+    /// The current types of the authorization to which the details belong.
     pub aeo_types: &'a [AeoType],
-    /// Roles that it covers.
+    /// The roles that this authorization covers.
     pub aeo_roles: &'a [SupplyChainRole],
-    /// When the ledger recorded it, milliseconds since 1970.
+    /// Ledger time at which the record was recorded, Unix time in milliseconds.
     pub recorded_ms: u64,
 }
 
-/// What is given, and under which agreement.
+/// A permission to receive a record: the agreement that grants it, and the terms that apply.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Grant<'a> {
     /// The agreement.
     pub agreement: &'a Agreement,
-    /// What it says of records of this type.
+    /// The agreement's terms for records of this type.
     pub share: &'a Share,
 }
 
-/// Under which agreement a record is given at a time: of several the one that withholds the fewest fields, then
-/// the first of them.
+/// Returns the agreement under which a record is shared at `at_ms`. If several apply, returns the first of those that
+/// withhold the fewest fields.
 ///
 /// # Errors
-/// The [`Obstacle`], if it is not given.
+/// The [`Obstacle`], if the record is not shared.
 pub fn granted<'a>(
     agreements: &'a [Agreement],
     asked: &Asked<'_>,
@@ -143,7 +143,7 @@ pub fn retention_end(agreements: &[Agreement], asked: &Asked<'_>, at_ms: u64) ->
 /// Checks that an agreement is in force between every two of its parties, and that none of `agreements` has replaced it.
 ///
 /// # Errors
-/// The [`Obstacle`]. An end comes first, because it is permanent.
+/// The [`Obstacle`]. [`Obstacle::Ended`] takes precedence, because it is permanent.
 pub fn binds_all(
     agreements: &[Agreement],
     agreement: &Agreement,
@@ -160,7 +160,7 @@ pub fn binds_all(
     obstacles.min_by_key(|it| (*it != Obstacle::Ended, *it)).map_or(Ok(()), Err)
 }
 
-/// Whether another one took its place, for ever: it must not be back when that one is suspended.
+/// Whether another agreement has replaced `old`. This is permanent: suspending the new one does not restore `old`.
 fn is_replaced(agreements: &[Agreement], old: &Agreement, asked: &Asked<'_>, at_ms: u64) -> bool {
     is_replaced_between(agreements, old, [asked.owner, asked.receiver], at_ms)
 }
@@ -179,13 +179,13 @@ fn is_replaced_between(
 }
 
 impl Agreement {
-    /// How a member stands to it; `None` if it is no party.
+    /// Returns a member's state in this agreement; `None` if the member is not a party.
     pub fn party(&self, member: &str) -> Option<&Party> {
         self.parties.iter().find(|party| party.member == member)
     }
 
-    /// Returns the agreement in which each removed member has left at its removal. The contract cannot see the registry,
-    /// so nodes apply this to every agreement that they read.
+    /// Returns this agreement adjusted so that each removed member has left at its removal. The contract cannot read
+    /// the registry, so nodes apply this function to every agreement that they read.
     #[must_use]
     pub fn after_removals(mut self, former: &[FormerMember]) -> Agreement {
         for party in &mut self.parties {
@@ -195,7 +195,7 @@ impl Agreement {
         self
     }
 
-    /// What it says of the records that are asked for.
+    /// Returns the terms under which this agreement shares the requested records.
     fn grants(&self, asked: &Asked<'_>, at_ms: u64) -> Result<&Share, Obstacle> {
         let both = self.party(asked.owner).and(self.party(asked.receiver));
         both.ok_or(Obstacle::NoAgreement)?;
@@ -213,7 +213,7 @@ impl Agreement {
         }
     }
 
-    /// Whether it had ended between the two members before the record was filed, and so never covered the record.
+    /// Whether the agreement ended between the two members before the record was filed, and so never covered it.
     fn ended_before(&self, asked: &Asked<'_>) -> bool {
         let left = [asked.owner, asked.receiver].map(|member| self.party(member)?.left_ms);
         let mut ends =
@@ -221,7 +221,7 @@ impl Agreement {
         asked.facts.is_some_and(|facts| ends.any(|it| it <= facts.recorded_ms))
     }
 
-    /// When it begins or began between two members; `None` if one has not signed, or left before that.
+    /// Returns the agreement's start time between two members; `None` if one has not signed, or left before the start.
     fn began_ms(&self, one: &str, other: &str) -> Option<u64> {
         let pair = [self.party(one)?, self.party(other)?];
         let signed = pair[0].signed_ms?.max(pair[1].signed_ms?);
@@ -231,10 +231,10 @@ impl Agreement {
             .then_some(began_ms)
     }
 
-    /// Whether it is in force between two members at a time.
+    /// Checks that the agreement is in force between two members at `at_ms`.
     ///
     /// # Errors
-    /// The [`Obstacle`], if not.
+    /// The [`Obstacle`], if the agreement is not in force.
     pub fn is_in_force(&self, one: &str, other: &str, at_ms: u64) -> Result<(), Obstacle> {
         let pair = self.party(one).zip(self.party(other)).ok_or(Obstacle::NoAgreement)?;
         let either = |has: fn(&Party) -> bool| has(pair.0) || has(pair.1);
@@ -264,7 +264,7 @@ impl Share {
     }
 }
 
-/// Whether a record has something that is wanted; anything will do if nothing is named.
+/// Whether `has` contains an item of `wanted`. An empty `wanted` matches everything.
 fn is_one_of<T: PartialEq>(wanted: &[T], has: &[T]) -> bool {
     wanted.is_empty() || has.iter().any(|it| wanted.contains(it))
 }

@@ -1,17 +1,17 @@
-//! Calls, state and events of the contract `agreements`: who gives which records to whom, who has destroyed
-//! what had to be destroyed, and roots of who read what.
+//! Calls, state and events of the `agreements` contract, which records the terms on which members share records, the
+//! orders and declarations of erasure, and the root hashes of access reports.
 //!
-//! An [`Agreement`] has terms, which never change: other terms are another agreement, which may replace this one.
-//! It is in force between two of its parties once both have signed it, and until one of them suspends or leaves
-//! it. What a member may have of another's records follows from all agreements between the two: [`granted`].
+//! The terms of an [`Agreement`] never change: different terms need a new agreement, which may replace the old one. An
+//! agreement is in force between two parties once both have signed it, and until one of them suspends or leaves it.
+//! [`granted`] decides from all agreements between two members which records one may receive from the other.
 //!
 //! # State
 //! | key | value |
 //! |---|---|
-//! | ([`AGREEMENT`], id) | the [`Agreement`] as it stands |
-//! | ([`HISTORY`], id) | record log of the same, one entry per change |
-//! | ([`INITIALS`], id, member) | the [`Person`](crate::aeo::Person) who has initialled it last |
-//! | ([`DESTROYED`], owner, record type, record id, holder, node) | [`Destruction`]: one provable prefix for all holders of a record |
+//! | ([`AGREEMENT`], id) | the current state of the [`Agreement`] |
+//! | ([`HISTORY`], id) | record log of the agreement's states, one entry per change |
+//! | ([`INITIALS`], id, member) | the [`Person`](crate::aeo::Person) who last initialled the agreement |
+//! | ([`DESTROYED`], owner, record type, record id, holder, node) | [`Destruction`]; one prefix covers all holders |
 //! | ([`REPLACED`], owner, record type, record id) | the last [`EraseReplaced`] |
 //! | ([`REPLACED_DESTROYED`], owner, record type, record id, holder, node) | the node's last [`ReplacedDestroyed`] |
 //! | ([`COPIES`], holder, owner, record) | the last [`EraseCopies`]; `record` is the type and the id, or `*` |
@@ -45,7 +45,7 @@ pub const CONTRACT: &str = "agreements";
 pub const AGREEMENT: &[u8] = b"a";
 /// First component of the keys of the record logs of [`Agreement`]s.
 pub const HISTORY: &[u8] = b"h";
-/// First component of the keys of those who have initialled an [`Agreement`].
+/// First component of the keys of the persons who have initialled an [`Agreement`].
 pub const INITIALS: &[u8] = b"i";
 /// First component of the keys of [`Destruction`]s.
 pub const DESTROYED: &[u8] = b"d";
@@ -58,66 +58,66 @@ pub const COPIES: &[u8] = b"c";
 /// First component of the keys of the record logs of [`Reading`]s.
 pub const READING: &[u8] = b"r";
 
-/// An agreement's id `[a-z0-9-]`, at most this many bytes.
+/// Maximum length of an agreement's id (`[a-z0-9-]`), in bytes.
 pub const MAX_ID_BYTES: usize = 32;
 
-/// An agreement with how its parties stand to it. Also the payload of the events `agreements.proposed`, `.initialled`,
+/// An agreement and the state of each party. Also the payload of the events `agreements.proposed`, `.initialled`,
 /// `.signed`, `.suspended`, `.resumed` and `.left`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Agreement {
-    /// Its id.
+    /// Id of the agreement.
     #[n(0)]
     pub id: String,
-    /// What was agreed.
+    /// The agreed terms.
     #[n(1)]
     pub terms: Terms,
-    /// Two or more, sorted by member, each once.
+    /// The parties: two or more, sorted by member, unique.
     #[n(2)]
     pub parties: Vec<Party>,
 }
 
-/// How a member stands to an agreement. Times are ledger time, milliseconds since 1970.
+/// A member's state in an agreement. Times are ledger time, Unix time in milliseconds.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Party {
     /// The member.
     #[n(0)]
     pub member: MemberId,
-    /// Since when it is bound; `None` before it signs.
+    /// Time of the member's signature; `None` until the member signs.
     #[n(1)]
     pub signed_ms: Option<u64>,
-    /// Since when it suspends the agreement, if it does.
+    /// Start of the member's current suspension of the agreement, if any.
     #[n(2)]
     pub suspended_ms: Option<u64>,
-    /// When it left the agreement, for ever.
+    /// Time at which the member left the agreement. Leaving is permanent.
     #[n(3)]
     pub left_ms: Option<u64>,
-    /// When the first of [two persons](Terms::two_persons) initialled it; `None` again once the second one has signed.
+    /// Time at which the first of [two persons](Terms::two_persons) initialled; reset to `None` when the second signs.
     #[n(4)]
     pub initialled_ms: Option<u64>,
 }
 
 impl Party {
-    /// A member that has done nothing yet.
+    /// Creates a party that has not yet initialled or signed.
     pub fn new(member: MemberId) -> Party {
         Party { member, signed_ms: None, suspended_ms: None, left_ms: None, initialled_ms: None }
     }
 }
 
-/// Method `propose`: arguments. The caller's member is a party, and signs by proposing.
+/// Arguments of the method `propose`. The caller's member must be a party, and signs by proposing.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Propose {
-    /// A new id.
+    /// Id of the new agreement; must be unused.
     #[n(0)]
     pub id: String,
-    /// Who is to sign: sorted, unique.
+    /// The members that are to sign: sorted, unique.
     #[n(1)]
     pub parties: Vec<MemberId>,
-    /// What is proposed.
+    /// The proposed terms.
     #[n(2)]
     pub terms: Terms,
 }
 
-/// Methods `sign`, `suspend`, `resume` and `leave`: arguments. The caller's member does it, with immediate effect.
+/// Arguments of the methods `sign`, `suspend`, `resume` and `leave`, which apply immediately to the caller's member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Change {
     /// The agreement's id.

@@ -1,4 +1,4 @@
-//! What can be asked about agreements.
+//! Queries of the `agreements` contract.
 
 use alloc::{string::String, vec::Vec};
 
@@ -6,14 +6,14 @@ use minicbor::{Decode, Encode};
 
 use super::Agreement;
 
-/// Query `agreement`: the [`Agreement`] of an id, or null. Query `history`: its record log, an array of at most 100
-/// [`crate::state::RecordLogEntry`]s from the entry `from` on.
+/// Arguments of two queries. `agreement` returns the [`Agreement`] with this id, or null. `history` returns its record
+/// log: an array of at most 100 [`crate::state::RecordLogEntry`]s, starting at index `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AgreementQuery {
-    /// Its id.
+    /// Id of the agreement.
     #[n(0)]
     pub id: String,
-    /// Of a history, the index of the first entry; 0 otherwise.
+    /// For `history`, the index of the first entry to return; 0 otherwise.
     #[n(1)]
     pub from: u64,
 }
@@ -21,10 +21,10 @@ pub struct AgreementQuery {
 /// Query `list`: all agreements by id. The result is [`AgreementPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListQuery {
-    /// Cursor of the page before; empty for the first page.
+    /// Cursor from the previous page; empty for the first page.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub after: Vec<u8>,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(1)]
     pub limit: u32,
 }
@@ -32,7 +32,7 @@ pub struct ListQuery {
 /// A page of agreements.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct AgreementPage {
-    /// By id.
+    /// The agreements, sorted by id.
     #[n(0)]
     pub items: Vec<Agreement>,
     /// Cursor of the next page; empty when this is the last.

@@ -1,11 +1,12 @@
-//! Who reads the records of others, as the nodes that have copies tell their owners.
+//! Access reports, with which a node that holds copies reports to each owner which of its records were read.
 //!
-//! Ledger time is divided into periods. After each one, a node makes a [`ReadingList`] for every other member: what people read
-//! there of that member's records, which may be nothing. The lists are the values of a state tree whose keys are the owners; the node
-//! notarizes its root ([`Reading`]), and then gives every owner its own list with a proof ([`ToldList`]).
+//! Ledger time is divided into periods. After each period, a node creates a [`ReadingList`] for every other member. The
+//! list holds the reads of that member's records at the node, and may be empty. The lists are the values of a state
+//! tree keyed by owner. The node notarizes the root ([`Reading`]), then sends each owner its list with a proof
+//! ([`ToldList`]).
 //!
-//! The tree has one place for each owner, so that a root stands for one list and no other. It always has as many
-//! places as there are other members, and lists are salted: neither the root nor another owner's proof tells whether anything was read.
+//! The tree has one key for each owner, so a root commits to exactly one list per owner. Every other member always has
+//! a list, and lists are salted, so neither the root nor another owner's proof reveals whether anything was read.
 
 use alloc::{collections::BTreeMap, vec::Vec};
 
@@ -22,17 +23,17 @@ use crate::{
     state::{Entry, StateKey, StateProof, Trie},
 };
 
-/// How long a period is, unless the channel says otherwise ([`crate::registry::parameter::READING_PERIOD_MS`]): an hour.
+/// Default length of a period: one hour. A channel can override it ([`crate::registry::parameter::READING_PERIOD_MS`]).
 pub const PERIOD_MS: u64 = 60 * 60 * 1000;
 
-/// Method `reading`: arguments. A node of the caller's member has made its lists for a period, which is over, and after whose
-/// beginning it notarized no others.
+/// Arguments of the method `reading`: a node of the caller's member notarizes its access reports for a period. The
+/// period must have ended, and its end must be later than the time of the node's previous notarization.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Reading {
-    /// The node, as its member says.
+    /// The reporting node, as stated by its member.
     #[n(0)]
     pub node: NodeId,
-    /// End of the period: ledger time, milliseconds since 1970, a multiple of the period's length.
+    /// End of the period: ledger time, Unix time in milliseconds, a multiple of the period's length.
     #[n(1)]
     pub until_ms: u64,
     /// Root of the tree of lists.
@@ -40,36 +41,36 @@ pub struct Reading {
     pub root: Hash,
 }
 
-/// What was read of one owner's records at a node, and in none of its lists before.
+/// An access report: the reads of one owner's records at a node that no earlier report of that node includes.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReadingList {
-    /// Random, so that nobody else can find out what the list is by trying.
+    /// Random salt, which prevents others from finding the list's content by guessing.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub salt: [u8; 32],
-    /// Sorted.
+    /// The reads, sorted.
     #[n(1)]
     pub reads: Vec<Reads>,
 }
 
-/// Reads of one record by people of the same roles.
+/// The reads of one record by users with the same roles.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Encode, Decode)]
 pub struct Reads {
-    /// What the record is about.
+    /// The record's type.
     #[n(0)]
     pub record_type: RecordType,
-    /// Its id.
+    /// The record's id.
     #[n(1)]
     pub id: RecordId,
-    /// What of it was read.
+    /// The part of the record that was read.
     #[n(2)]
     pub content: Content,
-    /// What the readers may do for their member: sorted, unique. Empty for [training reads](Reads::training).
+    /// The readers' roles in their member: sorted, unique. Empty for [training reads](Reads::training).
     #[n(3)]
     pub roles: Vec<Role>,
-    /// What the record could be used for then, by the agreement that covered it; nothing, if none did any more.
+    /// The purposes that the covering agreement allowed at that time; empty if none covered the record any longer.
     #[n(4)]
     pub purposes: Vec<Purpose>,
-    /// How often.
+    /// Number of reads.
     #[n(5)]
     pub count: u32,
 }
@@ -77,8 +78,8 @@ pub struct Reads {
 impl Reads {
     /// Returns one read of a control result for training a risk model.
     ///
-    /// A program reads the record, not a person, so the read has no roles. This marker keeps the
-    /// encoding that nodes of every release decode.
+    /// Software reads the record, not a person, so the read has no roles. Marking training reads in this way keeps an
+    /// encoding that nodes of every release can decode.
     pub fn training(id: RecordId) -> Reads {
         Reads {
             record_type: RecordType::ControlResult,
@@ -97,29 +98,29 @@ impl Reads {
 }
 
 named! {
-    /// What can be read of a record.
+    /// The part of a record that was read.
     #[derive(PartialOrd, Ord)]
     pub enum Content {
-        /// The document, or the fields of it that are shared.
+        /// The document, or its shared fields.
         Document = 0, "document";
-        /// A file that belongs to it, such as an image.
+        /// A file attached to the record, such as an image.
         Attachment = 1, "file";
     }
 }
 
-/// An owner's list, and the proof that it is the one under a notarized root.
+/// An owner's access report, with the proof that a notarized root commits to it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ToldList {
     /// The encoded [`ReadingList`].
     #[cbor(n(0), with = "minicbor::bytes")]
     pub list: Vec<u8>,
-    /// What the tree has for the owner.
+    /// Proof of the owner's entry in the tree.
     #[n(1)]
     pub proof: StateProof,
 }
 
 impl ToldList {
-    /// The list, if it is the one that the tree with this root has for `owner`.
+    /// Verifies the proof for `owner` against `root` and decodes the list. Returns `None` if either step fails.
     pub fn open(&self, owner: &str, root: &Hash) -> Option<ReadingList> {
         let notarized = self.proof.verify_key(root, &place(owner)?).ok()??;
         if notarized != Entry::plain(&self.list) {
@@ -129,10 +130,10 @@ impl ToldList {
     }
 }
 
-/// The root over the lists of a period, and what each owner is told.
+/// Builds the tree of a period's lists. Returns its root, and each owner's list with its proof.
 ///
 /// # Panics
-/// If an owner's id is longer than those of members.
+/// If an owner's id is too long to be a member id.
 pub fn tell(lists: &BTreeMap<MemberId, ReadingList>) -> (Hash, Vec<(&MemberId, ToldList)>) {
     let places = |owner: &str| place(owner).expect("ids of members are short");
     let encoded: Vec<_> = lists.iter().map(|(owner, list)| (owner, cbor::encode(list))).collect();
@@ -145,7 +146,7 @@ pub fn tell(lists: &BTreeMap<MemberId, ReadingList>) -> (Hash, Vec<(&MemberId, T
     (tree.root(), told.collect())
 }
 
-/// The key of an owner's list: it is of no contract.
+/// Returns the key of an owner's list. The key belongs to no contract.
 fn place(owner: &str) -> Option<StateKey> {
     StateKey::new(0).component(owner.as_bytes()).ok()
 }

@@ -1,4 +1,4 @@
-//! What parties agree on.
+//! The terms of a sharing agreement.
 
 use alloc::{string::String, vec::Vec};
 
@@ -13,80 +13,80 @@ use crate::{
 };
 
 named! {
-    /// What received records may be used for.
+    /// A purpose for which received records may be used.
     #[derive(PartialOrd, Ord)]
     pub enum Purpose {
         /// Recognizing each other's authorized operators.
         Recognition = 0, "mutual-recognition";
         /// Training risk models.
         RiskModels = 1, "risk-model-training";
-        /// Training people who look at images and goods.
+        /// Training staff who examine images and goods.
         Training = 2, "operator-training";
-        /// Controls that parties make together.
+        /// Controls that the parties carry out together.
         JointOperation = 3, "joint-operation";
     }
 }
 
 named! {
-    /// To whom a receiver may pass records on, outside of its node. Nodes pass on nothing, whatever is agreed.
+    /// The onward transfer that a receiver may make outside its node. Nodes themselves never forward records.
     pub enum Onward {
-        /// To those whom the owner has consented to, case by case.
+        /// Transfer to recipients to whom the owner has consented, case by case.
         WithConsent = 0, "with-consent";
-        /// To other authorities of the receiver's country, for the agreed purposes.
+        /// Transfer to other authorities of the receiver's country, for the agreed purposes.
         NationalAuthorities = 1, "national-authorities";
     }
 }
 
-/// What was agreed. Never changes.
+/// The terms of an agreement. They never change.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Terms {
-    /// The records that each party gives to the others: sorted by type, each once. Empty only if `text` is set.
+    /// The records that each party shares with the others: sorted by type, one entry each. Empty only if `text` is set.
     #[n(0)]
     pub shares: Vec<Share>,
-    /// What they may be used for: sorted, unique, not empty.
+    /// The purposes for which the records may be used: sorted, unique, not empty.
     #[n(1)]
     pub purposes: Vec<Purpose>,
-    /// First day.
+    /// First day of validity.
     #[n(2)]
     pub valid_from: Date,
-    /// Last day, if it ends by itself.
+    /// Last day of validity, if the agreement has a fixed term.
     #[n(3)]
     pub valid_until: Option<Date>,
     /// SHA-256 of the legal text.
     #[n(4)]
     pub text: Option<Hash>,
-    /// For how many days after it was recorded a receiver keeps a record; as long as its owner lets it if absent.
+    /// Retention period of a copy, in days since the record was recorded; if `None`, as long as the owner allows.
     #[n(5)]
     pub keep_days: Option<u32>,
-    /// Id of an agreement that no longer counts between two parties once this one is in force between them.
+    /// Id of an earlier agreement, which stops applying between two parties once this one is in force between them.
     #[n(6)]
     pub replaces: Option<String>,
-    /// To whom a receiver may pass records on; to nobody if absent.
+    /// The permitted onward transfer; `None` forbids it.
     #[n(7)]
     pub onward: Option<Onward>,
-    /// Maker and checker: of each party one person initials the agreement and another one signs it. True or absent.
+    /// Four-eyes approval: in each party, one person initials the agreement and another signs it. True or absent.
     #[n(8)]
     pub two_persons: Option<bool>,
 }
 
 impl Terms {
-    /// For how long a receiver keeps a record, in milliseconds; `None` if for no certain time.
+    /// Returns the retention period in milliseconds; `None` if there is no fixed period.
     pub fn kept_ms(&self) -> Option<u64> {
         self.keep_days.map(|days| u64::from(days) * DAY_MS)
     }
 }
 
-/// Records of one type that are shared.
+/// The terms for sharing the records of one type.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Share {
-    /// What they are about.
+    /// The type of the shared records.
     #[n(0)]
     pub record_type: RecordType,
-    /// Fields that are not shown, as JSON pointers: each with all that is within. `*` stands for every entry of a
-    /// list. Sorted, unique.
+    /// The withheld fields, as JSON pointers: sorted, unique. A pointer also covers everything nested in its field, and
+    /// `*` matches every entry of a list.
     #[n(1)]
     pub withheld: Vec<String>,
-    /// Only control results of goods of these HS chapters: sorted, unique; of all if empty.
+    /// Only control results for goods of these HS chapters: sorted, unique; all if empty.
     #[n(2)]
     pub chapters: Vec<u8>,
     /// Only records with an irregularity of one of these categories: sorted, unique; all if empty.
@@ -101,13 +101,13 @@ pub struct Share {
 }
 
 impl Share {
-    /// Whether a field is one of those that are not shown.
+    /// Whether the field at a JSON pointer is withheld.
     pub fn withholds(&self, pointer: &str) -> bool {
         self.withheld.iter().any(|withheld| is_within(pointer, withheld))
     }
 }
 
-/// Whether a pointer leads to a place that `pattern` names, or into it.
+/// Whether `pointer` refers to a field that `pattern` matches, or to a field nested in it.
 fn is_within(pointer: &str, pattern: &str) -> bool {
     let mut names = pointer.split('/');
     pattern

@@ -1,8 +1,7 @@
-//! Goods that travel under an ATA carnet.
+//! Movements of goods under an ATA carnet.
 //!
-//! At any time each piece is in one place: at home, on its way, or in a member's country. A movement
-//! takes pieces from one place to another, and nothing can be taken from where it is not; all
-//! consistency rules follow from that.
+//! At any time each piece is in one location: at home, on its way, or in a member's country. A movement takes pieces
+//! from one location to another, and can take only pieces that are there. All consistency rules follow from this.
 //!
 //! ```text
 //!          export                 import
@@ -17,49 +16,49 @@ use minicbor::{Decode, Encode};
 
 use crate::{aeo::Date, hash::Hash, identity::MemberId, names::named};
 
-/// The place of goods that are on their way between two countries. No member has this id; every other
-/// place is the id of the member whose country it is.
+/// The location of goods that are on their way between two countries. No member has this id. Every other location is
+/// the id of the member in whose country the goods are.
 pub const ON_ITS_WAY: &str = "";
 
 named! {
-    /// How goods cross a border, as on the vouchers of a carnet.
+    /// The kind of border crossing, as named on the vouchers of a carnet.
     pub enum Movement {
-        /// Out of the country of issue.
+        /// Export from the country of issue.
         Export = 0, "export";
-        /// Into another country, for a time.
+        /// Temporary import into another country.
         Import = 1, "import";
-        /// Out of it again.
+        /// Re-export from the country of temporary import.
         ReExport = 2, "re-export";
-        /// Back into the country of issue.
+        /// Re-import into the country of issue.
         ReImport = 3, "re-import";
     }
 }
 
-/// Pieces of one item of the general list.
+/// A quantity of one item of the carnet's general list.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ItemQuantity {
     /// The item's number, from 1.
     #[n(0)]
     pub item: u32,
-    /// Pieces, at least 1.
+    /// Number of pieces, at least 1.
     #[n(1)]
     pub pieces: u32,
 }
 
-/// Method `move`: the caller's member saw goods cross its border. Arguments.
+/// Arguments of the method `move`: the caller's member records that goods crossed its border.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Move {
-    /// The carnet.
+    /// Digest of the carnet.
     #[n(0)]
     pub carnet: Hash,
-    /// How they crossed.
+    /// The kind of crossing.
     #[n(1)]
     pub movement: Movement,
-    /// The day on the voucher, within the carnet's validity; a re-export or re-import may be later. It may
-    /// be recorded later, also after the carnet has expired.
+    /// The day on the voucher. It must be within the carnet's validity, except that a re-export or re-import may be
+    /// later. The movement may be recorded after this day, even after the carnet has expired.
     #[n(2)]
     pub day: Date,
-    /// What crossed: by item, each once, not empty.
+    /// The goods that crossed: sorted by item, each item once, not empty.
     #[n(3)]
     pub goods: Vec<ItemQuantity>,
 }
@@ -68,21 +67,21 @@ pub struct Move {
 /// Also the payload of the event `documents.moved`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Moved {
-    /// Whose border was crossed.
+    /// The member whose border was crossed.
     #[n(0)]
     pub member: MemberId,
-    /// What was recorded.
+    /// The recorded movement.
     #[n(1)]
     pub movement: Move,
 }
 
-/// The goods of a carnet in one place.
+/// The goods of a carnet in one location.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Stock {
-    /// The first day on which any came there, including by a movement that was later cancelled.
+    /// The first day on which any goods arrived there, including by a movement that was later cancelled.
     #[n(0)]
     pub since: Date,
-    /// Pieces of item 1, of item 2 and so on.
+    /// Number of pieces of each item, starting with item 1.
     #[n(1)]
     pub pieces: Vec<u32>,
 }

@@ -1,4 +1,4 @@
-//! A document, and the calls of its issuer.
+//! Documents, and the calls with which an issuer issues, revokes and replaces them.
 
 use alloc::vec::Vec;
 
@@ -8,61 +8,60 @@ use super::{FirstHolder, Title};
 use crate::{aeo::Date, hash::Hash, identity::MemberId, names::named, transaction::TransactionId};
 
 named! {
-    /// What a document is.
+    /// The kind of a document.
     #[derive(PartialOrd, Ord)]
     pub enum DocumentKind {
-        /// Where goods were made, for a lower duty.
+        /// Certificate of where goods were made, used to claim a lower duty.
         CertificateOfOrigin = 0, "certificate-of-origin";
-        /// Temporary admission without duty (Istanbul Convention, annex A).
+        /// Carnet for duty-free temporary admission (Istanbul Convention, annex A).
         AtaCarnet = 1, "ata-carnet";
-        /// Plants are free of pests (IPPC).
+        /// Certificate that plants are free of pests (IPPC).
         Phytosanitary = 2, "phytosanitary";
         /// Receipt and title of goods at sea or in multimodal transport.
         BillOfLading = 3, "bill-of-lading";
-        /// Any other.
+        /// Any other kind of document.
         Other = 4, "other";
     }
 }
 
 named! {
-    /// Status of a document as recorded. That it expired follows from its validity
-    /// ([`DocumentStanding`]).
+    /// The recorded status of a document. Expiry is derived from the validity period ([`DocumentStanding`]).
     pub enum DocumentStatus {
-        /// In force within its validity.
+        /// In force during its validity period.
         Valid = 0, "valid";
-        /// Ended by its issuer, for ever.
+        /// Permanently ended by its issuer.
         Revoked = 1, "revoked";
-        /// Another document took its place.
+        /// Replaced by another document.
         Replaced = 2, "replaced";
-        /// Its holder gave the title up to the issuer, as when goods are delivered.
+        /// The holder surrendered the title to the issuer, for example on delivery of the goods.
         Surrendered = 3, "surrendered";
     }
 }
 
 named! {
-    /// How a document stands at a time.
+    /// The status of a document at a given time, taking its validity period into account.
     pub enum DocumentStanding {
         /// In force.
         Valid = 0, "valid";
-        /// Its first day has not come.
+        /// The validity period has not started.
         NotYetValid = 1, "not-yet-valid";
-        /// Its last day is over.
+        /// The validity period has ended.
         Expired = 2, "expired";
         /// Ended by its issuer.
         Revoked = 3, "revoked";
-        /// Another document took its place.
+        /// Replaced by another document.
         Replaced = 4, "replaced";
-        /// Given up to the issuer.
+        /// Surrendered to the issuer.
         Surrendered = 5, "surrendered";
     }
 }
 
 named! {
-    /// Why an issuer revoked a document.
+    /// The reason why an issuer revoked a document.
     pub enum RevokeReason {
         /// Issued by mistake.
         Error = 0, "error";
-        /// The trader asked for it.
+        /// The trader requested the revocation.
         Request = 1, "request";
         /// Obtained by false statements, or forged.
         Fraud = 2, "fraud";
@@ -79,43 +78,43 @@ pub struct Document {
     /// SHA-256 of the file.
     #[n(0)]
     pub digest: Hash,
-    /// What it is.
+    /// The kind of document.
     #[n(1)]
     pub kind: DocumentKind,
-    /// The member that issued it, or stands for who did.
+    /// The member that issued the document, or that represents the issuing body.
     #[n(2)]
     pub issuer: MemberId,
     /// First day of validity.
     #[n(3)]
     pub valid_from: Date,
-    /// Last day of validity, if it has one.
+    /// Last day of validity, if any.
     #[n(4)]
     pub valid_until: Option<Date>,
-    /// Status.
+    /// The recorded status.
     #[n(5)]
     pub status: DocumentStatus,
-    /// Whose it is, if it can be handed over.
+    /// The current ownership, if the document is transferable.
     #[n(6)]
     pub title: Option<Title>,
-    /// The transaction that issued it: its receipt proves that the document existed by then.
+    /// The issuing transaction. Its receipt proves that the document existed by then.
     #[n(7)]
     pub issue: TransactionId,
-    /// Ledger time of the issue, milliseconds since 1970.
+    /// Ledger time of the issue, Unix time in milliseconds.
     #[n(8)]
     pub issued_ms: u64,
-    /// Why it was revoked.
+    /// The reason for the revocation, if the document is revoked.
     #[n(9)]
     pub reason: Option<RevokeReason>,
-    /// The document whose place it took.
+    /// Digest of the document that this one replaced.
     #[n(10)]
     pub replaces: Option<Hash>,
-    /// The document that took its place.
+    /// Digest of the document that replaced this one.
     #[n(11)]
     pub replaced_by: Option<Hash>,
 }
 
 impl Document {
-    /// How it stands at a time, milliseconds since 1970, if nothing more is recorded. Days are of UTC.
+    /// Returns the status at `time_ms` (Unix time in milliseconds), assuming no further changes. Days are in UTC.
     pub fn standing(&self, time_ms: u64) -> DocumentStanding {
         match self.status {
             DocumentStatus::Revoked => DocumentStanding::Revoked,
@@ -133,17 +132,17 @@ impl Document {
 }
 
 named! {
-    /// What happened to a document.
+    /// The kind of change that a [`DocumentChange`] records.
     pub enum DocumentAction {
         /// Issued.
         Issue = 0, "issue";
         /// Revoked by its issuer.
         Revoke = 1, "revoke";
-        /// Another one took its place.
+        /// Replaced by another document.
         Replace = 2, "replace";
-        /// Its title was handed over.
+        /// The title was transferred to another holder.
         Transfer = 3, "transfer";
-        /// Its title was given up to the issuer.
+        /// The title was surrendered to the issuer.
         Surrender = 4, "surrender";
     }
 }
@@ -153,57 +152,57 @@ named! {
 /// `documents.transferred` and `documents.surrendered`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentChange {
-    /// What happened.
+    /// The kind of change.
     #[n(0)]
     pub action: DocumentAction,
-    /// The document as recorded with it.
+    /// The document as recorded with this change.
     #[n(1)]
     pub document: Document,
 }
 
-/// Method `issue`: arguments. The issuer is the caller's member.
+/// Arguments of the method `issue`. The issuer is the caller's member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Issue {
-    /// SHA-256 of the file. One file is issued once.
+    /// SHA-256 of the file. A file can be issued only once.
     #[n(0)]
     pub digest: Hash,
-    /// What it is.
+    /// The kind of document.
     #[n(1)]
     pub kind: DocumentKind,
     /// First day of validity.
     #[n(2)]
     pub valid_from: Date,
-    /// Last day of validity, if it has one; an ATA carnet has.
+    /// Last day of validity, if any. Required for an ATA carnet.
     #[n(3)]
     pub valid_until: Option<Date>,
-    /// Who holds it first, if it can be handed over: a bill of lading or another title.
+    /// The first holder, if the document is transferable: a bill of lading or another title.
     #[n(4)]
     pub holder: Option<FirstHolder>,
-    /// The general list of an ATA carnet: pieces of item 1, of item 2 and so on. Empty for others.
+    /// The general list of an ATA carnet: the number of pieces of each item, from item 1. Empty for other kinds.
     #[n(5)]
     pub items: Vec<u32>,
 }
 
-/// Method `revoke`: arguments.
+/// Arguments of the method `revoke`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Revoke {
-    /// The document.
+    /// Digest of the document.
     #[n(0)]
     pub document: Hash,
-    /// Why.
+    /// The reason for the revocation.
     #[n(1)]
     pub reason: RevokeReason,
 }
 
-/// Method `replace`: another document takes the place of one that its issuer may still change: with new
-/// terms, or because the old one was lost. A title must have been surrendered before. The goods of an
-/// ATA carnet stay where they are, under the new one. Arguments.
+/// Arguments of the method `replace`: the issuer replaces a document that it may still change, to set new terms or
+/// because the old one was lost. A title must be surrendered first. The goods of an ATA carnet stay in their locations,
+/// under the new carnet.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Replace {
-    /// The document to be replaced.
+    /// Digest of the document to replace.
     #[n(0)]
     pub document: Hash,
-    /// The new one, of the same kind.
+    /// The new document, which must be of the same kind.
     #[n(1)]
     pub by: Issue,
 }

@@ -1,9 +1,9 @@
-//! Calls, records and events of the `documents` contract: papers that are shown at a border.
+//! Calls, records and events of the `documents` contract, which registers documents that are presented at a border.
 //!
-//! A document is known by the SHA-256 of its file, so that whoever holds the file can ask about it, and
-//! nobody else can tell from the ledger what it says. (A file that could be guessed needs something
-//! random in it.) The ledger answers whether it exists and since when, whether the file is unchanged, who
-//! issued it and whether it is still valid, and whose it is.
+//! A document is identified by the SHA-256 of its file. Anyone who has the file can query the document, and nobody else
+//! can learn its content from the ledger. (A file that could be guessed must include a random value.) The ledger shows
+//! whether and since when the document exists, whether the file is unchanged, who issued it, whether it is still valid,
+//! and who holds it.
 //!
 //! # State
 //! | key | value |
@@ -11,9 +11,9 @@
 //! | ([`DOCUMENT`], digest) | [`Document`] |
 //! | ([`HISTORY`], digest) | record log of [`DocumentChange`]s |
 //! | ([`ISSUED`], issuer, time u64, digest) | empty: a member's documents in order of issue |
-//! | ([`HELD`], holder's key, digest) | empty: the titles of one key are one provable prefix |
-//! | ([`STOCK`], digest, place) | [`carnet::Stock`]: the goods of an ATA carnet by place |
-//! | ("c", digest, place, day u32) | by how many pieces of each item the goods in a place changed on a day |
+//! | ([`HELD`], holder's key, digest) | empty: one prefix proof covers all titles of a key |
+//! | ([`STOCK`], digest, place) | [`carnet::Stock`]: the goods of an ATA carnet by location |
+//! | ("c", digest, place, day u32) | net change in the number of pieces of each item in a location on a day |
 //! | ([`MOVEMENTS`], digest) | record log of [`carnet::Moved`] |
 //! | ([`MOVEMENTS`], digest, [`NOTES`]) | record log of [`MovementNote`]s |
 

@@ -49,7 +49,7 @@ impl MoveWithVoucher {
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct CancelMovement {
-    /// The carnet under which the movement was recorded.
+    /// Digest of the carnet under which the movement was recorded.
     #[n(0)]
     pub carnet: Hash,
     /// The movement's number.
@@ -58,7 +58,7 @@ pub struct CancelMovement {
 }
 
 impl CancelMovement {
-    /// Names a movement.
+    /// Creates the arguments.
     pub fn new(carnet: Hash, number: u64) -> CancelMovement {
         CancelMovement { carnet, number }
     }
@@ -74,7 +74,7 @@ pub enum MovementNote {
     /// The goods crossed after the carnet's last day.
     #[n(1)]
     Late(#[n(0)] u64),
-    /// The movement no longer counts.
+    /// The movement was cancelled.
     #[n(2)]
     Cancelled(#[n(0)] u64),
 }

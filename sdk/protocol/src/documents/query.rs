@@ -1,4 +1,4 @@
-//! What can be asked about documents.
+//! Queries of the `documents` contract.
 
 use alloc::vec::Vec;
 
@@ -13,29 +13,29 @@ use crate::{
     state::RecordLogEntry,
 };
 
-/// Query `document`: what the ledger knows of a file. The result is an optional [`DocumentAnswer`]; none
-/// if it was not issued by then. The query's one time also limits what is known: for the status on another
-/// day, pass the history to [`standing`].
+/// Query `document`: looks up a file by its digest. The result is an optional [`DocumentAnswer`], absent if the
+/// document was not issued by `as_of_ms`. That time is both the effective and the recorded time. To specify them
+/// separately, pass the history to [`standing`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentQuery {
-    /// SHA-256 of the file, computed by whoever asks.
+    /// SHA-256 of the file, computed by the caller.
     #[n(0)]
     pub digest: Hash,
-    /// How it stood at this time, milliseconds since 1970; absent, or later than ledger time: now.
+    /// The time to query, Unix time in milliseconds. If absent or in the future, the current ledger time is used.
     #[n(1)]
     pub as_of_ms: Option<u64>,
 }
 
-/// The four answers. *Existence*: it was issued at `issued_ms`, by the transaction `issue`, whose
-/// receipt proves it. *Integrity*: the file has the digest that was asked for. *Origin*: the `issuer`, and
-/// whether it still stands by it (`standing`). *Ownership*: the holder's key, and since when (`title`);
-/// who claims to be the holder signs something with that key.
+/// The result of a [`DocumentQuery`], which establishes four facts. *Existence*: the transaction `issue` issued the
+/// document at `issued_ms`, as its receipt proves. *Integrity*: the file has the queried digest. *Origin*: the
+/// `issuer`, and whether the document is still valid (`standing`). *Ownership*: the holder's key, and since when it
+/// holds the title (`title`). The holder proves ownership by signing a message with that key.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentAnswer {
-    /// The time it is true for.
+    /// The time to which the result applies.
     #[n(0)]
     pub as_of_ms: u64,
-    /// How the document stands then.
+    /// The document's status at that time.
     #[n(1)]
     pub standing: DocumentStanding,
     /// The document as recorded by then.
@@ -67,12 +67,12 @@ pub fn standing(
     Ok(Some(DocumentAnswer { as_of_ms, standing: document.standing(as_of_ms), document }))
 }
 
-/// Queries `history` ([`DocumentChange`]s: every holder among them), `movements` (of an ATA carnet,
-/// [`super::Moved`]) and `movement-notes` ([`super::MovementNote`]), oldest first. The result is a CBOR array of
-/// [`RecordLogEntry`]s, at most 100; go on with a higher `from`.
+/// Arguments of the queries `history` ([`DocumentChange`]s, which include every holder), `movements` ([`super::Moved`]
+/// of an ATA carnet) and `movement-notes` ([`super::MovementNote`]). The result is a CBOR array of at most 100
+/// [`RecordLogEntry`]s, oldest first. Continue with a higher `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HistoryQuery {
-    /// The document.
+    /// Digest of the document.
     #[n(0)]
     pub document: Hash,
     /// Index of the first entry to return.
@@ -83,13 +83,13 @@ pub struct HistoryQuery {
 /// Query `issued`: documents of one issuer in order of issue. The result is [`DocumentPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct IssuedQuery {
-    /// The member.
+    /// The issuing member.
     #[n(0)]
     pub issuer: MemberId,
-    /// Cursor of the page before; empty for the first page.
+    /// Cursor from the previous page; empty for the first page.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub after: Vec<u8>,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(2)]
     pub limit: u32,
 }
@@ -100,10 +100,10 @@ pub struct HeldQuery {
     /// The holder's Ed25519 public key.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub holder: [u8; 32],
-    /// Cursor of the page before; empty for the first page.
+    /// Cursor from the previous page; empty for the first page.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub after: Vec<u8>,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(2)]
     pub limit: u32,
 }
@@ -111,7 +111,7 @@ pub struct HeldQuery {
 /// A page of documents.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentPage {
-    /// In the order of the query.
+    /// The documents, in the order that the query defines.
     #[n(0)]
     pub items: Vec<Document>,
     /// Cursor of the next page; empty when this is the last.
@@ -119,29 +119,29 @@ pub struct DocumentPage {
     pub next: Vec<u8>,
 }
 
-/// Query `carnet`: where the goods of an ATA carnet are. The result is [`CarnetAnswer`].
+/// Query `carnet`: the locations of an ATA carnet's goods. The result is [`CarnetAnswer`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CarnetQuery {
-    /// The carnet.
+    /// Digest of the carnet.
     #[n(0)]
     pub carnet: Hash,
 }
 
-/// Where goods are: by place, of all places in which any ever were. None if there is no such carnet.
+/// The goods of a carnet in every location that has ever held any. Empty if there is no such carnet.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CarnetAnswer {
-    /// By place.
+    /// The goods, sorted by location.
     #[n(0)]
     pub places: Vec<PlaceStock>,
 }
 
-/// The goods in one place.
+/// The goods in one location.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PlaceStock {
-    /// The member whose country it is, or [`super::carnet::ON_ITS_WAY`].
+    /// The member in whose country the goods are, or [`super::carnet::ON_ITS_WAY`].
     #[n(0)]
     pub place: MemberId,
-    /// What is there.
+    /// The goods in this location.
     #[n(1)]
     pub stock: Stock,
 }

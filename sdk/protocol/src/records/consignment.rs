@@ -1,6 +1,6 @@
-//! Identifiers of consignments: how people write them, their check digits, and their lookup tags.
+//! Consignment identifiers: their formats, check digits and lookup tags.
 //!
-//! They link what different administrations know about the same goods.
+//! These identifiers link the records that different administrations hold about the same goods.
 
 use alloc::string::String;
 
@@ -14,11 +14,11 @@ use crate::{
 };
 
 named! {
-    /// What identifies a consignment. Names differ from those of [`crate::aeo::Scheme`], so that tags
-    /// of both never meet.
+    /// A kind of consignment identifier. The names differ from those of [`crate::aeo::Scheme`], so that the lookup tags
+    /// of consignments and operators never collide.
     #[derive(PartialOrd, Ord)]
     pub enum ConsignmentScheme {
-        /// Unique consignment reference (WCO), given by a trader.
+        /// Unique consignment reference (WCO), assigned by a trader.
         Ucr = 0, "ucr";
         /// Movement reference number of a declaration (EU).
         Mrn = 1, "mrn";
@@ -30,7 +30,7 @@ named! {
 }
 
 impl ConsignmentScheme {
-    /// What its identifiers look like, for people.
+    /// Returns a human-readable description of the scheme's format.
     pub fn expected(self) -> &'static str {
         match self {
             ConsignmentScheme::Ucr => "1 to 35 letters or digits",
@@ -42,10 +42,10 @@ impl ConsignmentScheme {
         }
     }
 
-    /// The one way to write an identifier: upper-case, without spaces, hyphens, dots and slashes.
+    /// Returns the normal form of an identifier: upper case, without spaces, hyphens, dots and slashes.
     ///
     /// # Errors
-    /// If it does not have the shape, or its check digit does not fit.
+    /// If the format or the check digit is wrong.
     pub fn normalize(self, text: &str) -> Result<String, IdentifierError> {
         let (scheme, expected) = (self.name(), self.expected());
         // One more than the longest, so that a longer one is refused.
@@ -61,7 +61,7 @@ impl ConsignmentScheme {
         Ok(identifier)
     }
 
-    /// The lookup tag of a normalized identifier in a channel.
+    /// Returns the lookup tag of a normalized identifier under a channel's lookup key.
     pub fn lookup_tag(self, lookup_key: &[u8; 32], identifier: &str) -> Hash {
         tag(lookup_key, self.name(), identifier)
     }
@@ -96,8 +96,8 @@ impl ConsignmentScheme {
     }
 }
 
-/// Check digit of ISO 6346, which movement reference numbers have taken over: letters count from 10
-/// on without multiples of 11, each place twice as much as the one before.
+/// Returns the ISO 6346 check digit, which movement reference numbers also use. Letter values start at 10 and skip
+/// multiples of 11, and each position has twice the weight of the previous one.
 fn freight_digit(body: &[u8]) -> u8 {
     let value = |byte: u8| match byte {
         b'A'..=b'Z' => {

@@ -7,7 +7,7 @@ use minicbor::{Decode, Encode};
 /// Name of the contract.
 pub const CONTRACT: &str = "aeo-details";
 
-/// What everybody may know of who an operator is: nothing but which authorization it belongs to.
+/// The public facts of an operator's details: only the authorization to which the details belong.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DetailFacts {
     /// Number of the authorization that the same member granted ([`crate::aeo::Authorization`]).

@@ -1,4 +1,4 @@
-//! Public facts of what a document says: the private part of a document.
+//! Public facts of a document's details: the private content of a document.
 
 use minicbor::{Decode, Encode};
 
@@ -7,11 +7,11 @@ use crate::documents::DocumentKind;
 /// Name of the contract.
 pub const CONTRACT: &str = "document-details";
 
-/// What everybody may know of what a document says. Its file's digest is not among it: whoever has an agreement finds the
-/// record by it, and nobody can tell whether an unpublished document is on record.
+/// The public facts of a document's details. They omit the file's digest: a member with an agreement can find the
+/// record by that digest, but others cannot determine whether an unpublished document is on record.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DocumentFacts {
-    /// What it is.
+    /// The kind of document.
     #[n(0)]
     pub kind: DocumentKind,
 }

@@ -1,20 +1,20 @@
-//! Calls, versions and events of the contracts of notarized records, `control-results`,
-//! `reference-data`, `aeo-details`, `document-details` and `table-details`: what a control found, images to learn
-//! from, who an operator is, what a document says, what a reference table is.
+//! Calls, versions and events of the contracts of notarized records: `control-results` (findings of controls),
+//! `reference-data` (images for training), `aeo-details` (identities of operators), `document-details` (contents of
+//! documents) and `table-details` (descriptions of reference tables).
 //!
-//! The record itself, a JSON document, stays with its owner. On the ledger stand its salted
-//! commitment, the hash of its schema, lookup tags ([`ConsignmentScheme::lookup_tag`]) and
-//! a few public *facts*, chosen so that they identify nobody: [`ControlFacts`], [`ReferenceFacts`],
-//! [`DetailFacts`], [`DocumentFacts`], [`TableFacts`]. All else is the same for all kinds, and generic over the facts.
+//! The record itself, a JSON document, stays with its owner. The ledger stores its salted commitment, the hash of its
+//! schema, lookup tags ([`ConsignmentScheme::lookup_tag`]) and a few public *facts*, chosen so that they identify
+//! nobody: [`ControlFacts`], [`ReferenceFacts`], [`DetailFacts`], [`DocumentFacts`], [`TableFacts`]. The other types
+//! are shared by all kinds of record, and are generic over the facts.
 //!
 //! # State
 //! | key | value |
 //! |---|---|
 //! | ([`RECORD`], member, id) | the newest [`Version`] |
 //! | ([`HISTORY`], member, id) | record log of all [`Version`]s |
-//! | ([`TAG`], tag, member, id) | empty: all records with one tag, whoever holds them, are one provable prefix |
+//! | ([`TAG`], tag, member, id) | empty: one prefix proof covers all members' records with a tag |
 //!
-//! The owner of a record is the member of the author that notarized it. Nobody else changes it.
+//! The owner of a record is the member whose author notarized it. No other member can change it.
 
 pub mod consignment;
 pub mod control;
@@ -51,14 +51,13 @@ pub const HISTORY: &[u8] = b"h";
 /// First component of the index of records by lookup tag.
 pub const TAG: &[u8] = b"t";
 
-/// Lookup tags of one version at most: containers, declaration, parcel, or identifiers of an operator. Each is a key of the
-/// state.
+/// Maximum number of lookup tags of one version (containers, declaration, parcel, or an operator's identifiers). Each
+/// tag adds a key to the state.
 pub const MAX_TAGS: usize = 8;
 
 named! {
-    /// What was irregular, in classes that administrations agree on sharing: what is declared
-    /// wrongly (after SISAM's kinds of errors), and what must not cross a border as it did (after the
-    /// WCO's Customs Enforcement Network).
+    /// A category of irregularity that administrations agree to share: false declarations (based on SISAM's kinds of
+    /// errors), and illicit border crossings (based on the WCO's Customs Enforcement Network).
     #[derive(PartialOrd, Ord)]
     pub enum Category {
         /// The declared value.
@@ -67,9 +66,9 @@ named! {
         Classification = 1, "classification";
         /// The origin, or the preference that was claimed for it.
         Origin = 2, "origin";
-        /// More, less or other goods than declared, or none declared at all.
+        /// More, fewer or different goods than declared, or undeclared goods.
         Quantity = 3, "quantity";
-        /// Duties and taxes in other ways: rate, exemption, procedure, anti-dumping.
+        /// Other irregularities in duties and taxes: rate, exemption, procedure, anti-dumping.
         Revenue = 4, "revenue";
         /// A licence, permit or certificate is missing or not valid.
         Licence = 5, "licence";
@@ -79,17 +78,17 @@ named! {
         Narcotics = 7, "narcotics";
         /// Weapons, ammunition, explosives.
         Weapons = 8, "weapons";
-        /// Goods of dual use, or under sanctions.
+        /// Dual-use goods, or goods under sanctions.
         Strategic = 9, "strategic";
         /// Counterfeit or pirated goods.
         Ipr = 10, "ipr";
-        /// Protected animals and plants, and what is made of them.
+        /// Protected animals and plants, and products made from them.
         Cites = 11, "cites";
         /// Waste, and substances that harm the environment.
         Waste = 12, "waste";
         /// Cultural goods.
         Culture = 13, "culture";
-        /// Cash and what serves as such.
+        /// Cash and cash equivalents.
         Cash = 14, "cash";
         /// Goods that endanger health or safety: medicines, food, products, radiation.
         Safety = 15, "safety";

@@ -28,7 +28,7 @@ named! {
         Candidate = 0, "candidate";
         /// Approved by a second person; the member's nodes score with this model by default.
         Active = 1, "active";
-        /// Taken out of use, or replaced by another model.
+        /// Withdrawn from use, or replaced by another model.
         Retired = 2, "retired";
     }
 }

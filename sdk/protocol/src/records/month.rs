@@ -1,4 +1,4 @@
-//! Months: as close as the ledger says when something happened.
+//! Calendar months: the precision with which a record's public facts state a date.
 
 use core::{fmt, str::FromStr};
 
@@ -12,11 +12,11 @@ use crate::aeo::Date;
 pub struct Month(#[n(0)] pub u32);
 
 impl Month {
-    /// January 1990. What is older is a typing error: nobody kept results in machines then that
-    /// would be of use now.
+    /// The earliest accepted month, January 1990. Earlier months are treated as typing errors, because no useful
+    /// electronic results exist from that time.
     pub const FIRST: Month = Month(1990 * 12);
 
-    /// The month of a day.
+    /// Returns the month that contains `day`.
     pub fn of(day: Date) -> Month {
         let (year, month, _) = day.civil();
         Month(year * 12 + month - 1)
@@ -29,7 +29,7 @@ impl fmt::Display for Month {
     }
 }
 
-/// The text is no `YYYY-MM`.
+/// The text is not a month in the format `YYYY-MM`, in 1970 or later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("expected a month as YYYY-MM, 1970 or later")]
 pub struct ParseMonthError;

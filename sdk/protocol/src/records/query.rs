@@ -1,4 +1,4 @@
-//! What can be asked about records.
+//! Queries of the contracts of notarized records.
 
 use alloc::vec::Vec;
 
@@ -10,22 +10,22 @@ use crate::{hash::Hash, identity::MemberId};
 /// Query `record`: one record. The result is its newest [`Version`], or null.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct RecordQuery {
-    /// The member that owns it.
+    /// The member that owns the record.
     #[n(0)]
     pub member: MemberId,
-    /// Its id.
+    /// The record's id.
     #[n(1)]
     pub id: RecordId,
 }
 
 /// Query `history`: the versions of one record. The result is a CBOR array of at most 100
-/// [`crate::state::RecordLogEntry`]s, oldest first; go on with a higher `from`.
+/// [`crate::state::RecordLogEntry`]s, oldest first. Continue with a higher `from`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct HistoryQuery {
-    /// The member that owns it.
+    /// The member that owns the record.
     #[n(0)]
     pub member: MemberId,
-    /// Its id.
+    /// The record's id.
     #[n(1)]
     pub id: RecordId,
     /// Index of the first entry to return.
@@ -33,34 +33,34 @@ pub struct HistoryQuery {
     pub from: u64,
 }
 
-/// Query `tagged`: records whose newest version has a lookup tag, also withdrawn ones, by member and
+/// Query `tagged`: the records whose newest version has a lookup tag, including withdrawn ones, sorted by member and
 /// id. The result is [`RecordPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TaggedQuery {
     /// The lookup tag.
     #[n(0)]
     pub tag: Hash,
-    /// Only this member's: whatever others have under the tag, these are as quick to read.
+    /// Only this member's records. Other members' records with the same tag then do not slow the query.
     #[n(1)]
     pub member: Option<MemberId>,
-    /// Cursor of the page before; empty for the first page.
+    /// Cursor from the previous page; empty for the first page.
     #[cbor(n(2), with = "minicbor::bytes")]
     pub after: Vec<u8>,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(3)]
     pub limit: u32,
 }
 
-/// Query `list`: records by member and id, also withdrawn ones. The result is [`RecordPage`].
+/// Query `list`: records sorted by member and id, including withdrawn ones. The result is [`RecordPage`].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ListQuery {
-    /// Only this member's.
+    /// Only this member's records.
     #[n(0)]
     pub member: Option<MemberId>,
-    /// Cursor of the page before; empty for the first page.
+    /// Cursor from the previous page; empty for the first page.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub after: Vec<u8>,
-    /// At most this many: 1 to 100.
+    /// Maximum number of items in the page: 1 to 100.
     #[n(2)]
     pub limit: u32,
 }

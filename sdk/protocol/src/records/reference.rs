@@ -1,4 +1,4 @@
-//! Public facts of reference data: images and spectra that people and programs learn from.
+//! Public facts of reference data: images and spectra for training people and models.
 
 use alloc::vec::Vec;
 
@@ -11,7 +11,7 @@ use crate::names::named;
 pub const CONTRACT: &str = "reference-data";
 
 named! {
-    /// How the goods were looked into.
+    /// The technique with which the goods were examined.
     pub enum Modality {
         /// X-ray or gamma-ray images.
         XRay = 0, "x-ray";
@@ -21,64 +21,64 @@ named! {
 }
 
 named! {
-    /// Where the data comes from: each kind has its own bias.
+    /// The origin of the data. Each origin has its own bias.
     pub enum Nature {
-        /// Recorded in operation.
+        /// Recorded during real operations.
         Real = 0, "real";
         /// Computed, or composed of other images.
         Synthetic = 1, "synthetic";
-        /// Recorded of goods that were arranged for it.
+        /// Recorded from goods that were arranged for this purpose.
         Staged = 2, "staged";
     }
 }
 
 named! {
-    /// How far one can rely on the annotations.
+    /// The review level of the annotations, which indicates their reliability.
     pub enum Annotation {
-        /// There are none.
+        /// The data has no annotations.
         None = 0, "none";
-        /// By one person, or by a program.
+        /// Annotated by one person, or by software.
         Proposed = 1, "proposed";
         /// Reviewed by a second person of the owner.
         Reviewed = 2, "reviewed";
-        /// The consensus of annotators of two members at least. Only method `agree` records it.
+        /// Agreed by annotators of at least two members. Only the method `agree` records this level.
         Agreed = 3, "agreed";
     }
 }
 
 named! {
-    /// What the data may be used for once one has it.
+    /// The uses that are permitted to a holder of the data.
     pub enum Licence {
-        /// Anything.
+        /// Any use.
         Open = 0, "open";
-        /// Research and teaching, without passing it on.
+        /// Research and teaching, without redistribution.
         Research = 1, "research";
-        /// The work of customs administrations, models that they train included.
+        /// The work of customs administrations, including the models that they train.
         Customs = 2, "customs";
-        /// Only what an agreement with the owner says.
+        /// Only the uses that an agreement with the owner permits.
         Agreement = 3, "agreement";
     }
 }
 
-/// What everybody may know of reference data.
+/// The public facts of reference data.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReferenceFacts {
-    /// How the goods were looked into.
+    /// The technique with which the goods were examined.
     #[n(0)]
     pub modality: Modality,
-    /// Where the data comes from.
+    /// The origin of the data.
     #[n(1)]
     pub nature: Nature,
     /// Number of images or spectra, at least 1.
     #[n(2)]
     pub images: u16,
-    /// What irregular goods they show: sorted, unique; none if there are none.
+    /// The categories of irregular goods that the data shows: sorted, unique; empty if it shows none.
     #[n(3)]
     pub categories: Vec<Category>,
-    /// How far one can rely on the annotations.
+    /// The review level of the annotations.
     #[n(4)]
     pub annotation: Annotation,
-    /// What the data may be used for.
+    /// The permitted uses of the data.
     #[n(5)]
     pub licence: Licence,
 }

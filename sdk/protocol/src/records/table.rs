@@ -1,4 +1,4 @@
-//! Public facts of what a version of a reference table is.
+//! Public facts of the description of a reference table's version.
 
 use minicbor::{Decode, Encode};
 
@@ -7,11 +7,11 @@ use crate::tables::TableKind;
 /// Name of the contract.
 pub const CONTRACT: &str = "table-details";
 
-/// What everybody may know of the description of a reference table: the table itself is published elsewhere
-/// ([`crate::tables`]), if it is for all.
+/// The public facts of a reference table's description. A table that is meant for all members is itself published
+/// separately ([`crate::tables`]).
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TableFacts {
-    /// What the table is for.
+    /// The kind of table.
     #[n(0)]
     pub kind: TableKind,
 }

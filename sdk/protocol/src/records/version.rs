@@ -1,4 +1,4 @@
-//! Versions of a record, and the calls that make them. `F` are the facts of the record's kind.
+//! Versions of a record, and the calls that create them. `F` is the type of the record's public facts.
 
 use alloc::vec::Vec;
 
@@ -8,20 +8,20 @@ use super::RecordId;
 use crate::{hash::Hash, identity::MemberId, names::named};
 
 named! {
-    /// Why a record no longer counts.
+    /// The reason why a record was withdrawn.
     pub enum WithdrawalReason {
-        /// It was made in error: of another consignment, or never meant to be filed.
+        /// The record was filed in error: it concerns another consignment, or was never meant to be filed.
         Mistake = 0, "mistake";
-        /// The same is recorded under another id.
+        /// The same content is recorded under another id.
         Duplicate = 1, "duplicate";
-        /// A review, an appeal or a court came to another result.
+        /// A review, an appeal or a court reached a different result.
         Overturned = 2, "overturned";
         /// The owner may no longer use or share the record.
         Rights = 3, "rights";
     }
 }
 
-/// A version of a record as the state and the record log keep it. Also the payload of the events
+/// A version of a record, as stored in the state and in the record log. Also the payload of the events
 /// `<contract>.notarized`, `.corrected`, `.agreed` and `.withdrawn`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Version<F> {
@@ -31,7 +31,7 @@ pub struct Version<F> {
     /// The record's id.
     #[n(1)]
     pub id: RecordId,
-    /// Its number: 1 for the first. It stands in the record log at the index before.
+    /// The version number, from 1. The version's index in the record log is `number - 1`.
     #[n(2)]
     pub number: u32,
     /// Commitment of the private record.
@@ -43,26 +43,26 @@ pub struct Version<F> {
     /// Lookup tags, sorted, unique.
     #[n(5)]
     pub tags: Vec<Hash>,
-    /// What everybody may know.
+    /// The public facts of the record.
     #[n(6)]
     pub facts: F,
-    /// The other members whose people signed the call or agreed with it, sorted, unique.
+    /// The other members whose staff signed the call or agreed with it: sorted, unique.
     #[n(7)]
     pub endorsed_by: Vec<MemberId>,
-    /// Ledger time, milliseconds since 1970.
+    /// Ledger time of recording, Unix time in milliseconds.
     #[n(8)]
     pub recorded_ms: u64,
-    /// Present if the record was withdrawn, for ever; all else is then as in the version before.
+    /// The reason, if the record is withdrawn. Withdrawal is permanent, and keeps the commitment, tags and facts.
     #[n(9)]
     pub withdrawn: Option<WithdrawalReason>,
-    /// Pseudonym of the other person of the owner who approved this version, as the owner's node says; absent if one
-    /// person was enough.
+    /// Pseudonym of the owner's second person who approved this version, as stated by the owner's node; absent if
+    /// four-eyes approval was not required.
     #[cbor(n(10), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
 
 impl<F> Version<F> {
-    /// The same with other facts.
+    /// Returns this version with its facts converted by `facts`.
     pub fn map<G>(self, facts: impl FnOnce(F) -> G) -> Version<G> {
         let Version {
             member,
@@ -93,7 +93,7 @@ impl<F> Version<F> {
     }
 }
 
-/// Facts of any kind, passed over: for who asks about the rest of a [`Version`].
+/// A placeholder that skips facts of any kind during decoding. Use it to read the other fields of a [`Version`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct AnyFacts;
 
@@ -103,7 +103,7 @@ impl<'b, C> Decode<'b, C> for AnyFacts {
     }
 }
 
-/// Method `notarize`: the first version of a record of the author's member.
+/// Arguments of the method `notarize`, which creates the first version of a record of the author's member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Notarize<F> {
     /// An id that the member has not used in this contract.
@@ -118,20 +118,19 @@ pub struct Notarize<F> {
     /// At most [`super::MAX_TAGS`] lookup tags, sorted, unique.
     #[n(3)]
     pub tags: Vec<Hash>,
-    /// What everybody may know.
+    /// The public facts of the record.
     #[n(4)]
     pub facts: F,
-    /// Pseudonym of another person of the member who approved it: only where a node signs for an officer, who is the
-    /// first one.
+    /// Pseudonym of the member's second person who approved the version. Allowed only if a node signs for an officer,
+    /// who is the first person.
     #[cbor(n(5), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
 
-/// Method `correct`: a new version of a record, in full.
+/// Arguments of the method `correct`, which adds a complete new version of a record.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Correct<F> {
-    /// Number of the newest version, which it supersedes: so that nobody corrects what he has not
-    /// seen.
+    /// Number of the newest version, which this one supersedes. It ensures that the author has seen that version.
     #[n(0)]
     pub supersedes: u32,
     /// The new version.
@@ -139,36 +138,36 @@ pub struct Correct<F> {
     pub version: Notarize<F>,
 }
 
-/// Method `agree` (`reference-data` alone): the author's member agrees with the annotations of another member's
-/// record. That is a version of its own, with the same commitment.
+/// Arguments of the method `agree` (`reference-data` only): the author's member agrees with the annotations of another
+/// member's record. This creates a new version with the same commitment.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Agree {
-    /// The member that owns it.
+    /// The member that owns the record.
     #[n(0)]
     pub member: MemberId,
     /// The record's id.
     #[n(1)]
     pub id: RecordId,
-    /// Commitment of the newest version: so that nobody agrees with what he has not seen.
+    /// Commitment of the newest version. It ensures that the author agrees with the content that they saw.
     #[n(2)]
     pub commitment: Hash,
 }
 
-/// Method `withdraw`: the record no longer counts, for ever. It stays visible.
+/// Arguments of the method `withdraw`, which permanently invalidates a record. The record stays visible.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdraw {
     /// The record's id.
     #[n(0)]
     pub id: RecordId,
-    /// Why.
+    /// The reason for the withdrawal.
     #[n(1)]
     pub reason: WithdrawalReason,
-    /// As [`Notarize::approved_by`].
+    /// See [`Notarize::approved_by`].
     #[cbor(n(2), with = "minicbor::bytes")]
     pub approved_by: Option<[u8; 16]>,
 }
 
-/// Method `withdraw`, on condition that the record has not changed.
+/// Arguments of the method `withdraw` with the condition that the record has not changed.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub struct WithdrawNewest {

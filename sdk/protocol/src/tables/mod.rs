@@ -1,19 +1,20 @@
-//! Calls, records and events of the `reference-tables` contract: which version of a table was in force
-//! on a day.
+//! Calls, records and events of the `reference-tables` contract, which records the version of a table that is in force
+//! on each day.
 //!
-//! A table is a member's own (its tariff, its offices, its exchange rates) or common to all (editions
-//! of the Harmonized System, countries, the schemas of records). The file itself is not on the ledger:
-//! a version names it by its digest, so that whoever has the file can tell which version it is.
+//! A table either belongs to one member (its tariff, offices or exchange rates) or is common to all (editions of the
+//! Harmonized System, countries, the schemas of records). The file itself is not on the ledger. A version holds the
+//! file's digest, so anyone who has the file can determine its version.
 //!
 //! # State
-//! The owner of a common table is written as the empty text ([`COMMON`]).
+//! The owner of a common table is the empty string ([`COMMON`]). In a version's key, the day and the number are
+//! big-endian complements, so that the version in force comes first.
 //!
 //! | key | value |
 //! |---|---|
 //! | ([`TABLE`], owner, name) | [`Table`] |
-//! | ([`VERSION`], owner, name, day, number) | [`TableVersion`]; day and number as big-endian complements, so that what is in force comes first |
-//! | ([`HISTORY`], owner, name) | record log of [`TableVersion`]s: each as published, and again as withdrawn |
-//! | ([`DIGEST`], digest, owner, name) | day and number of the newest version of the table that is this file |
+//! | ([`VERSION`], owner, name, day, number) | [`TableVersion`] |
+//! | ([`HISTORY`], owner, name) | record log of [`TableVersion`]s: one entry per publication or withdrawal |
+//! | ([`DIGEST`], digest, owner, name) | day and number of the table's newest version with this digest |
 
 pub mod query;
 
@@ -42,11 +43,11 @@ pub const DIGEST: &[u8] = b"d";
 /// The owner of a common table. No member has this id.
 pub const COMMON: &str = "";
 
-/// A table's name `[a-z0-9-]`, at most this many bytes (so that a key fits its limit).
+/// Maximum length of a table's name (`[a-z0-9-]`) in bytes, so that state keys stay within their size limit.
 pub const MAX_TABLE_NAME_BYTES: usize = 32;
 
 named! {
-    /// What a table is for.
+    /// The kind of data that a table holds.
     #[derive(PartialOrd, Ord)]
     pub enum TableKind {
         /// Codes and their meanings: countries, offices, packages.
@@ -57,67 +58,67 @@ named! {
         Duties = 2, "duties";
         /// Rates of exchange.
         ExchangeRates = 3, "exchange-rates";
-        /// Which goods are forbidden, restricted or watched.
+        /// Lists of prohibited, restricted or monitored goods.
         Controls = 4, "controls";
         /// Labels of images and findings.
         Labels = 5, "labels";
         /// The schema of a record type: its digest is the schema hash that commitments carry.
         Schema = 6, "schema";
-        /// Which codes of one edition of a nomenclature became which of the next.
+        /// A mapping from the codes of one edition of a nomenclature to those of the next.
         Correlation = 7, "correlation";
     }
 }
 
-/// A table: one whose versions have the same name and owner.
+/// A reference table: the series of versions with the same owner and name.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Table {
-    /// The member that publishes it, or [`COMMON`].
+    /// The member that publishes the table, or [`COMMON`].
     #[n(0)]
     pub owner: MemberId,
-    /// Its name, unique for the owner.
+    /// The table's name, unique for the owner.
     #[n(1)]
     pub name: String,
-    /// What it is for; never changes.
+    /// The kind of table; never changes.
     #[n(2)]
     pub kind: TableKind,
-    /// Ledger time of the last publication or withdrawal, milliseconds since 1970.
+    /// Ledger time of the last publication or withdrawal, Unix time in milliseconds.
     #[n(3)]
     pub changed_ms: u64,
 }
 
-/// What is published: a file that counts from a day on.
+/// The content of a publication: a file, and the day on which it takes effect.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Edition {
-    /// What its keeper calls it: `2022`, `HS2022 rev. 1`; 1 to 32 printable ASCII characters.
+    /// The maintainer's name for the edition, such as `2022` or `HS2022 rev. 1`: 1 to 32 printable ASCII characters.
     #[n(0)]
     pub label: String,
-    /// First day on which it is in force; it ends when a later one begins.
+    /// First day on which the edition is in force. It stays in force until a later edition takes effect.
     #[n(1)]
     pub effective: Date,
     /// SHA-256 of the canonical file.
     #[n(2)]
     pub digest: Hash,
-    /// Rows of the table, to tell a file that was cut short; 0 where it has none, as a schema.
+    /// Number of rows, used to detect a truncated file; 0 for a file without rows, such as a schema.
     #[n(3)]
     pub rows: u32,
-    /// Where it comes from and under which licence, for people: at most 200 bytes.
+    /// Human-readable origin and licence of the file: at most 200 bytes.
     #[n(4)]
     pub source: String,
 }
 
-/// A version that was published by mistake.
+/// The withdrawal of a version that was published by mistake.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdrawal {
-    /// Ledger time, milliseconds since 1970: whoever asked before was told that the version counts.
+    /// Ledger time of the withdrawal, Unix time in milliseconds. Earlier queries treated the version as valid.
     #[n(0)]
     pub recorded_ms: u64,
-    /// Why, for people: at most 200 bytes.
+    /// Human-readable reason: at most 200 bytes.
     #[n(1)]
     pub reason: String,
 }
 
-/// A published version. Nothing of it ever changes but that it may be withdrawn. Also the payload of
-/// the events `reference-tables.published` and `reference-tables.withdrawn`.
+/// A published version of a table. It never changes, except that it may be withdrawn. Also the payload of the events
+/// `reference-tables.published` and `reference-tables.withdrawn`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TableVersion {
     /// The member that publishes the table, or [`COMMON`].
@@ -126,46 +127,46 @@ pub struct TableVersion {
     /// The table's name.
     #[n(1)]
     pub name: String,
-    /// Its number in the table: the index of its publication in the record log.
+    /// The version's number: the index of its publication in the table's record log.
     #[n(2)]
     pub number: u64,
-    /// What was published.
+    /// The published edition.
     #[n(3)]
     pub edition: Edition,
-    /// Ledger time of the publication, milliseconds since 1970.
+    /// Ledger time of the publication, Unix time in milliseconds.
     #[n(4)]
     pub published_ms: u64,
-    /// Present once it was withdrawn.
+    /// The withdrawal, if the version was withdrawn.
     #[n(5)]
     pub withdrawn: Option<Withdrawal>,
 }
 
 impl TableVersion {
-    /// Whether it was published, and not yet withdrawn, at a ledger time.
+    /// Whether the version was published, and not yet withdrawn, at the ledger time `known_ms`.
     pub fn counted_at(&self, known_ms: u64) -> bool {
         let withdrawn = self.withdrawn.as_ref().is_some_and(|it| it.recorded_ms <= known_ms);
         self.published_ms <= known_ms && !withdrawn
     }
 }
 
-/// Methods `publish` (a table of the caller's member) and `publish-common` (one of all members):
-/// arguments. The first publication makes the table. Of versions with one effective day the one that
-/// was published last counts. The result is the version's number.
+/// Arguments of the methods `publish` (a table of the caller's member) and `publish-common` (a common table). The first
+/// publication creates the table. If several versions have the same effective day, the last one published applies. The
+/// result is the version's number.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Publish {
     /// The table's name: `[a-z0-9-]{1,32}`.
     #[n(0)]
     pub name: String,
-    /// What it is for: the same for every version.
+    /// The kind of table; must be the same for every version.
     #[n(1)]
     pub kind: TableKind,
-    /// What is published.
+    /// The edition to publish.
     #[n(2)]
     pub edition: Edition,
 }
 
-/// Methods `withdraw` and `withdraw-common`: a version was published by mistake. The one before it
-/// counts again. Arguments.
+/// Arguments of the methods `withdraw` and `withdraw-common`, which withdraw a version that was published by mistake.
+/// The preceding version then applies again.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Withdraw {
     /// The table's name.
@@ -174,7 +175,7 @@ pub struct Withdraw {
     /// The version's number.
     #[n(1)]
     pub number: u64,
-    /// Why, for people: at most 200 bytes.
+    /// Human-readable reason: at most 200 bytes.
     #[n(2)]
     pub reason: String,
 }
