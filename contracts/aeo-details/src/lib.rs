@@ -1,9 +1,8 @@
-//! The contract `aeo-details`: who authorized operators are, so that partners to whom it is shown can check
-//! it. Their authorizations stand in the contract `aeo`.
+//! The contract `aeo-details`: commitments to operators' private details, against which partners verify their copies.
+//! The authorizations themselves are in the contract `aeo`.
 //!
-//! Its records are notarized as [`notary`] says; what everybody may know of one are its [`DetailFacts`], and the lookup
-//! tags of the operator's identifiers. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`, `history`,
-//! `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public data are its [`DetailFacts`] and the lookup tags of the
+//! operator's identifiers. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

@@ -1,5 +1,4 @@
-//! The contract `aeo`: who is an Authorized Economic Operator, granted by whom, since when, and to
-//! whom that is of use.
+//! The contract `aeo`: the authorizations of Authorized Economic Operators, and their mutual recognition.
 //!
 //! # Mental model
 //! An authorization is a small state machine, keyed by operator, granting member and number:
@@ -12,34 +11,31 @@
 //!                        '-----------+-------------'
 //!                                    |  withdraw (one person); revoke, annul (proposed by one
 //!                                    v  person, approved by another)
-//!                    withdrawn, revoked, annulled   (for ever)
+//!                    withdrawn, revoked, annulled   (final)
 //! ```
-//! A scheduled end gives way only to an earlier end; other changes can precede it. That it expired is
-//! not recorded: it follows from the validity and the time that is asked about. An amendment can extend or renew an
-//! expired authorization, and can withdraw the consent in every status.
-//! Every change writes the authorization as it now stands, appends a
-//! [`Transition`](precinto_protocol::aeo::Transition) to its record log and emits the same as an
-//! event, so that the present, the past and the feed can never disagree. Two times are kept apart:
-//! *effective* (when a change counts, stated by the member) and *recorded* (ledger time, added by
-//! the host); [`precinto_protocol::aeo::standing`] says what follows from both.
+//! A scheduled end can be replaced only by an earlier end; other changes can precede it. Expiry is not recorded: it
+//! follows from the validity period and the time of the query. An amendment can extend or renew an expired
+//! authorization, and can withdraw the consent in every status.
 //!
-//! Beside it stand *aliases* (an identifier means an operator, as one member declares) and
-//! *arrangements* (whose authorizations are recognized by whom).
+//! Every change stores the new state, appends a [`Transition`](precinto_protocol::aeo::Transition) to the record log
+//! and emits it as an event, so state, history and events always agree. A change has an *effective* time (stated by the
+//! member) and a *recorded* time (ledger time, added by the host). [`precinto_protocol::aeo::standing`] derives the
+//! status from both.
 //!
-//! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`,
-//! `decline`, `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`. Queries:
-//! `find`, `number`, `history`, `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments
-//! and results are defined in [`precinto_protocol::aeo`], reasons of refusal in [`code`].
+//! The contract also stores *aliases* (a member's declaration that an identifier refers to an operator) and mutual
+//! recognition *arrangements* (which members recognize each other's authorizations).
+//!
+//! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`, `decline`,
+//! `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`. Queries: `find`, `number`, `history`,
+//! `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments and results are defined in
+//! [`precinto_protocol::aeo`], rejection codes in [`code`].
 //!
 //! # Invariants
-//! * A member writes only what it granted, declared or is a party of: its id is part of the key and
-//!   taken from the author, never from the arguments. That the author is an officer is for the
-//!   endorsement policy to say.
-//! * Every field that is stored was checked here: a value read by a partner is well-formed.
-//! * Nothing is deleted but what waits for a second person; what ended stays so; a member uses a
-//!   number once.
-//! * What one member can add to the cost of a query is bounded, so that none can make another's
-//!   question unanswerable.
+//! * A member writes only its own authorizations and aliases, and arrangements to which it is a party. Its id is part
+//!   of the key and comes from the author, never from the arguments. The endorsement policy requires an officer.
+//! * Every stored field was validated here, so partners read only well-formed values.
+//! * Only proposals that await four-eyes approval are ever deleted. An end is final. A member uses a number once.
+//! * A member can add only a bounded cost to a query, so it cannot make another member's query fail.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK and the formats.

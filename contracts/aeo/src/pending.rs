@@ -1,5 +1,4 @@
-//! Maker and checker: what ends an authorization for ever is proposed by one person of its member
-//! and approved by another.
+//! Four-eyes approval: one person proposes a revocation or annulment, and another person of the member approves it.
 
 use alloc::vec::Vec;
 

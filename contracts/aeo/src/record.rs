@@ -1,4 +1,4 @@
-//! What an authorization may go through, and how it is recorded: the only place that writes one.
+//! The permitted transitions of an authorization. Only this module writes authorizations.
 
 use alloc::{format, string::String, vec, vec::Vec};
 

@@ -1,4 +1,4 @@
-//! Who has destroyed what an owner took back.
+//! Declarations by nodes that they have erased a withdrawn record.
 
 use alloc::vec::Vec;
 

@@ -1,4 +1,4 @@
-//! What each field may be.
+//! Validation of the fields of an agreement.
 
 use alloc::{format, vec::Vec};
 

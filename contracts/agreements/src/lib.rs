@@ -1,8 +1,7 @@
-//! The contract `agreements`: who gives which records to whom, until when, who has destroyed what an owner
-//! took back, and roots of who read what.
+//! The contract `agreements`: sharing agreements, orders and declarations of erasure, and the roots of access reports.
 //!
 //! # Mental model
-//! An agreement has terms that never change, and parties, each of which stands to it in its own way:
+//! An agreement has immutable terms, and a separate status for each party:
 //!
 //! ```text
 //!             propose, sign             suspend
@@ -12,26 +11,25 @@
 //!                              '------------+----------'
 //!                                           | leave
 //!                                           v
-//!                                         left   (for ever)
+//!                                         left   (final)
 //! ```
-//! Between two parties it is in force while both stand at *signed*, within its days
-//! ([`precinto_protocol::agreements::granted`]). So an agreement of many begins between the first two who sign, and
-//! whoever suspends it suspends it towards all. Every change writes the agreement as it now stands, appends
-//! it to its record log and emits it as an event.
+//! An agreement is in force between two parties while both are *signed*, within its validity period
+//! ([`precinto_protocol::agreements::granted`]). So a multilateral agreement starts between the first two signers, and
+//! a party that suspends it does so towards all others. Every change stores the new state of the agreement, appends it
+//! to the record log and emits it as an event.
 //!
-//! Where the terms ask for two persons, the first who proposes or signs for a party only *initials* the agreement. The party
-//! is bound when another person of it signs, within seven days. One person is always enough to suspend.
+//! If the terms require four-eyes approval, a party's first proposer or signer only *initials* the agreement. The party
+//! is bound when a second person signs within seven days. One person is always enough to suspend.
 //!
 //! Methods: `propose`, `sign`, `suspend`, `resume`, `leave`, `destroyed`, `erase-replaced`, `destroyed-replaced`,
-//! `erase-copies`, `reading`. Queries: `agreement`, `history`,
-//! `list`, `destructions`. Arguments and results are defined in [`precinto_protocol::agreements`], reasons of refusal in
-//! [`code`].
+//! `erase-copies`, `reading`. Queries: `agreement`, `history`, `list`, `destructions`. Arguments and results are
+//! defined in [`precinto_protocol::agreements`], rejection codes in [`code`].
 //!
 //! # Invariants
-//! * A member changes only how it stands itself: which one that is, is taken from the author.
-//! * Nobody is bound to terms that he has not signed.
+//! * A member changes only its own status. The transaction's author determines the member.
+//! * No member is bound by terms that it has not signed.
 //! * Nothing is deleted.
-//! * What a node has notarized of its reading in a period stands alone, and for ever.
+//! * A node notarizes at most one access report (`reading`) for a period, and can never replace it.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK and the formats.

@@ -1,4 +1,4 @@
-//! What parties do about agreements.
+//! The methods with which parties propose, sign, suspend, resume and leave agreements.
 
 use alloc::{format, vec::Vec};
 

@@ -1,4 +1,4 @@
-//! Roots of who reads the records of others.
+//! The method `reading`: a node notarizes the root hash of its access reports for one period.
 
 use alloc::vec::Vec;
 

@@ -1,9 +1,7 @@
-//! The contract `control-results`: what controls found, of every administration, so that all can
-//! learn from it.
+//! The contract `control-results`: commitments to the results of every member's customs inspections.
 //!
-//! Its records are notarized as [`notary`] says; what everybody may know of one are its
-//! [`ControlFacts`]. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`, `history`,
-//! `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public facts are its [`ControlFacts`]. Methods: `notarize`,
+//! `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

@@ -1,9 +1,8 @@
-//! The contract `document-details`: what documents say, so that partners to whom it is shown can check it. Whether a
-//! document is in force, and whose it is, stands in the contract `documents`.
+//! The contract `document-details`: commitments to the private content of documents, against which partners verify
+//! their copies. The status and the holder of a document are in the contract `documents`.
 //!
-//! Its records are notarized as [`notary`] says; what everybody may know of one are its [`DocumentFacts`], and the lookup
-//! tags of the consignment's identifiers. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`, `history`,
-//! `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public data are its [`DocumentFacts`] and the consignment's lookup
+//! tags. Methods: `notarize`, `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

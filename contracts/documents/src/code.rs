@@ -1,5 +1,5 @@
-//! Codes of the contract's rejections, besides those of the SDK (`bad-arguments`, `unknown-method`,
-//! `corrupt-state`). Clients branch on them: one is never given another meaning.
+//! Rejection codes, in addition to the SDK's (`bad-arguments`, `unknown-method`, `corrupt-state`). Clients depend on
+//! them, so a code never changes its meaning.
 
 /// A document with this digest was issued before, by whichever member.
 pub const DOCUMENT_EXISTS: &str = "document-exists";

@@ -1,7 +1,7 @@
-//! The contract `documents`: papers that are shown at a border, whose they are, and what crossed under them.
+//! The contract `documents`: the status of trade documents, their holders, and the goods that move under them.
 //!
 //! # Mental model
-//! A document is known by the digest of its file and has one issuer, who alone changes it:
+//! A document is identified by the digest of its file. It has one issuer, and only the issuer revokes or replaces it:
 //!
 //! ```text
 //!            issue            revoke
@@ -11,25 +11,24 @@
 //!                    v        replace       ^
 //!               surrendered ----------------'
 //! ```
-//! That it expired is not recorded: it follows from the validity and the time that is asked about.
+//! Expiry is not recorded: it follows from the validity period and the time of the query.
 //!
-//! Two kinds have more. A *title* (a bill of lading) has a holder, a trader's key, and only that key hands
-//! it over, to one that accepts it. An *ATA carnet* has goods, each piece of which is in one place: a
-//! movement takes pieces from one place to another, and is refused where they are not. A revoked carnet
-//! stays revoked, but can be replaced once, so that its goods can return.
+//! Two kinds of document have more state. A *title* (a bill of lading) has a holder, which is a trader's key. A
+//! transfer needs the signatures of that key and of the next holder. An *ATA carnet* lists goods, and each piece is in
+//! one place. A movement takes pieces from one place to another, and is rejected if the pieces are not there. A revoked
+//! carnet stays revoked, but can be replaced once, so that its goods can return.
 //!
-//! Methods: `issue`, `revoke`, `replace` (of the issuer), `transfer`, `surrender` (of the holder, carried
-//! by any member), `move` and `cancel-movement` (of the member whose border goods cross). Queries: `document`,
-//! `history`, `issued`, `held`, `carnet`, `movements`, `movement-notes`.
-//! Arguments and results are defined in [`precinto_protocol::documents`],
-//! reasons of refusal in [`code`].
+//! Methods: `issue`, `revoke`, `replace` (by the issuer); `transfer`, `surrender` (signed by the holder, submitted by
+//! any member); `move`, `cancel-movement` (by the member whose border the goods cross). Queries: `document`, `history`,
+//! `issued`, `held`, `carnet`, `movements`, `movement-notes`. Arguments and results are defined in
+//! [`precinto_protocol::documents`], rejection codes in [`code`].
 //!
 //! # Invariants
-//! * A title has exactly one holder at any time, from its issue on: a key, or the issuer once it was
-//!   surrendered. Its issuer cannot give it to another: he can only revoke it, for all to see.
-//! * No signature of a holder works twice, on another channel, or for another document.
-//! * The pieces of each item are the same in all places together, whatever moves.
-//! * The member that acts is the author's, never the arguments'.
+//! * From its issue on, a title has exactly one holder: a key, or the issuer after the surrender. The issuer cannot
+//!   transfer the title, but only revoke it publicly.
+//! * A holder's signature is valid only once, in one channel and for one document.
+//! * Movements never change the total number of pieces of an item.
+//! * The transaction's author determines the acting member; the arguments never do.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK and the formats.

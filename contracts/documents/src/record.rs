@@ -1,4 +1,4 @@
-//! How documents are found and recorded: the only place that writes one.
+//! Loading and storing documents. Only this module writes them.
 
 use alloc::{format, vec::Vec};
 

@@ -1,4 +1,4 @@
-//! Titles: handed over by the signatures of traders, whoever carries them here.
+//! Transfer and surrender of titles. The traders' signatures authorize them, whichever member submits the call.
 
 use alloc::{format, vec::Vec};
 

@@ -1,38 +1,34 @@
-//! The contract `governance`: who takes part in a channel, and with which keys.
+//! The contract `governance`: the members and nodes of a channel, and their keys.
 //!
 //! # Mental model
-//! Its state is the registry ([`precinto_protocol::registry`]) that execution, admission and
-//! clients read. Genesis fills it; afterwards only this contract writes it. Each member manages its
-//! own identities: an admin of the member enrols a key, rotates it (the new key takes over the
-//! roles, both are valid until the overlap ends) or revokes it. Every change writes the
-//! [`Identity`](precinto_protocol::registry::Identity) as it now stands, appends it to the key's
-//! record log and emits `governance.identity`; a rotation does so for both keys (`rotate` for the
-//! old, `enrol` for the new). Each member also replaces its own nodes: one retires, another one is
-//! registered in its place and, if a voter was replaced, promoted when it has caught up. Whose
-//! checkpoints count follows only when those whose checkpoints counted so far have sealed it. Evidence
-//! against a node is kept for all to see; what follows from it is for the members to say.
+//! The contract's state is the registry ([`precinto_protocol::registry`]), which execution, admission and clients read.
+//! The genesis fills it; afterwards only this contract writes it. Changes that concern all members need a proposal and
+//! ballots.
 //!
-//! Changes that concern all members need a proposal and ballots.
+//! Each member manages its own identities. An admin enrols a key, rotates it (the new key takes over the roles, and
+//! both are valid until the overlap ends) or revokes it. Every change stores the new
+//! [`Identity`](precinto_protocol::registry::Identity), appends it to the key's record log and emits
+//! `governance.identity`. A rotation does so for both keys (`rotate` for the old, `enrol` for the new).
 //!
-//! `manifest.toml` lists the methods. Queries:
-//! `members`, `nodes`, `identities`, `contracts`, `parameters`. Arguments and results are defined in
-//! [`precinto_protocol::governance`].
+//! Each member also replaces its own nodes: it retires one, registers the successor and, for a voter, promotes the
+//! successor once that has caught up. The *signer set*, whose attestations count, changes only when the current set has
+//! sealed the change. Evidence against a node is stored publicly; the members decide on the consequences.
+//!
+//! `manifest.toml` lists the methods. Queries: `members`, `nodes`, `identities`, `contracts`, `parameters`. Arguments
+//! and results are defined in [`precinto_protocol::governance`].
 //!
 //! # Invariants
-//! * A member changes its own identities only. That the author is an admin is for the endorsement
-//!   policy to say.
-//! * A key belongs to one identity for ever: its member and roles never change, and it is not
-//!   enrolled a second time.
-//! * Nothing reaches into the past: times before ledger time are raised to it, so no signature that
-//!   was made becomes valid or invalid afterwards.
-//! * A member keeps an admin who can sign and whose key has no end; it could not help itself otherwise.
-//! * Whoever enrols a key shows that he holds it.
-//! * Only a proposal changes the number of voters; ids of nodes are never used again; a
-//!   node stays listed when it is retired.
-//! * A voter is replaced only if the others are a majority of the seats.
-//! * Another signer set comes into force only by a seal of the present one, and every seal is kept.
+//! * A member changes only its own identities. The endorsement policy requires that the author is an admin.
+//! * A key belongs to one identity permanently: its member and roles never change, and it is never enrolled again.
+//! * No change is retroactive. Earlier times are raised to ledger time, so an existing signature never changes
+//!   validity.
+//! * A member always has an admin who can sign and whose key does not expire. Otherwise it would lock itself out.
+//! * Enrolling a key requires proof of possession.
+//! * Only a proposal changes the number of voters. Node ids are never reused, and a retired node stays listed.
+//! * A voter is replaced only if the other voters are a majority of the voter slots.
+//! * A new signer set comes into force only by a seal of the current one, and every seal is retained.
 //! * A new member becomes a signer only once its node runs, so an absent applicant cannot block a seal.
-//! * Keys of nodes are not enrolled or rotated here: they come and go with their node.
+//! * Node keys are not enrolled or rotated here: they are added and removed with their node.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK and the formats.

@@ -1,8 +1,8 @@
 //! Methods that change nodes of the author's member.
 //!
-//! What is written here is what members want; the Raft group follows, one step at a time, and
-//! execution writes what is in force ([`Membership`]) beside it. Only a proposal changes the number
-//! of voters: a node that replaces a voter is `joining` until its member promotes it.
+//! These methods store the desired roles. The Raft group follows one step at a time, and execution stores the actual
+//! [`Membership`]. Only a proposal changes the number of voters: a voter's successor is `joining` until its member
+//! promotes it.
 
 use alloc::{format, vec::Vec};
 

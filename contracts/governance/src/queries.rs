@@ -1,4 +1,4 @@
-//! Queries: the registry as it stands.
+//! Queries of the current registry.
 
 use alloc::{string::String, vec::Vec};
 

@@ -1,4 +1,4 @@
-//! Whose checkpoints count.
+//! The signer set (the members whose attestations count), and the seals that change it.
 
 use alloc::{string::ToString, vec::Vec};
 

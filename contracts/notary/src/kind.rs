@@ -1,4 +1,4 @@
-//! What differs between the contracts: the public facts.
+//! The part that differs between the contracts of records: their public facts.
 
 use minicbor::{Decode, Encode};
 use precinto_contract::{CallContext, Result};

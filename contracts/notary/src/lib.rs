@@ -1,9 +1,9 @@
-//! What the contracts of notarized records share: `control-results`, `reference-data`,
-//! `aeo-details`, `document-details`, `table-details` and `models`.
+//! The library behind the contracts of notarized records: `control-results`, `reference-data`, `aeo-details`,
+//! `document-details`, `table-details` and `models`.
 //!
 //! # Mental model
-//! A record is a row of versions under its owner and an id. Each version holds the commitment of a
-//! private document and its public facts; the newest one says how the record stands:
+//! A record is a sequence of versions, keyed by owner and id. Each version holds the commitment of a private document
+//! and its public facts. The newest version determines the record's status:
 //!
 //! ```text
 //!            notarize           correct (the newest version, named by its number)
@@ -11,24 +11,22 @@
 //!                          |  ^-----'
 //!                          |  withdraw
 //!                          v
-//!                      withdrawn   (for ever; it stays visible)
+//!                      withdrawn   (final; it stays visible)
 //! ```
-//! Every change writes the [`Version`](precinto_protocol::records::Version) as the newest, appends it
-//! to the record log and emits it as an event, the same bytes three times. A lookup tag leads to the
-//! records whose newest version has it: a wrong container number must not lead to a record for ever.
-//! That it once did is in the record's log.
+//! Every change stores the [`Version`](precinto_protocol::records::Version) as the newest, appends it to the record log
+//! and emits it as an event, all with the same bytes. A lookup tag finds only the records whose newest version has it,
+//! so a correction can remove a wrong container number. The record log still shows the earlier tags.
 //!
-//! A contract says its [`Kind`] of facts and the names of its methods; arguments, results and queries are
-//! defined in [`precinto_protocol::records`], reasons of refusal in [`code`].
+//! A contract supplies its [`Kind`] of facts and the names of its methods. Arguments, results and queries are defined
+//! in [`precinto_protocol::records`], rejection codes in [`code`].
 //!
 //! # Invariants
-//! * A record's owner is the author's member: no argument names it, so nobody can reach another's, but to agree
-//!   with it.
-//! * Every fact that is stored was checked here or by the contract.
-//! * Where a version names who approved it, that is another person than its author.
+//! * The author's member owns the record. No argument names the owner, except to `agree` with another member's record.
+//! * Every stored fact was validated here or by the contract.
+//! * If a version names an approver, the approver is not its author.
 //! * No version is changed or removed.
-//! * A page costs the same whatever there is, and of one tag or list, each member's part can be asked
-//!   for alone: how much one member notarizes never hides what another did.
+//! * The cost of a page does not depend on the number of records. A tag or a list can be queried for one member, so one
+//!   member's records never crowd out another's.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK and the formats.

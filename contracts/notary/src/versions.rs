@@ -1,4 +1,4 @@
-//! How versions come about: the only place that writes one.
+//! The methods that add a version to a record. Only this module writes versions.
 
 use alloc::{collections::BTreeSet, format, vec::Vec};
 

@@ -1,12 +1,11 @@
-//! The contract `reference-data`: images and spectra that people and programs learn from, and how far
-//! their annotations can be relied on.
+//! The contract `reference-data`: commitments to images and spectra for training, with the reliability of their
+//! annotations.
 //!
-//! Its records are notarized as [`notary`] says; what everybody may know of one are its
-//! [`ReferenceFacts`]. Methods: `notarize`, `correct`, `agree`, `withdraw`. Queries: `record`,
-//! `history`, `tagged`, `list`.
+//! [`notary`] implements the versioning. A record's public facts are its [`ReferenceFacts`]. Methods: `notarize`,
+//! `correct`, `agree`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
 //!
-//! That annotations are *agreed* is no claim of their owner: only `agree` records it, called by an annotator of another
-//! member who has seen them. Any later correction makes them less than that again.
+//! An owner cannot declare its annotations *agreed*. Only `agree` does that, called by an annotator of another member
+//! who has seen them. Any later correction removes that status.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK, the notary and the formats.

@@ -1,4 +1,4 @@
-//! What each field may be. Partners read these values for years: nothing is stored unchecked.
+//! Field validation. Partners read these values for years, so nothing is stored unchecked.
 
 use precinto_contract::{Result, bad_argument};
 use precinto_protocol::{

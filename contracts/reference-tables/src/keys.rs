@@ -1,4 +1,4 @@
-//! Where things are kept.
+//! The layout of the keys in the contract's state.
 
 use precinto_contract::Key;
 use precinto_protocol::{

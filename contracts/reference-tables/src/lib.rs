@@ -1,25 +1,24 @@
-//! The contract `reference-tables`: which version of a table was in force on a day.
+//! The contract `reference-tables`: the versions of reference tables, and the days on which each is in force.
 //!
 //! # Mental model
-//! A table is a sequence of versions, each of which counts from its first day until that of a later one.
-//! Two times are kept apart: the *day* that is asked about, and what the ledger *knew* at a time, because
-//! a version may be published late, corrected or withdrawn after decisions were made by it. Nothing is
-//! overwritten: to correct a version, another one with the same first day is published.
+//! A table is a sequence of versions. Each is in force from its first day until the first day of a later one. Queries
+//! are bitemporal: they name a *day* and a recorded time, because a version may be published late, corrected or
+//! withdrawn after decisions were based on it. Nothing is overwritten: a correction is a new version with the same
+//! first day.
 //!
 //! ```text
 //! published:  #0 from 1 January,  #1 from 1 March,  #2 from 1 January (corrects #0)
 //! in force:   January, February: #2 (before it was published: #0);  since March: #1
 //! ```
 //!
-//! Methods: `publish`, `withdraw` (tables of the caller's member), `publish-common`, `withdraw-common`
-//! (tables of all). Queries: `in-force`, `versions`, `digest`, `history`, `list`. Arguments and results are
-//! defined in [`precinto_protocol::tables`], reasons of refusal in [`code`].
+//! Methods: `publish`, `withdraw` (tables of the caller's member), `publish-common`, `withdraw-common` (tables of all
+//! members). Queries: `in-force`, `versions`, `digest`, `history`, `list`. Arguments and results are defined in
+//! [`precinto_protocol::tables`], rejection codes in [`code`].
 //!
 //! # Invariants
-//! * A member publishes only under its own id, which is taken from the author, never from the
-//!   arguments. Common tables have no member's id; whose signatures they need is for the endorsement
-//!   policy to say.
-//! * What one member publishes makes no question about another's table more expensive.
+//! * A member publishes only under its own id, which comes from the author, never from the arguments. Common tables
+//!   have no member id; the endorsement policy determines whose signatures they need.
+//! * A member's publications never raise the cost of a query about another member's table.
 //!
 //! # What this crate must never depend on
 //! Anything but the contract SDK and the formats.

@@ -1,4 +1,4 @@
-//! Publishing and withdrawing, of a table whose owner is given.
+//! Publishing and withdrawing the versions of a table. The calling code determines the owner.
 
 use alloc::{format, vec::Vec};
 

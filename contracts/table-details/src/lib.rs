@@ -1,7 +1,7 @@
-//! The contract `table-details`: what versions of reference tables are, and which files they have, so that partners to
-//! whom it is shown get them. Which version is in force stands in the contract `reference-tables`.
+//! The contract `table-details`: commitments to the descriptions of table versions, through which partners get the
+//! tables' files. The contract `reference-tables` determines which version is in force.
 //!
-//! Its records are notarized as [`notary`] says; what everybody may know of one are its [`TableFacts`]. Methods: `notarize`,
+//! [`notary`] implements the versioning. A record's public facts are its [`TableFacts`]. Methods: `notarize`,
 //! `correct`, `withdraw`. Queries: `record`, `history`, `tagged`, `list`.
 //!
 //! # What this crate must never depend on

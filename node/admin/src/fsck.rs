@@ -1,8 +1,8 @@
-//! Checking, and repairing, what a stopped node has on disk.
+//! Checks and repairs the data of a stopped node.
 //!
-//! Storage examines its tables; here their blocks are executed again as well, and a ledger that is
-//! damaged is made anew that way. What is repaired is the ledger alone: the Raft log holds what
-//! this node promised, which nobody can give back. The vault is checked against the ledger.
+//! The storage crate checks its tables. This module also executes the blocks again, and rebuilds a damaged ledger that
+//! way. Only the ledger is repaired: the Raft log holds this node's own votes and acknowledgements, which no peer can
+//! restore. The vault is checked against the ledger.
 
 mod vault;
 

@@ -1,27 +1,28 @@
-//! Private records, which never enter the ledger.
+//! Private records, which never enter the ledger: their encrypted storage, and the rules for sharing them.
 //!
 //! # Mental model
-//! What a commitment on the ledger is of lies in the [`Vault`] of its owner's node: document and secret, sealed
-//! under a key of their own, found by the commitment. Whether a version was notarized, corrected or withdrawn
-//! is for the ledger to say, so the two cannot contradict each other: a version is put into the vault before its
-//! transaction is sent, and one that never reaches the ledger is merely left over.
+//! The ledger holds only a record's commitment. The document and its secret are in the [`Vault`] of the owner's node,
+//! encrypted under their own key and addressed by the commitment. Only the ledger says whether a version is notarized,
+//! corrected or withdrawn, so the two cannot disagree. A version is stored before its transaction is sent; if that
+//! never commits, the entry is merely unused.
 //!
-//! Records of others lie there, too, once their owner's node has given them ([`Ask`], [`Given`]). What is owed to whom
-//! need not be told: the ledger lists every version, and the agreements. So a receiver asks for what it lacks, whenever it
-//! finds that it lacks it, and an owner has nothing to remember but what it gave.
+//! The vault also holds copies of partners' records. Delivery is pull-based: the ledger lists all versions and
+//! agreements, so a receiver can determine at any time which records it lacks, and request them ([`Ask`], [`Given`]).
+//! An owner needs no outbox, and records only what it has delivered.
 //!
 //! ```text
 //!  receiver                                                     owner
-//!  Clerk::due --> Line --> Round --- Ask: records, receipts --> Clerk::give --> noted, then told
+//!  Clerk::due --> Line --> Round --- Ask: records, receipts --> Clerk::give --> persisted, then sent
 //!  Clerk::take <------------ Round <--------- Given -------------------'
 //! ```
-//! A [`Clerk`] decides: by one state of a [`Ledger`], and what lies in a [`Store`]. The node gives it threads, time-outs and
-//! a network, as the simulator does in its own way.
+//! [`Clerk`] is the pure decision logic, over one state of a [`Ledger`] and a [`Store`]. [`Line`] is a fetch queue,
+//! [`Round`] one request to an owner's nodes, and a [`Receipt`] a delivery acknowledgement. The simulator and
+//! `precinto-server` (`node/services/exchange`) each supply threads, timeouts and a network.
 //!
 //! # Invariants
-//! * Nothing of a record lies on the disk in clear, not even the words under which it is found.
-//! * What is given and what is taken is agreed at both: where it is given and where it arrives, each by its own ledger.
-//! * After [`Vault::destroy_all`] and [`Vault::wipe`], no file of the vault contains the key or a search token of the record.
+//! * No content of a record is on the disk in plaintext, not even its search terms.
+//! * Sender and receiver both check a delivery against the agreements, each in its own copy of the ledger.
+//! * After [`Vault::destroy_all`] and [`Vault::wipe`], no vault file contains the record's key or search tokens.
 //!
 //! # What this crate must never depend on
 //! Any other crate of ours but `precinto-protocol` and `precinto-durability`.

@@ -1,4 +1,4 @@
-//! What is waited for of one owner.
+//! The fetch queue ([`Line`]): the missing records of one owner.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The in-memory twin of a vault, as far as the exchange needs one: for simulation and tests.
+//! An in-memory substitute for the parts of the vault that the exchange uses, for simulation and tests.
 
 use std::{
     collections::BTreeMap,

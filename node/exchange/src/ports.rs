@@ -1,4 +1,4 @@
-//! What the exchange needs of its node: a ledger to go by, and a place for records.
+//! The traits through which the exchange rules read the ledger ([`Ledger`]) and store records ([`Store`]).
 
 use precinto_protocol::{
     agreements::{CopyFacts, CopyState, Grant, Obstacle, RecordRef},

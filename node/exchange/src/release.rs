@@ -1,4 +1,4 @@
-//! What nodes say to each other about private records, and what owners note about it.
+//! The peer messages about private records, and the owner's record of a delivery ([`Release`]).
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{

@@ -1,4 +1,4 @@
-//! One question to the nodes of an owner.
+//! One request for records, sent to an owner's nodes in turn. Each node is asked for the records still missing.
 
 use crate::{Ask, Given, LOST, NOT_HELD};
 

@@ -1,4 +1,4 @@
-//! What the caller gives: our own identity and addresses, and who the peers are.
+//! The network's configuration: this node's identity and addresses, and its peers.
 
 use std::{collections::BTreeSet, net::SocketAddr};
 

@@ -1,5 +1,4 @@
-//! What a peer's bytes become, for `tests/fuzzing`: the reader of a stream without the network
-//! around it.
+//! The decoding of a peer's stream without the network around it, for `tests/fuzzing`.
 
 use std::sync::Arc;
 

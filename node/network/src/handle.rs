@@ -1,4 +1,4 @@
-//! The way in: starting the network, and the handle to use it.
+//! The entry point: [`Network`] starts the network and returns the handle that uses it.
 
 use std::{collections::BTreeSet, net::SocketAddr, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The first frame of every stream: who writes, and on which ledger.
+//! The first frame of every stream, which identifies the sending node and its ledger.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{hash::Hash, identity::NodeId};

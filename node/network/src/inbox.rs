@@ -1,4 +1,4 @@
-//! What arrives: one bounded queue per lane, and events about peers.
+//! Incoming data: one bounded queue per lane, and events about peers.
 
 use bytes::Bytes;
 use precinto_protocol::identity::NodeId;

@@ -1,4 +1,4 @@
-//! The lanes between two nodes and what each may hold.
+//! The lanes between two nodes, and the limits of each.
 
 /// One kind of traffic between two nodes: its own stream, queue and limits, so that bulk on one
 /// never waits in front of another.

@@ -1,4 +1,4 @@
-//! What the driver keeps for one peer.
+//! The driver's state for one peer.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! What all tasks share: the peers and what is known of each.
+//! The state that all tasks share: the peers and their lanes.
 
 use std::{
     collections::BTreeMap,

@@ -1,8 +1,7 @@
-//! Whether a connection still carries anything: each side writes a byte to the other every second.
+//! Keep-alive (the *pulse*): each side writes one byte every second, so a dead connection is detected.
 //!
-//! Per connection, not per lane: an idle lane costs nothing, and a lane that waits for its
-//! consumer is not mistaken for a dead one. The beats also keep middleboxes from forgetting the
-//! connection.
+//! The keep-alive is per connection, not per lane: an idle lane costs nothing, and a lane that waits for its consumer
+//! is not mistaken for a dead one. The bytes also keep middleboxes from dropping the connection.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Questions and answers on the request lanes.
+//! Requests and replies on the request lanes.
 
 use std::{
     collections::BTreeMap,

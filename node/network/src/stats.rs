@@ -1,4 +1,4 @@
-//! What the network counts, and the status view made of it.
+//! The network's counters, and the status view that is built from them.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -1,4 +1,4 @@
-//! Remembers who was turned away, so that each is logged once.
+//! Remembers the unknown peers (*strangers*) that were refused, so that each is logged once.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Checks records, and holds those that are good.
+//! [`Checker`], which validates documents, and [`Record`], the result of a successful validation.
 
 use std::sync::{LazyLock, OnceLock};
 

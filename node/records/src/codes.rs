@@ -1,4 +1,4 @@
-//! Which texts of a record are codes of lists: the keyword `x-codes` of schemas.
+//! The schema keyword `x-codes`, which marks the fields whose values come from a code list.
 
 use serde_json::Value;
 

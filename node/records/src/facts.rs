@@ -1,5 +1,4 @@
-//! What the ledger may know of a record: facts that identify nobody, and the identifiers of which its
-//! owner's node makes lookup tags.
+//! A record's public facts, which identify nobody, and the identifiers from which the owner's node derives lookup tags.
 
 use std::collections::BTreeSet;
 

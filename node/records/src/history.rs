@@ -1,4 +1,4 @@
-//! What the versions of a record tell: how late it was, and what a correction changed.
+//! Data derived from a record's versions: the delay of its filing, and the changes that a correction made.
 
 use std::{collections::BTreeSet, fmt};
 

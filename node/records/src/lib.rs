@@ -1,31 +1,28 @@
-//! What a record is, and whether it is a good one.
+//! The schemas and the validation of records, and their public facts and search terms.
 //!
 //! # Mental model
-//! A record is a JSON document of a [`RecordType`]. Its [`Schema`] says which fields there are and what
-//! they mean; `schemas/records/<type>/<version>.json` are part of this program, and the SHA-256 of
-//! such a file is what the ledger calls the schema's hash. A [`Checker`] reads a text and answers
-//! with a [`Record`], or with every [`Problem`] it has, each at its place and in plain words:
+//! A record is a JSON document of a [`RecordType`], whose fields a [`Schema`] defines. The files
+//! `schemas/records/<type>/<version>.json` are compiled in, and the ledger names a schema by the SHA-256 of its file. A
+//! [`Checker`] returns either a [`Record`] or all validation errors ([`Problem`]), each with a JSON pointer and a plain
+//! explanation. Validation has three stages:
 //!
-//! 1. *reading*: JSON that all programs understand alike: no name twice, no number that some would
-//!    round, nothing invisible;
-//! 2. *schema*: shapes, lengths, and codes of the lists that are known ([`Tables`]);
-//! 3. *rules*: what a schema cannot say, because it concerns several fields or takes arithmetic.
+//! 1. *reading*: JSON that all parsers read alike, without duplicate names, imprecise numbers or invisible characters;
+//! 2. *schema*: structure, lengths, and codes from the known lists ([`Tables`]);
+//! 3. *rules*: constraints that involve several fields or arithmetic, which a schema cannot express.
 //!
-//! Of a record of another member there may be only some fields ([`Record::shown`]).
-//!
-//! From a good record follow its public facts and the identifiers under which it can be found
-//! ([`Record::facts`], [`Record::identifiers`]), and for its owner all [`Terms`] of a search; from its versions,
-//! how late it was ([`Delay`]) and what was corrected ([`changes`]).
+//! A valid record yields its public facts for the ledger ([`Record::facts`]), the identifiers for its lookup tags
+//! ([`Record::identifiers`]), and the search [`Terms`] for the vault's index (`terms.rs` lists the steps to add one).
+//! `precinto-server` (`node/services/records`) then stores and notarizes it. A record's versions yield its [`Delay`]
+//! and its [`changes`]. A copy of a partner's record may have only some fields ([`Record::shown`]).
 //!
 //! # Invariants
-//! * Two nodes with the same tables say the same of the same text at the same time.
-//! * Work is bounded by [`MAX_RECORD_BYTES`], whatever is in the text; nothing in it is a reason to
-//!   panic.
-//! * Large tables are published by members: without one that was in force on the record's day, its codes are not
-//!   checked. Nor are the labels of annotations, without the taxonomy that the record names.
+//! * The same text, tables and time give the same result on every node.
+//! * [`MAX_RECORD_BYTES`] bounds the work for any input, and no input causes a panic.
+//! * Members publish the large code tables. Codes are not checked if no table was in force on the record's day, and
+//!   annotation labels are not checked without the taxonomy that the record names.
 //!
 //! # What this crate must never depend on
-//! Storage, network, contracts, clocks: the caller says what time it is.
+//! Storage, network, contracts, clocks: the caller passes the time.
 #![forbid(unsafe_code)]
 
 mod checker;

@@ -1,4 +1,4 @@
-//! Small lists of codes that are part of this program: `schemas/codes`.
+//! The small code lists that are compiled in, from `schemas/codes`.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Records that the contracts of notarized records keep track of.
+//! The link between record types and their contracts: public facts, calls and versions.
 
 use precinto_protocol::{
     agreements::ScopeFacts,

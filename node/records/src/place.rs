@@ -1,4 +1,4 @@
-//! A value of a record with its place, and the way there.
+//! [`Place`]: a value inside a record, with its JSON pointer.
 
 use std::fmt::Write;
 

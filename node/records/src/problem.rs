@@ -1,4 +1,4 @@
-//! What is wrong with a record.
+//! Validation errors.
 
 use std::{collections::BTreeMap, fmt};
 

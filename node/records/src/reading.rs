@@ -1,4 +1,4 @@
-//! JSON that every program understands alike (after I-JSON, RFC 7493).
+//! Parses the subset of JSON that all parsers read alike (based on I-JSON, RFC 7493).
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Records of which only some fields were given.
+//! Partial records, of which only some fields were disclosed.
 
 use precinto_protocol::{
     commitment::{self, Disclosure},

@@ -1,4 +1,4 @@
-//! Codes that are known: those of small lists, and of the tables that the caller has.
+//! The known codes: the built-in lists, and the published tables that the caller supplies.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,7 +1,12 @@
-//! Under what a record is found by those who keep it.
+//! Search terms, under which the vault indexes a record.
 //!
-//! A term is a kind and a value, such as `container:CSQU3054383`, `hs:0803` or `word:banana`. Records and
-//! questions make theirs by the same methods, so that what was written in one way is found in another.
+//! A term is a kind and a value, such as `container:CSQU3054383`, `hs:0803` or `word:banana`. Records and queries build
+//! their terms with the same methods, so both are normalized alike. To add a kind of term:
+//!
+//! 1. Add a method to [`Terms`], and call it from [`Record::terms`].
+//! 2. Add a vault format with a reindex pass for the stored records (`node/exchange/src/vault/{format,reindex}.rs`).
+//! 3. Return that format from [`Terms::index_format`], so that a node refuses such queries until the pass is complete.
+//! 4. Add the filter to `FindParams` (`node/api/src/routes/records/finding.rs`), the OpenAPI document and the clients.
 
 use std::collections::BTreeSet;
 

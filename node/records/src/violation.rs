@@ -1,5 +1,4 @@
-//! What a schema refuses, in plain words. The words are the schema's own: each field has a title,
-//! each form a description and an example.
+//! Explains schema violations in plain words, using the titles, descriptions and examples in the schema itself.
 
 use jsonschema::{ValidationError, error::ValidationErrorKind as Kind};
 use serde_json::Value;

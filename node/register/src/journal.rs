@@ -1,4 +1,4 @@
-//! The order in which the items of a set last changed, so that a consumer can ask for all that it lacks.
+//! A change log with only the last change of each key, from which a consumer reads everything after its cursor.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The register of operators: what an MRA officer's questions about many operators need, in memory.
+//! The register of operators: in-memory indexes for queries about many operators, such as list checks.
 //!
 //! # Mental model
 //! ```text
@@ -6,12 +6,12 @@
 //! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes, View
 //! vault ---> Findings (partners' irregular results) -------+--> FindingLinks: findings by firm and container
 //! ```
-//! [`Readings`] are the identifiers and the authorization number that a typed text may be. A [`Checker`] looks them up,
-//! and then the text as a name.
+//! [`Readings`] are the possible interpretations of a typed text as identifiers or an authorization number. A
+//! [`Checker`] looks them up, and then looks up the text as a name.
 //!
 //! # Invariants
 //! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use too.
-//! * A similar name, an entry that fits several operators, or one whose parts contradict each other, never gets a verdict.
+//! * An entry gets no verdict if it only resembles a name, fits several operators, or has contradictory parts.
 //!
 //! # What this crate must never depend on
 //! Storage, network, clocks and randomness.

@@ -1,4 +1,4 @@
-//! The identifiers and the authorization number that a typed text may be.
+//! The possible interpretations (*readings*) of a typed text as identifiers or as an authorization number.
 
 use precinto_protocol::aeo::{
     Scheme,

@@ -1,5 +1,4 @@
-//! Reads a TOML table field by field and collects every problem, so that a person who made three
-//! mistakes is told of all three.
+//! Reads a TOML table field by field, and collects all errors so that they are reported together.
 
 use std::{fmt, path::PathBuf, str::FromStr};
 

@@ -1,5 +1,4 @@
-//! Logs: lines on standard error, for people or for machines. Every line of a node names the node
-//! and its member.
+//! Logging to standard error, for people or for machines. Every line of a node names the node and its member.
 
 use std::{fmt, str::FromStr};
 

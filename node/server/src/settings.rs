@@ -1,9 +1,7 @@
-//! The settings of `node.toml`, each in one place: its name, what it is for, its default. The parser's
-//! defaults, the file that `precinto network init` writes, `precinto node config` and
-//! docs/operating/CONFIGURATION.md all come from this table.
+//! The table of all settings of `node.toml`, each with its name, purpose and default. The parser's defaults, the file
+//! that `precinto network init` writes, `precinto node config` and docs/operating/CONFIGURATION.md all come from it.
 //!
-//! Three layers: what the file says; where it is silent, the default; and every mistake told at
-//! once ([`crate::fields`]).
+//! A value in the file overrides the default. All errors are reported together ([`crate::fields`]).
 
 use std::{collections::BTreeMap, fmt::Write};
 

@@ -1,4 +1,4 @@
-//! The key that the vault of private records is sealed under: where a node gets it, and how another one takes its place.
+//! The key that encrypts the vault: its sources, and its rotation.
 
 use std::{
     fmt, fs,

@@ -1,4 +1,4 @@
-//! What an identifier leads to, and what that is worth under an arrangement.
+//! The queries `find` and `benefit`: an identifier's authorizations, and their eligibility under an arrangement.
 
 use alloc::{collections::BTreeMap, string::String, vec, vec::Vec};
 

@@ -1,4 +1,4 @@
-//! Queries: they only read.
+//! The contract's read-only queries.
 
 mod find;
 mod list;

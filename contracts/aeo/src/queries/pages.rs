@@ -1,4 +1,4 @@
-//! Histories, declarations, what waits, and arrangements.
+//! Queries for histories, aliases, pending proposals and arrangements.
 
 use alloc::{string::String, vec::Vec};
 

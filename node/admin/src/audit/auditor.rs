@@ -1,4 +1,4 @@
-//! An audit from its beginning, or where it was interrupted, to its summary.
+//! Runs an audit, or resumes an interrupted one, and produces its summary.
 
 use std::{
     collections::BTreeMap,

@@ -1,4 +1,4 @@
-//! What an audit found, each with its evidence in a file: also what was found before it was interrupted.
+//! The findings of an audit. Each is stored in a file with its evidence, so it survives an interruption.
 
 use std::{
     fs, io,

@@ -1,4 +1,4 @@
-//! Auditing a whole ledger, for whoever trusts no single node.
+//! Audits a whole ledger by executing it again, without trusting any single node.
 //!
 //! # Mental model
 //! ```text
@@ -6,9 +6,8 @@
 //!    |              (signatures, all cores)             |
 //!    +--the members' checkpoints---------------------> compare
 //! ```
-//! A [`Source`] hands out blocks, contract modules and checkpoints; nothing of it is believed. The steps
-//! are [`precinto_core::audit`]'s. Here are the threads between them, and the directory in which an audit
-//! goes on when it is started again:
+//! A [`Source`] supplies blocks, contract modules and checkpoints, all untrusted. [`precinto_core::audit`] implements
+//! the steps. This module supplies the threads, and the directory from which an interrupted audit resumes:
 //!
 //! ```text
 //! genesis.cbor     the channel's genesis

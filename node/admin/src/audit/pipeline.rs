@@ -1,5 +1,4 @@
-//! Blocks on their way from the source to execution, and from there to the disk; and the contract modules that it
-//! needs.
+//! The threads that move blocks from the source to execution and to the disk, and the contract modules that they need.
 
 use std::{
     fs, io,

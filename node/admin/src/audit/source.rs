@@ -1,4 +1,4 @@
-//! Who hands out the ledger that is audited. Nothing that comes from here is believed.
+//! The source of the audited ledger. All of its data is untrusted.
 
 use std::{
     thread,

@@ -1,7 +1,6 @@
-//! What an audit came to, and the auditor's signature over it.
+//! The summary of an audit, and the auditor's signature of it.
 //!
-//! The signed form is a C2SP signed note whose text is the summary in JSON: people read it, `jq` reads
-//! it, and every tool for signed notes checks it.
+//! The signed form is a C2SP signed note whose text is JSON, so people, `jq` and signed-note tools can read it.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! What a root statement decides, as signers read it.
+//! Describes the decision in a root statement for the people who sign it.
 
 use std::collections::BTreeMap;
 

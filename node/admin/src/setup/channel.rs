@@ -1,9 +1,9 @@
-//! `precinto channel draft` and `precinto channel join`: a further channel, made by its members together.
+//! `precinto channel draft` and `precinto channel join`: members create an additional channel together.
 //!
-//! A draft of its genesis goes from member to member as a file. Each node adds itself, with keys that are made for this
-//! channel and never leave its machine. When all are in it, the genesis is whole, and each node makes its storage.
-//! Nothing of it is on the ledger of `main`, so that nobody else hears of it. The last node generates the lookup key
-//! and encrypts it to every node. A draft of format 1, from an earlier release, carries that key in plaintext.
+//! A draft of the genesis passes from member to member as a file. Each node adds itself, with new keys for this channel
+//! that never leave its machine. When the genesis is complete, each node creates its storage. Nothing is written to the
+//! ledger of `main`, so other members do not learn of the channel. The last node generates the lookup key and encrypts
+//! it to every node. A draft of format 1, from an earlier release, carries that key in plaintext.
 //!
 //! ```text
 //! <node>/channels/<name>.joining/   while the draft is on its way: node.toml and keys/

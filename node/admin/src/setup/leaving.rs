@@ -1,7 +1,7 @@
-//! `precinto channel leave`: a node takes part in a further channel no more.
+//! `precinto channel leave`: removes an additional channel from a node.
 //!
-//! A file in the channel's directory says so. A node that runs then serves the channel no more and closes its storage, and
-//! none opens it. Once it is closed, the directory is moved away.
+//! The command writes a marker file into the channel's directory. A running node then stops serving the channel and
+//! closes its storage, and no node opens it again. Once the storage is closed, the directory is moved away.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! The owner's side: what is given to whom.
+//! The sender's rules: which records and fields a requesting member gets.
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
-//! What a node decides about records that travel: without threads, sockets or a clock, so that nodes and the simulator
-//! decide alike.
+//! The exchange rules ([`Clerk`]). They use no threads, sockets or clock, so nodes and the simulator decide alike.
 
 mod giving;
 mod returning;

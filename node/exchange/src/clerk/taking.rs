@@ -1,4 +1,4 @@
-//! The receiver's side: what is lacking, and whether what came is taken.
+//! The receiver's rules: which records are missing, and whether a delivered record is accepted.
 
 use precinto_protocol::{
     commitment::{Disclosure, Record, RecordType, Secret},

@@ -1,4 +1,4 @@
-//! Which records of others have come, in this order: for those who are told of it.
+//! The numbered log of partners' records in their order of arrival, for events and for readers of changes.
 
 use std::sync::{MutexGuard, PoisonError};
 

@@ -1,7 +1,7 @@
-//! The vault's database. It is read as RocksDB is, and written only while there is room.
+//! The vault's RocksDB database, wrapped so that a write starts only if there is enough free disk space.
 //!
-//! RocksDB gets over a flush or a compaction for which the disk was too full. Not over a write: the next one after it ends the
-//! process (an assertion in the library). So none is begun that could fail for want of room.
+//! RocksDB recovers from a flush or a compaction that fails on a full disk, but not from a failed write: the next write
+//! ends the process with an assertion in the library.
 
 use std::{ops::Deref, path::Path};
 

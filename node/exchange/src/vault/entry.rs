@@ -1,4 +1,4 @@
-//! What the vault keeps.
+//! [`Entry`]: one version of a record as the vault stores it.
 
 use libdeflater::{CompressionLvl, Compressor, DecompressionError, Decompressor};
 use minicbor::{Decode, Encode};

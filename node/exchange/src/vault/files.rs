@@ -1,7 +1,8 @@
-//! Files that records have the digests of, such as X-ray images.
+//! Files that records refer to by digest, such as X-ray images.
 //!
-//! A file arrives in chunks, in order, and lies under its SHA-256, each chunk sealed under the file's own key. It
-//! counts once all of it is there and has that digest. It stays as long as a record refers to it.
+//! A file arrives in chunks, in order, and is stored under its SHA-256. Each chunk is encrypted with the file's own
+//! key. The file is complete once all chunks are present and match the digest. It is retained while a record refers to
+//! it.
 
 use std::{
     collections::BTreeMap,

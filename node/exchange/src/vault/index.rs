@@ -1,8 +1,8 @@
-//! Finding records by words that are not on the disk.
+//! The search index, which finds records without storing their terms in plaintext.
 //!
-//! A term becomes 8 bytes by a keyed hash. Under it stand the records that have it, newest first, as keys
-//! without values: token, [`Place`]. The same record has the same place under each of its terms, so whether it
-//! has another one, too, is one look-up. A record has a dozen terms and more: every byte here counts as many times.
+//! A keyed hash turns a term into an 8-byte token. An index row is a key without a value: the token, then the record's
+//! [`Place`] (its sort position, newest first). A record has the same position under all of its terms, so testing for
+//! another term takes one lookup. A record has a dozen terms or more, so every byte of a row counts that many times.
 
 use std::collections::HashMap;
 

@@ -1,8 +1,8 @@
-//! The vault: documents and secrets by commitment.
+//! The vault: an encrypted store of documents and their secrets, addressed by commitment.
 //!
-//! Each record has a key of its own, which the vault's wraps ([`ring`]). Three tables have the records: wrapped keys, sealed
-//! records, and the index of [`index`]. Others have what belongs to records: their files ([`files`]), who read them
-//! here ([`reads`]) and elsewhere ([`readers`]), what waits for approval ([`proposals`]), and what became of those that travel ([`trail`], [`arrivals`]).
+//! Each record has its own key, which a key of the vault's [`ring`] wraps. Three tables hold the records: wrapped keys,
+//! encrypted records, and the search [`index`]. Others hold [`files`], accesses at this node ([`reads`]) and at
+//! partners ([`readers`]), changes that await approval ([`proposals`]), and deliveries ([`trail`], [`arrivals`]).
 
 mod arrivals;
 mod bulk;

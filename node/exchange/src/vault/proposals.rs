@@ -1,6 +1,6 @@
-//! What waits for a second person of the member: documents to be filed, and records to be withdrawn.
+//! Changes of records that await four-eyes approval, such as filings and withdrawals.
 //!
-//! The documents lie among the records. What stands here is in clear: nothing that the ledger will not tell.
+//! The documents are stored with the other records. This table is plaintext: it holds only what the ledger will show.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{

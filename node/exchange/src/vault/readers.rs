@@ -1,4 +1,4 @@
-//! Who reads this member's records elsewhere, as the nodes there have told and notarized.
+//! Access reports from partners' nodes: the notarized reads of this member's records there.
 
 use minicbor::{Decode, Encode};
 use precinto_protocol::{

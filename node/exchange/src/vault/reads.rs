@@ -1,4 +1,4 @@
-//! Who reads records of others here: noted where they are read, and listed for their owners when a period is over.
+//! Reads of partners' records at this node. At the end of a period, they become an access report for each owner.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,7 +1,8 @@
 //! Adds the search terms of the current format to the records that an earlier release stored.
 //!
-//! Each step writes its records, their tokens and its position in one batch, so a crash only repeats steps. The terms also
-//! go into the encrypted record, where erasure finds the tokens to delete.
+//! Each step writes its records, their tokens and its position in one batch, so a crash only repeats steps. The terms
+//! also go into the encrypted record, where erasure finds the tokens to delete. A new kind of term needs a new pass:
+//! raise `format::VERSION`, give `POSITION` a new key, and list the old and the new key in `POSITIONS`.
 
 use std::sync::PoisonError;
 

@@ -1,11 +1,11 @@
-//! The vault's own keys, and how they are replaced while it is in use.
+//! The vault's key ring, and key rotation while the vault is in use.
 //!
 //! ```text
-//! the node's key --seals--> ring --wraps--> key of a record or file --seals--> its content
+//! the node's key --encrypts--> ring --wraps--> key of a record or file --encrypts--> its content
 //! ```
-//! Another key of the node needs one write ([`Vault::rotate`]). With it the ring gets a new key to wrap with, and all that the
-//! one before has wrapped is wrapped anew ([`Vault::rewrap`]): with the old key and an old copy of the disk nobody can read
-//! what came later.
+//! Replacing the node's key takes one write ([`Vault::rotate`]), which also adds a new wrapping key to the ring.
+//! [`Vault::rewrap`] then re-wraps all keys with it. The old key and an old copy of the disk therefore cannot decrypt
+//! anything that is stored later.
 
 use std::sync::{PoisonError, RwLockReadGuard, RwLockWriteGuard};
 

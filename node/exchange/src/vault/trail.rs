@@ -1,6 +1,6 @@
-//! What the vault notes about records that travel: given ones, receipts to send, and destructions to declare.
+//! Delivery bookkeeping: delivered records, acknowledgements to send, and erasures to declare.
 //!
-//! None of it is private beyond what the ledger says, but for who got what; it stands in clear.
+//! These tables are plaintext. Beyond what the ledger shows, they reveal only which member received which record.
 
 use precinto_protocol::{
     agreements::RecordRef,

@@ -1,4 +1,4 @@
-//! Rules of annotations: that each marks a part of an image that is there, and that the consensus is one.
+//! Rules of annotations: each marks a part of an existing image, and the consensus is valid.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,4 @@
-//! Rules of control results: that the result says what the details say. Who learns from results
-//! takes them at their word.
+//! Rules of control results: the overall result must agree with the details, because training relies on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Rules of labels: they are those of the taxonomy that the record names, a table that somebody keeps.
+//! Rules of labels: each must be in the published taxonomy that the record names.
 
 use crate::{
     MAX_PROBLEMS, nearest,

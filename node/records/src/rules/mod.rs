@@ -1,7 +1,7 @@
-//! Rules that a schema cannot say: several fields together, check digits, arithmetic.
+//! Validation rules that a schema cannot express: relations between fields, check digits and arithmetic.
 //!
-//! They also see records that violate their schema, and pass over what is missing or has another
-//! type: that has been reported.
+//! The rules also run on records that violate their schema. They skip missing or mistyped fields, which the schema
+//! stage has already reported.
 
 mod aeo;
 mod annotations;

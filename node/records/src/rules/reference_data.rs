@@ -1,4 +1,4 @@
-//! Rules of reference data: that its numbers can be computed with, and what it shows goes together.
+//! Rules of reference data: its numbers must be usable in computations, and its fields must be consistent.
 
 use super::{annotations, check_times, check_unique, labels};
 use crate::{

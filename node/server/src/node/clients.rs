@@ -1,8 +1,8 @@
 //! The threads that serve clients.
 //!
-//! A request reads storage, runs contracts and checks signatures on the thread that took it: handing
-//! that to another one and back costs as much again as a query of one record. So these threads may
-//! block, and nothing else runs on them: peers are never kept waiting by clients.
+//! A request reads storage, runs contracts and checks signatures on the thread that accepted it, because a switch to
+//! another thread and back costs as much as a query of one record. These threads may therefore block. Nothing else runs
+//! on them, so clients never delay peers.
 
 use std::{net::SocketAddr, num::NonZero, thread, time::Duration};
 

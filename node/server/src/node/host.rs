@@ -1,9 +1,9 @@
-//! The process of a node: its channel `main`, further ones beside it, and what they share.
+//! The node's process: the channel `main`, additional channels, and the state that they share.
 //!
-//! A further channel is a directory in the node's, `channels/<name>`, which is laid out as that one is: own
-//! configuration, genesis, keys, ledger and vault, own peers and threads. It is opened when it appears there, and closed when
-//! the node is to leave it. One that cannot be opened, has no leader or is halted leaves the others alone; what ends the
-//! process ends all of them.
+//! An additional channel is a directory `channels/<name>` with the same layout as the node's directory. It has its own
+//! configuration, genesis, keys, ledger, vault, peers and threads. The host opens a channel when its directory appears,
+//! and closes it when the node leaves it. A channel that fails to open, has no leader or is halted does not affect the
+//! others, but an error that ends the process ends all channels.
 
 use std::{
     collections::BTreeSet,

@@ -1,5 +1,5 @@
-//! What nodes ask each other, as deterministic CBOR. Raft messages are not among them: consensus
-//! encodes its own. The types are public for the fuzz targets.
+//! Requests and replies between nodes, as deterministic CBOR; consensus encodes Raft messages itself. The types are
+//! public for the fuzz targets.
 
 use minicbor::{Decode, Encode, bytes::ByteVec};
 use precinto_core::attest::Dispute;

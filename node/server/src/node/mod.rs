@@ -1,4 +1,4 @@
-//! One node: its channels, the threads of each, what they own, and how they are wired.
+//! A running node: its channels, their threads, and the queues between them.
 //!
 //! ```text
 //!  peers, clients --> raft thread --> log writer  (fsync) --> raft thread
@@ -7,8 +7,9 @@
 //!                                                  |
 //!                                                  +--> heights: waiters, events, attestation
 //! ```
-//! Owner threads ([`owner`]) hold all mutable state; tokio tasks serve peers and, on threads of their
-//! own ([`clients`]), clients; they only read. Every queue between them is bounded, by its own length or by the replica's windows.
+//! Owner threads ([`owner`]) hold all mutable state. Tokio tasks only read it: they serve peers and, on separate
+//! threads, [`clients`]. Every queue is bounded, by its own length or by the replica's windows. The HTTP API enters
+//! through `port` for transactions, which `ledger` orders and executes, and through `services` for records.
 
 mod clients;
 mod health;

@@ -1,5 +1,5 @@
-//! Owner threads: each owns mutable state that nobody else touches. Should one panic, its state is
-//! in doubt, so the process ends at once; what was acknowledged is on disk.
+//! Owner threads, each with exclusive access to its mutable state. A panic leaves that state unreliable, so it ends the
+//! process immediately. Everything that was acknowledged is already on disk.
 
 use std::{
     any::Any,

@@ -1,4 +1,4 @@
-//! What the HTTP interface asks of a node, answered from storage, execution and consensus.
+//! Implements `NodePort`, through which the HTTP API reaches storage, execution and consensus.
 
 mod gather;
 mod pacing;

@@ -1,4 +1,4 @@
-//! What peers ask on the request lane, handed to whom it concerns.
+//! Dispatches peers' requests from the request lane to their handlers.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Running a channel at a node: everything is made here, wired, and taken down again.
+//! Runs one channel: creates its components, connects them, and shuts them down.
 
 mod clients;
 mod exchange;

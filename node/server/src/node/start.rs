@@ -1,4 +1,4 @@
-//! Starting: who this node is, and what replica and network begin with.
+//! Startup: determines the node's identity, and the initial configuration of the replica and the network.
 
 use anyhow::Context;
 use precinto_consensus::{Config, Margin};

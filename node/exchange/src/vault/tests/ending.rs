@@ -1,4 +1,4 @@
-//! How records end, and what becomes of damaged ones.
+//! Erasure of records, and the handling of damaged ones.
 
 use super::*;
 use crate::Store;

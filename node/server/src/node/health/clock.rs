@@ -1,10 +1,9 @@
-//! How far this node's clock is from its peers' clocks.
+//! Measures the offset of this node's clock from its peers' clocks.
 //!
-//! Every few seconds each connected peer is asked for its time; half of the round trip is taken for
-//! the way back. A clock that is more than [`MAX_OFFSET_MS`] off, to the same side, from those of a
-//! majority of the voters is this node's problem, not theirs: it alarms, and does not lead until it
-//! is right again. Fewer voters prove nothing, so that a node never gives up leading because of a
-//! minority, or of peers it cannot reach; nor does it lead again because one of them is silent.
+//! Every few seconds the node requests each connected peer's time, and corrects it by half of the round trip. If its
+//! clock differs by more than [`MAX_OFFSET_MS`], in the same direction, from a majority of the voters, the node raises
+//! an alarm and does not lead until the clock is right. Fewer voters prove nothing: a minority or unreachable peers
+//! never make a node give up leading, and a peer's silence never lets it lead again.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,11 +1,9 @@
-//! Room on the disk: a node stops taking writes before there is none left, and goes on by itself when
-//! there is room again.
+//! Watches free disk space. A node stops accepting writes before the disk is full, and resumes automatically.
 //!
-//! A write that fails for want of room would end the process, as every failed write does. So a
-//! *reserve* is kept free: below it the node takes no transactions and no entries, while what was
-//! under way is still written. Others may fill the disk faster than it is looked at; against them a
-//! *ballast* file of a quarter of the reserve is held, which is given up when a write is due and not
-//! even that much is free.
+//! Any failed write ends the process, so the node keeps a *reserve* free. Below the reserve it accepts no transactions
+//! and no Raft entries, but completes the writes in progress. Other processes may fill the disk between two checks. The
+//! node therefore holds a *ballast* file of a quarter of the reserve, and deletes it when a write is due and less than
+//! that is free.
 
 use std::{
     fs::{self, File},

@@ -1,6 +1,5 @@
-//! Whether this node must not go on: it found itself inconsistent, or a majority of the members
-//! signed another history than the one it computed. And, passing by themselves, a full disk and a
-//! wrong clock.
+//! The reasons for which a node stops. It halts if it finds itself inconsistent, or if a majority of the members signed
+//! a different history. A full disk and a wrong clock are temporary reasons, which clear automatically.
 
 use std::{
     fs::File,

@@ -1,4 +1,4 @@
-//! Regular work: syncing the ledger, looking at the disk, refreshing figures.
+//! Periodic tasks: syncing the ledger, checking the disk, and refreshing metrics.
 
 use std::{
     path::PathBuf,

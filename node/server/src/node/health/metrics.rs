@@ -1,5 +1,5 @@
-//! Figures of the node for Prometheus. `docs/operating/METRICS.md` says of each what it means, what is healthy
-//! and what to do; a test compares that table with the names here.
+//! The node's Prometheus metrics. `docs/operating/METRICS.md` gives the meaning, the healthy values and the remedy for
+//! each; a test compares that table with the names here.
 
 mod clock;
 mod ledger;

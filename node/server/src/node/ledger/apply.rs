@@ -1,4 +1,4 @@
-//! The apply thread: executes committed entries in order and tells what came of it.
+//! The apply thread: executes committed entries in order, and reports the outcomes.
 
 use std::{
     sync::{Arc, mpsc},

@@ -1,4 +1,4 @@
-//! Attestation: its steps ([`precinto_core::attest`]), with this node's clock and network.
+//! Runs the attestation steps of [`precinto_core::attest`] with this node's clock and network.
 
 use std::{collections::BTreeSet, mem, sync::Arc, time::Duration};
 

@@ -1,5 +1,4 @@
-//! From what is on disk to what runs in memory: opening a channel's storage and rebuilding what
-//! execution keeps of it.
+//! Opens a channel's storage at startup, and rebuilds the in-memory state of execution.
 
 use std::{
     fs, io,

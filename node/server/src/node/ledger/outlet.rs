@@ -1,4 +1,4 @@
-//! Where the replica's outputs go.
+//! Routes the Raft replica's outputs to the network, the log writer, the apply thread and the snapshot tasks.
 
 use std::{
     collections::BTreeMap,

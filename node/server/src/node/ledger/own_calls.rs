@@ -1,4 +1,4 @@
-//! Calls that a node makes by itself, in its own name.
+//! Contract calls that a node submits automatically, under its own identity.
 
 use std::sync::Arc;
 

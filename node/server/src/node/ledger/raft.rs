@@ -1,4 +1,4 @@
-//! The raft thread: drives the replica and hands on what it puts out.
+//! The raft thread: drives the replica and forwards its outputs.
 
 use std::{
     sync::{

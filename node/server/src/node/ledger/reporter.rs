@@ -1,5 +1,4 @@
-//! Evidence against nodes: a file for the operator, a figure for his alarms, and a report to the governance
-//! contract for everybody.
+//! Publishes evidence against nodes: as a file for the operator, a metric for alerts, and a governance call.
 
 use std::{
     collections::BTreeMap,

@@ -1,10 +1,10 @@
-//! Who the channel's nodes are, while the node runs: the allow-list follows the registry.
+//! The peer allow-list (*roster*), which follows the registry while the node runs.
 //!
-//! Peers are the registry's active nodes, those that are still in the Raft group, and *contacts*:
-//! nodes of which a peer says that they were registered by now. A node that joins, or was away
-//! while others were replaced, would not reach a leader it has never heard of. A contact may speak;
-//! the blocks it sends must be signed by nodes of this node's own registry, which executing them
-//! extends. If no known peer is left, contacts come from a proof ([`super::introducer`]).
+//! Peers are the registry's active nodes, the nodes still in the Raft group, and *contacts*: nodes that a peer reports
+//! as newly registered. Without contacts, a node that joins, or was offline while others were replaced, could not reach
+//! a leader that it does not know. A contact may send messages, but its blocks must be signed by nodes in this node's
+//! own registry, which grows as they are executed. If no known peer is left, contacts come from a proof
+//! ([`super::introducer`]).
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 

@@ -1,5 +1,4 @@
-//! Puts the signer set in force that the registry asks for, once enough members have signed a state
-//! that says so.
+//! Submits the seal that activates the registry's new signer set, once enough members have signed a state with it.
 
 use std::time::Duration;
 

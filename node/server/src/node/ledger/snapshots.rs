@@ -1,4 +1,4 @@
-//! Snapshots: made for followers that fell behind, fetched by a node that did.
+//! Snapshots: a node creates them for lagging followers, and fetches one when it lags itself.
 
 mod chunks;
 mod serving;

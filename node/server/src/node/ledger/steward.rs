@@ -1,5 +1,5 @@
-//! What nodes ask of the governance contract by themselves. Every node looks whether something is due; the
-//! leader sees to it, and the others only if it does not.
+//! The governance task runner ([`Steward`]). Every node checks whether a task ([`Duty`]) needs a call of the governance
+//! contract. The leader submits the call; the other nodes do so only if the task stays pending.
 
 use std::{sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use tokio::time::interval;
 use super::{own_calls::OwnCalls, raft::RaftHandle};
 use crate::node::owner;
 
-/// How often it is looked whether there is something to do.
+/// Interval between checks for a pending governance task.
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// Looks after which a node does it that does not lead: the leader may not want to. And after which the same

@@ -1,5 +1,4 @@
-//! Taking transactions in and getting them to the leader: the intake's steps
-//! ([`precinto_core::intake`]), with this node's clock, replica and network.
+//! Admits transactions and forwards them to the leader: [`precinto_core::intake`] with this node's clock and network.
 
 use std::{
     sync::{Arc, LazyLock},

@@ -1,4 +1,4 @@
-//! What became of transactions.
+//! Looks up the status and the outcome of transactions.
 
 use std::sync::Arc;
 

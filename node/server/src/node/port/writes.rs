@@ -1,5 +1,5 @@
-//! From a request that writes to transactions on their way: signed, endorsed, submitted. Each step
-//! passes on why an item is bad already, so that every item has one answer.
+//! The write path: signs, endorses and submits a request's transactions, which continue in `ledger::submit`. Each step
+//! passes on the errors of earlier steps, so every item gets exactly one result.
 
 use std::time::Instant;
 

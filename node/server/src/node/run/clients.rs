@@ -1,4 +1,4 @@
-//! What a running node serves its clients with.
+//! Sets up the components with which a running channel serves clients.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! The private records of a running node, and their exchange.
+//! Sets up the vault and the exchange of private records for a running channel.
 
 use std::sync::{Arc, atomic::AtomicBool};
 

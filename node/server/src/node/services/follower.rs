@@ -1,9 +1,8 @@
-//! Keeps an in-memory value current with the ledger and the vault.
+//! Keeps an in-memory value, such as a projection or the feed's journal, current with the ledger and the vault.
 //!
-//! A record is reconsidered when the ledger has a new version of it, when its document arrives, when its authorization changes, and
-//! at a time that the [`Tracker`] chooses. All records are reconsidered when an agreement changes, and
-//! at midnight UTC, when agreements begin and end. The work is done in short steps, so that a node can
-//! stop while it reads a large vault.
+//! A record is reconsidered when the ledger has a new version of it, when its document arrives, when its authorization
+//! changes, and at a time that the [`Tracker`] chooses. All records are reconsidered when an agreement changes, and at
+//! midnight UTC, when agreements begin and end. Short steps let a node stop while it reads a large vault.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

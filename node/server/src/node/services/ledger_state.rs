@@ -1,4 +1,4 @@
-//! What the ledger has of records and agreements, all in one state.
+//! [`Notarized`]: reads records and agreements from one consistent state of the ledger.
 
 mod erasures;
 mod grants;

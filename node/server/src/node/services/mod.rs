@@ -1,4 +1,6 @@
 //! The services that read the ledger and the vault: records, their exchange, search, the library and analytics.
+//!
+//! The overview of [`records`] follows a record from the HTTP request to a partner's feed.
 
 pub(super) mod analytics;
 pub(super) mod controls;

@@ -1,4 +1,4 @@
-//! Clocks.
+//! Metrics of clocks.
 
 use std::collections::BTreeMap;
 

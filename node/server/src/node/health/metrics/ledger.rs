@@ -1,4 +1,4 @@
-//! Blocks and what is in them.
+//! Metrics of blocks and their transactions.
 
 use std::{
     sync::{Mutex, PoisonError},

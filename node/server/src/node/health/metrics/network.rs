@@ -1,4 +1,4 @@
-//! The peers and their lanes.
+//! Metrics of peers and their lanes.
 
 use precinto_network::NetworkHandle;
 use prometheus::{IntCounter, IntCounterVec, IntGaugeVec, Result};

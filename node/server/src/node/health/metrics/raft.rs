@@ -1,4 +1,4 @@
-//! The replica.
+//! Metrics of the Raft replica.
 
 use precinto_consensus::{Leadership, RaftRole, Status};
 use prometheus::{IntCounter, IntGauge, IntGaugeVec, Result};

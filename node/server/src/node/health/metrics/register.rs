@@ -1,4 +1,4 @@
-//! Making figures and registering them in one step.
+//! Helpers that create and register a metric in one step.
 
 use prometheus::{
     GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,

@@ -1,4 +1,4 @@
-//! Databases and the disk they are on.
+//! Metrics of the databases and their disk.
 
 use precinto_storage::StoreFigures;
 use prometheus::{Histogram, IntGauge, IntGaugeVec, Result};

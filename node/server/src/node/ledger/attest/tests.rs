@@ -1,4 +1,4 @@
-//! Attestation over real connections, with made-up blocks.
+//! Attestation over real connections, with synthetic blocks.
 
 mod world;
 

@@ -1,4 +1,4 @@
-//! One transaction's endorsements on their way: whom to ask next, and what comes of it. No I/O.
+//! The state machine that collects one transaction's endorsements: the next node to ask, and the result. No I/O.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! Endorsement: the signatures of other members that a method's policy asks for.
+//! Endorsement: the signatures of other members that a method's policy requires.
 //!
 //! # Mental model
 //! ```text
@@ -7,14 +7,12 @@
 //!                        |                   applies its member's rules, signs
 //!                        +--> the exact set of endorsements --> submission
 //! ```
-//! The policy decides whether anybody is asked, and how many. One node per member is asked first; if
-//! it gives no answer, another one of the member; if it refuses, that is the member's answer. An
-//! endorsement says that the call succeeded against the endorser's state and broke none of its
-//! member's rules. It promises nothing about the block that will execute it, and it ends with the
-//! statement's expiry.
+//! The policy determines whether endorsements are needed, and how many. The collector asks one node per member, and
+//! another node of that member only if there is no reply. A refusal counts for the whole member. An endorsement states
+//! that the call succeeded against the endorser's state and broke none of its member's rules. It promises nothing about
+//! the block that will execute the call, and expires with the statement.
 //!
-//! A transaction with an endorsement too many is void, so only those are attached that the policy
-//! asks for, although more may have been given.
+//! A transaction with a surplus endorsement is invalid, so the collector attaches only those that the policy requires.
 
 mod collection;
 mod collector;

@@ -1,4 +1,4 @@
-//! Simulating against the ledger as it is now.
+//! Simulates calls against the current state of the ledger.
 
 use precinto_core::{LedgerCell, StatePort, open::Tools};
 use precinto_execution::{QueryAt, Simulation, ViewError};

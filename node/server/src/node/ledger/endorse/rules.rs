@@ -1,4 +1,4 @@
-//! What a member does not endorse: its own rules, beyond what contracts check.
+//! A member's own rules for refusing endorsements, in addition to the checks of contracts.
 
 use std::{fmt, str::FromStr};
 

@@ -1,9 +1,9 @@
-//! A snapshot on its way in.
+//! Downloads and stages an incoming snapshot.
 //!
-//! At most one is downloaded or staged, for the replica takes no other offer meanwhile. On disk are
-//! the ledger in use and at most one more: what is being filled or staged, or what a failed
-//! download, a discarded snapshot or an installation left, which goes when the next download begins
-//! or after [some time](GRACE). A replaced ledger with blocks stays until the backfill has copied them.
+//! At most one snapshot is downloaded or staged, because the replica accepts no other offer meanwhile. The disk holds
+//! the ledger in use and at most one more: the incoming one, or the remains of a failed download, a discarded snapshot
+//! or an installation. Remains are removed when the next download begins, or after [a grace period](GRACE). A replaced
+//! ledger with blocks stays until the backfill has copied them.
 
 use std::{
     collections::BTreeMap,

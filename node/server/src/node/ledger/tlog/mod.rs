@@ -1,7 +1,7 @@
-//! What this node proves of the log to programs that know nothing of us.
+//! The transparency log: proofs in standard formats, for tools that do not know Precinto.
 //!
-//! Everything is proven under a checkpoint that the node has cosigned and persisted before, so that
-//! nothing it gives away binds it to more than its checkpoints do.
+//! Every proof refers to a checkpoint that the node has already cosigned and persisted, so a proof never commits the
+//! node to more than its checkpoints do.
 
 mod notes;
 mod receipts;

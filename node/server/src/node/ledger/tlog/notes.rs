@@ -1,4 +1,4 @@
-//! Checkpoints for others, with every signature that is known of them, and what is proven under one.
+//! Checkpoints as signed notes with all known signatures, and the proofs that refer to them.
 
 use std::{collections::BTreeSet, fmt::Write};
 

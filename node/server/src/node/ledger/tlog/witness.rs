@@ -1,8 +1,8 @@
-//! Outside witnesses (C2SP tlog-witness): others who vouch that the log only grew.
+//! External witnesses (C2SP tlog-witness), which confirm that the log is append-only.
 //!
-//! Once a minute the newest checkpoint that most members signed goes to every witness, with a proof that it
-//! continues what that witness saw last. A witness that fails is left alone for longer and longer. Nothing
-//! else waits for any of this.
+//! Once a minute, every witness gets the newest checkpoint that a majority of the members signed, with a consistency
+//! proof from the last one that it saw. A failing witness is retried with growing pauses. No other task waits for a
+//! witness.
 
 use std::{path::PathBuf, str::FromStr, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The ledger as the exchange goes by it.
+//! [`Agreed`]: the records and agreements of one ledger state, as the exchange rules read them.
 
 use precinto_api::NodeError;
 use precinto_core::LedgerCell;

@@ -1,4 +1,4 @@
-//! Records of others that have come, as events: for national systems that are told of them.
+//! Turns the arrivals of partners' records into `<contract>.received` events for national systems.
 
 use precinto_api::{Cursor, EventView, NodeError};
 use precinto_exchange::Arrival;

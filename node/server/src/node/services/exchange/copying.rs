@@ -1,9 +1,8 @@
-//! Copies the files of own records from the member's other nodes, so that none is on one disk alone, and fetches lost files
-//! back from partners.
+//! Replicates the files of the member's records between its nodes, and fetches lost files back from partners.
 //!
-//! The vault knows what its records refer to. It is looked through when records have come from another node of this member,
-//! and again while a file is lacking: the other node may get it later than the record. Whoever asks for a file does not wait for
-//! that, but has it fetched.
+//! The vault lists the files that its records refer to. The node scans that list when records arrive from another node
+//! of the member, and again while a file is missing, because the other node may get the file later than the record. A
+//! client's request for a file does not wait for the scan, but fetches the file directly.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,16 +1,15 @@
-//! Destroying what an owner has taken back, or what was shared for a time that is over, and saying so.
+//! Erases records that their owner withdrew or whose retention period has ended, and declares the erasure.
 //!
-//! A record is taken back by withdrawing it for the reason `rights`. Every holder then destroys all versions that it
-//! has, the owner too, and declares it on the ledger: who has not stays visible. Each node of a member has a copy of its
-//! own, and speaks for that one alone.
+//! After a withdrawal for the reason `rights`, every holder, including the owner, erases all of its versions and
+//! declares that on the ledger, so missing declarations are visible. Each node declares only for its own copy, and only
+//! after the vault has wiped the keys and search tokens from all of its files.
 //!
-//! A partner also erases an operator's details that lack a needed consent, and fetches them again if the consent returns.
-//! A partner's supervisor can order the erasure of that member's copies. [`replaced`](super::replaced) erases single versions.
+//! A partner also erases an operator's details that lack a needed consent, and fetches them again if the consent
+//! returns. A partner's supervisor can order the erasure of that member's copies. [`replaced`](super::replaced) erases
+//! single versions.
 //!
-//! A node declares a destruction only after the vault has wiped the keys and search tokens from all of its files.
-//!
-//! A vault that is restored from a backup has what was destroyed since. So a node that starts catches up with the ledger
-//! first, then shows private records, and destroys again what was taken back.
+//! A vault restored from a backup may hold records that were erased since. A starting node therefore catches up with
+//! the ledger before it shows private records, and repeats those erasures.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 

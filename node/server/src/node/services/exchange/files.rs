@@ -1,5 +1,4 @@
-//! What goes chunk by chunk: files that belong to records, when somebody asks for them, and records that are too large for an
-//! answer.
+//! Chunked transfers: the files of records, on demand, and records that are too large for one reply.
 
 use std::{
     collections::BTreeSet,

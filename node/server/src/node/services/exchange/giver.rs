@@ -1,4 +1,4 @@
-//! The owner's side: records are given to nodes that ask.
+//! The sender: replies to a peer's request for records with what the agreements allow.
 
 use std::{
     sync::Arc,

@@ -1,20 +1,19 @@
-//! Records that travel between the nodes of members, under their agreements.
+//! Shares records between the members' nodes, under their agreements.
 //!
 //! # Mental model
-//! The ledger lists every version of every record, and every agreement. So a node can tell by itself which records
-//! of others it may have and lacks: it asks a node of their owner for them ([`taker`]). That one looks at the
-//! agreements again, gives what they allow, and notes to whom ([`giver`]). What arrives must be what the
-//! commitment on the ledger is of, and a valid record ([`opened`]), and its owner is told so. What an owner has taken back is
-//! destroyed wherever it lies, and every holder declares it on the ledger ([`erasure`]).
+//! `precinto-exchange` decides which records to send, accept and request again. This module supplies threads, timeouts
+//! and the network. Delivery is pull-based, so a node that was offline misses nothing:
 //!
-//! The files that a record has the digests of, such as images, are fetched when somebody asks for them, and copied between the
-//! nodes of one member ([`copying`]). Who reads what came is told to its owner, after it was notarized ([`reading`]).
-//! The files of common tables need no agreement ([`tables`]).
+//! 1. The receiver ([`taker`]) follows the ledger, which lists all versions and agreements. It requests the records
+//!    that it may have and lacks from a node of their owner.
+//! 2. The sender ([`giver`]) checks the agreements again, records the delivery, and replies with the allowed fields.
+//! 3. The receiver checks the reply against the ledger's commitment, validates the record ([`opened`]), stores it in
+//!    its vault, and acknowledges it with the next request.
+//! 4. The arrival reaches the receiver's feed through `follower` and `records::changes`.
 //!
-//! What is given, taken and asked again decides `precinto-exchange`; here it gets its threads, time-outs and network.
-//!
-//! Nothing is sent unasked, so nothing is lost: whoever was away looks through the ledger and asks. Nodes of one
-//! member give each other everything, also their [`id_keys`]. An owner gets lost records back from its partners ([`recovery`]).
+//! Files, such as images, are fetched on demand, and replicated between a member's nodes ([`copying`]). Those nodes
+//! share all records and their [`id_keys`]. The files of common [`tables`] need no agreement. Owners get access reports
+//! ([`reading`]), can have all copies erased ([`erasure`]), and get lost records back from partners ([`recovery`]).
 
 mod access;
 mod agreed;

@@ -1,4 +1,4 @@
-//! Whether what was given, and is what the ledger has a commitment of, is a valid record.
+//! Validates a delivered record that matches its commitment, and builds its vault entry with the search terms.
 
 use precinto_exchange::{Entry, Opening, Proven, Wanted};
 use precinto_protocol::{identity::MemberId, records::Version};

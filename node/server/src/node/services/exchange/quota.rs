@@ -1,8 +1,8 @@
-//! How much members fetch here, and how much they may.
+//! Hourly limits on the records and bytes that each other member may fetch from this node.
 //!
-//! Whoever may have every record of this member still has no use for all of them in an hour, every hour: that looks like somebody
-//! who has taken over a partner's node. So there is a limit, far above what a partner needs that was away for days, and an
-//! alarm when it is reached. The requests of one member are answered one after the other, so that it cannot occupy the node.
+//! A partner that fetches all records every hour suggests a compromised node. The limit is far above the needs of a
+//! partner that was offline for days, and reaching it raises an alarm. One member's requests are served one at a time,
+//! so that the member cannot occupy the node.
 
 use std::{
     collections::BTreeMap,

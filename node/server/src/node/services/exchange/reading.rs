@@ -1,8 +1,9 @@
-//! Who reads records: notarized and told to their owners where it happens, heard of where they are from.
+//! Access reports (*readings*): a node reports reads of partners' records, and collects the reports about its own.
 //!
-//! Both go by periods of ledger time. After each one, a node lists for every other member what was read here of its records, and
-//! notarizes the root over all lists ([`precinto_protocol::agreements::reading`]). The owners' nodes see that on the ledger and ask for
-//! their lists. So a node must say what was read before anybody asks, and whom it does not tell knows it.
+//! After each period of ledger time, a node lists for every other member the reads of that member's records, and
+//! notarizes the root hash of all lists ([`precinto_protocol::agreements::reading`]). The owners' nodes see the root
+//! and request their lists. A node thus commits to its report before any request, and an owner notices a withheld
+//! report.
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 

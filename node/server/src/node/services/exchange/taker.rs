@@ -1,4 +1,4 @@
-//! The receiver's side: finding out what is lacking, and getting it.
+//! The receiver: finds missing records in the ledger, fetches them from their owners, and stores them in the vault.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,7 +1,6 @@
-//! Maker and checker within the member: what one person files or withdraws waits here until another one approves it.
+//! Four-eyes approval: a filing or withdrawal waits in the vault until a second person of the member approves it.
 //!
-//! The node then calls on behalf of the first one, and names the second in the call. Nothing of it is on the ledger
-//! before.
+//! Only then does the node send a transaction, on behalf of the first person and with the approver named in the call.
 
 use std::sync::{MutexGuard, PoisonError};
 

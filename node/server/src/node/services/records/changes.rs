@@ -1,4 +1,4 @@
-//! The order in which the records' visible state last changed, for the feed.
+//! The journal of changes to the records' visible state. `follower` fills it; `precinto_api`'s module `feed` reads it.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

@@ -1,4 +1,4 @@
-//! From documents to what is kept and what is called.
+//! Filing: validates documents, stores them in the vault, and drafts the contract calls that `sending` submits.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,16 @@
-//! Private records of the node's member: documents in the vault, their commitments on the ledger.
+//! The record service ([`Keeper`]): documents in the vault, and their commitments on the ledger. A document is stored
+//! before its transaction is sent, and is current only if the ledger's newest version holds its commitment.
 //!
-//! A document is kept before its transaction is sent. Which of the kept ones count is for the ledger to say: a
-//! record is what its newest version there is the commitment of.
+//! # From a request to a partner's feed
+//! 1. `POST /v1/records/{type}` (`node/api/src/routes/records/filing.rs`) calls [`RecordsPort::file`].
+//! 2. [`filing`] validates each document with `precinto-records`, compares it with the stored versions ([`comparing`]),
+//!    and stores it in the vault (`precinto-exchange`). Some types then wait for [`approval`].
+//! 3. [`sending`] submits the commitment and the public facts through `node::port`, and explains why retries are safe.
+//! 4. `node::ledger` orders and executes the call. The type's contract, such as `control-results`, adds the version.
+//! 5. The partner's node sees that version, and fetches the document into its own vault (`services::exchange`).
+//! 6. There, [`changes`] journals the record, and `precinto_api`'s module `feed` serves it at `GET /v1/feed`.
+//!
+//! [`finding`] searches the vault's index. `node/records/src/terms.rs` lists the steps to add a search term.
 
 mod approval;
 mod changes;

@@ -1,7 +1,17 @@
-//! Sends changes of records, and recognizes the repetition of a change whose transaction is still pending.
+//! Submits changes of records as transactions, and makes a repeated write harmless.
 //!
-//! Once the transaction is executed, the ledger identifies a repetition. Before that, a second transaction would only
-//! be rejected, so the repetition gets the first one.
+//! Four mechanisms each cover a different kind of repetition:
+//!
+//! 1. *Same `Idempotency-Key`.* The key journal (`node/api/src/idempotency`) returns the first attempt's results, even
+//!    after a restart or a later change of the record. The other three mechanisms need no key.
+//! 2. *The first transaction is still pending at this node.* The ledger does not show it yet, and would reject a second
+//!    one. The in-memory cache [`Recent`] recognizes the equal change, and returns the first transaction.
+//! 3. *The first transaction was executed.* `comparing` finds the same content in the newest version, and nothing is
+//!    sent. The content of a replaced version is refused with `earlier-version`, unless `follows` names the newest one.
+//! 4. *The first transaction was pending, but not in the cache*, as after a restart or at another node of the member.
+//!    The contract rejects the second one. If the HTTP handler waited for that outcome, it files the document again
+//!    with `follows` set to `NO_VERSION`. That never writes: it reports `unchanged` if the vault has the winning
+//!    version with the same content, and otherwise the conflict remains.
 
 use std::{
     collections::HashMap,

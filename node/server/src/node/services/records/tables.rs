@@ -1,4 +1,4 @@
-//! By which published tables records are checked: schemas and codes. A code is refused while its table's file is missing.
+//! The published schemas and code tables that validation uses. A code is refused while its table's file is missing.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

@@ -1,4 +1,4 @@
-//! A node that attests, between peers that say what a test tells them to, on real connections.
+//! The test fixture: an attesting node between scripted peers, on real connections.
 
 use std::{collections::BTreeMap, net::SocketAddr, sync::Arc, time::Duration};
 
