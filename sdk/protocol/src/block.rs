@@ -1,9 +1,8 @@
-//! Blocks: an ordered batch of transactions, one Raft log entry, signed by the leader that
-//! proposed it.
+//! Blocks: ordered batches of transactions. Each block is one Raft log entry, signed by the leader that proposed it.
 //!
-//! What a block *does* is known only after execution (see [`crate::leaf::BlockLeaf`]); the signed
-//! header binds what the leader knows when it proposes: the place in the Raft log and the content
-//! of the block before. Two blocks signed by one leader for one (term, raft index) are evidence.
+//! A block's effects are known only after execution (see [`crate::leaf::BlockLeaf`]). The signed header binds the facts
+//! that the leader knows beforehand: the position in the Raft log and the content of the previous block. Two different
+//! blocks that one leader signed for the same term and Raft index are evidence of misconduct.
 
 mod range;
 
@@ -21,7 +20,7 @@ use crate::{
     proof::CheckSignature,
 };
 
-/// Which ledger, and which life of it: the genesis hash and the number of quorum-loss recoveries.
+/// A ledger and its epoch: the genesis hash and the number of quorum-loss recoveries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Origin {
     /// The channel's genesis hash.
@@ -32,13 +31,13 @@ pub struct Origin {
     pub epoch: u32,
 }
 
-/// What a block carries.
+/// The content of a block: its protocol version, time and transactions.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockContent {
     /// Protocol version that was active at the leader. A binary that does not know this version stops before the block.
     #[n(0)]
     pub version: u32,
-    /// Ledger time, milliseconds since 1970: `max(last + 1, leader's clock)`.
+    /// Ledger time, Unix time in milliseconds: `max(last + 1, leader's clock)`.
     #[n(1)]
     pub time_ms: u64,
     /// Encoded [`crate::transaction::Transaction`]s, in order.
@@ -47,7 +46,7 @@ pub struct BlockContent {
 }
 
 impl BlockContent {
-    /// Content for protocol version 1.
+    /// Creates the content of a block for protocol version 1.
     pub fn new(time_ms: u64, items: Vec<Vec<u8>>) -> BlockContent {
         BlockContent {
             version: PROTOCOL_VERSION,
@@ -57,7 +56,7 @@ impl BlockContent {
     }
 }
 
-/// Where in the Raft log a block stands.
+/// The position of a block in the Raft log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct BlockPlace {
     /// Ledger and epoch.
@@ -66,11 +65,11 @@ pub struct BlockPlace {
     pub term: u64,
     /// Raft index of the entry.
     pub raft_index: u64,
-    /// Content hash of the block before, [`Hash::ZERO`] for the first.
+    /// Content hash of the previous block; [`Hash::ZERO`] for the first block.
     pub previous: Hash,
 }
 
-/// What the leader signs.
+/// The part of a block that the leader signs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockHeader {
     /// Ledger and epoch.
@@ -82,7 +81,7 @@ pub struct BlockHeader {
     /// Raft index of the entry.
     #[n(2)]
     pub raft_index: u64,
-    /// Content hash of the block before, [`Hash::ZERO`] for the first.
+    /// Content hash of the previous block; [`Hash::ZERO`] for the first block.
     #[n(3)]
     pub previous: Hash,
     /// SHA-256(tag "precinto/block-content", encoded [`BlockContent`]).
@@ -96,7 +95,7 @@ pub struct BlockHeader {
 /// A signed block. Encoding: CBOR array [header, signature, content].
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Block {
-    /// What the leader signed.
+    /// The header that the leader signed.
     #[n(0)]
     pub header: BlockHeader,
     /// Ed25519 by [`BlockHeader::leader`] over SHA-256(tag "precinto/block", encoded header).
@@ -107,10 +106,10 @@ pub struct Block {
     content: Vec<u8>,
 }
 
-/// What a leader answers for: the header of a block that it signed. CBOR `[header, signature]`.
+/// A block header with its leader's signature. CBOR `[header, signature]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SignedHeader {
-    /// What the leader signed.
+    /// The header that the leader signed.
     #[n(0)]
     pub header: BlockHeader,
     /// See [`Block::signature`].
@@ -119,15 +118,14 @@ pub struct SignedHeader {
 }
 
 impl SignedHeader {
-    /// Whether the public key `key` is the leader's and made the signature, by the caller's check of
-    /// signatures.
+    /// Whether `key` is the leader's public key and signed the header. `check` verifies the signature.
     pub fn verify_with(&self, key: &[u8; 32], check: CheckSignature<'_>) -> bool {
         KeyId::of(key) == self.header.leader
             && check(key, self.header.digest().as_bytes(), &self.signature)
     }
 }
 
-/// Why a block was refused.
+/// The reason why a block was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum BlockError {
     /// Larger than [`MAX_BLOCK_BYTES`].
@@ -136,7 +134,7 @@ pub enum BlockError {
     /// Not the deterministic encoding of a block.
     #[error("block: {0}")]
     Encoding(#[from] CborError),
-    /// The content is not what the header's hash names.
+    /// The content does not match the hash in the header.
     #[error("block content does not match its hash")]
     ContentMismatch,
     /// More items than [`MAX_BLOCK_ITEMS`].
@@ -187,14 +185,14 @@ impl Block {
         Ok(block)
     }
 
-    /// Item `index` of an encoded block, passing over the rest: for blocks that were checked by
-    /// [`Block::decode`] before they were kept. `None` if there is none.
+    /// Returns item `index` of an encoded block without decoding the rest, or `None` if there is no such item. Use it
+    /// only on blocks that [`Block::decode`] checked before they were stored.
     pub fn item_of(block: &[u8], index: u32) -> Option<&[u8]> {
         nth_item(block, index).ok().flatten()
     }
 
-    /// What the leader signed of an encoded block, passing over the content; `None` if it does not begin as a
-    /// block. Nothing is checked.
+    /// Returns the signed header of an encoded block without decoding the content, or `None` if the bytes do not begin
+    /// like a block. Nothing is verified.
     pub fn header_of(block: &[u8]) -> Option<SignedHeader> {
         let mut block = Decoder::new(block);
         block.array().ok()?;
@@ -208,7 +206,7 @@ impl Block {
         cbor::encode(self)
     }
 
-    /// The block without its content.
+    /// Returns the header and its signature, without the content.
     pub fn signed_header(&self) -> SignedHeader {
         SignedHeader { header: self.header, signature: self.signature }
     }
@@ -218,14 +216,14 @@ impl Block {
         cbor::decode(&self.content).expect("content was checked when the block was made")
     }
 
-    /// Ledger time of the block, milliseconds since 1970.
+    /// Returns the ledger time of the block, Unix time in milliseconds.
     pub fn time_ms(&self) -> u64 {
         let mut content = Decoder::new(&self.content);
         let time_ms = content.array().and_then(|_| content.u32()).and_then(|_| content.u64());
         time_ms.expect("content was checked when the block was made")
     }
 
-    /// Whether the leader's `key` signed the header.
+    /// Checks that the leader's `key` signed the header.
     ///
     /// # Errors
     /// [`BlockError::BadSignature`], also if `key` is not the key the header names.
@@ -249,7 +247,7 @@ impl BlockHeader {
         self.origin.epoch > 0 && self.leader == KeyId(Hash::ZERO)
     }
 
-    /// What the leader's signature covers.
+    /// Returns the digest that the leader signs.
     pub fn digest(&self) -> Hash {
         tagged("precinto/block", &[&cbor::encode(self)])
     }

@@ -1,4 +1,4 @@
-//! What passes between host and contract in one call.
+//! The input, output and context of a contract call, as the host and the contract exchange them.
 
 use alloc::{string::String, vec::Vec};
 
@@ -33,32 +33,31 @@ pub enum ContractOutput {
         /// Stable code, `[a-z0-9-]{1,64}`; part of the outcome.
         #[n(0)]
         code: String,
-        /// For people; never hashed.
+        /// Human-readable explanation; never hashed.
         #[n(1)]
         message: String,
     },
 }
 
-/// One who signed the transaction, as execution resolved it.
+/// A signer of the transaction, as execution resolved it from the registry.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Signer {
     /// The signing key.
     #[n(0)]
     pub key_id: KeyId,
-    /// Its member.
+    /// The member to which the key belongs.
     #[n(1)]
     pub member: MemberId,
-    /// The roles in which it signs: the identity's, or the one role stated `on_behalf` of an
-    /// officer by the member's node.
+    /// The signer's roles: those of the identity, or the one role that a member's node stated `on_behalf` of an
+    /// officer.
     #[n(2)]
     pub roles: Vec<Role>,
-    /// Pseudonym of the officer for whom a member's node signed: two officers of one member share
-    /// the key, not this.
+    /// Pseudonym of the officer for whom a member's node signed. It distinguishes officers who share that node's key.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub pseudonym: Option<[u8; 16]>,
 }
 
-/// What a contract may know about the call it serves. Same on every node.
+/// The information that a contract has about the current call. It is identical on every node.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct CallContext {
     /// Genesis hash of the channel.
@@ -70,7 +69,7 @@ pub struct CallContext {
     /// Index of the transaction in its block; 0 in queries.
     #[n(2)]
     pub index: u32,
-    /// Ledger time, milliseconds since 1970.
+    /// Ledger time, Unix time in milliseconds.
     #[n(3)]
     pub time_ms: u64,
     /// The transaction; `None` in queries.
@@ -85,7 +84,7 @@ pub struct CallContext {
 }
 
 impl CallContext {
-    /// The author, absent in queries.
+    /// Returns the transaction's author; `None` in queries.
     pub fn author(&self) -> Option<&Signer> {
         self.signers.first()
     }

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 use core::convert::Infallible;
 use minicbor::{Decode, Encode};
 
-/// Why bytes were refused.
+/// The reason why bytes could not be decoded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CborError {
     /// Not CBOR, or not of the expected shape.
@@ -24,7 +24,7 @@ pub fn encode<T: Encode<()>>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Decodes `bytes` and refuses them unless they are exactly what [`encode`] gives for the value.
+/// Decodes `bytes`, and refuses them unless they are exactly what [`encode`] returns for the decoded value.
 ///
 /// # Errors
 /// [`CborError::Malformed`] and [`CborError::NotCanonical`].

@@ -5,8 +5,8 @@
 //! `cosignature/v1` over it, made with the node's attestation key. [`Note`] is the text that holds
 //! a checkpoint with any number of signature lines.
 //!
-//! Two checkpoints of one node that [conflict](Checkpoint::conflicts_with) are portable evidence
-//! that it lied. A missing or failing proof never is.
+//! Two checkpoints of one node that [conflict](Checkpoint::conflicts_with) are portable evidence of equivocation. A
+//! missing or invalid proof is never evidence.
 
 mod note;
 mod vkey;
@@ -35,10 +35,10 @@ pub struct Checkpoint {
     /// Number of quorum-loss recoveries the channel went through.
     #[n(1)]
     pub epoch: u64,
-    /// Leaves in the log.
+    /// Number of leaves in the log.
     #[n(2)]
     pub size: u64,
-    /// RFC 6962 root over them.
+    /// RFC 6962 root hash over those leaves.
     #[n(3)]
     pub root: Hash,
 }
@@ -49,14 +49,14 @@ impl Checkpoint {
         format!("precinto/{}/{}", self.genesis, self.epoch)
     }
 
-    /// How others know the log's own signature by a node that serves it: the log signs as its origin, each
-    /// node with its attestation key.
+    /// Returns the verifier key for the log signature of a node that serves the log. The key's name is the log's
+    /// origin, and each node signs with its own attestation key.
     pub fn log_key(&self, attestation_key: &[u8; 32]) -> VerifierKey {
         VerifierKey { name: self.origin(), kind: KeyKind::Log, key: *attestation_key }
     }
 
-    /// How others know a node's cosignatures: it signs as `precinto/<genesis hash>/node/<id>`, with the
-    /// same key.
+    /// Returns the verifier key for a node's cosignatures: its attestation key, named
+    /// `precinto/<genesis hash>/node/<id>`.
     pub fn cosigner_key(&self, node: NodeId, attestation_key: &[u8; 32]) -> VerifierKey {
         let name = format!("precinto/{}/node/{node}", self.genesis);
         VerifierKey { name, kind: KeyKind::Cosigner, key: *attestation_key }
@@ -67,8 +67,8 @@ impl Checkpoint {
         format!("{}\n{}\n{}\n", self.origin(), self.size, Base64::encode_string(&self.root.0))
     }
 
-    /// Reads a note text. Only the bytes that [`Checkpoint::body`] gives are accepted: no extension
-    /// lines, no other origin than a Precinto channel's.
+    /// Parses the text of a note. Accepts only the exact output of [`Checkpoint::body`]: no extension lines, and only
+    /// the origin of a Precinto channel.
     ///
     /// # Errors
     /// [`NoteError::NotACheckpoint`].
@@ -78,7 +78,7 @@ impl Checkpoint {
         if checkpoint.body() == text { Ok(checkpoint) } else { Err(NoteError::NotACheckpoint) }
     }
 
-    /// The log's own signature in a note, by the node that serves it.
+    /// Creates the log's signature line for a note, with the attestation key of the node that serves the log.
     #[cfg(feature = "signatures")]
     pub fn log_signature(&self, key: &SigningKey) -> NoteSignature {
         let log = self.log_key(&key.public().to_bytes());
@@ -86,8 +86,8 @@ impl Checkpoint {
         NoteSignature { key_id: log.id(), name: log.name, signature }
     }
 
-    /// When `cosigner`, who need not be a node, signed this checkpoint with the first of its lines in
-    /// `note`: seconds since the Unix epoch. `None` if it did not.
+    /// Verifies the first line of `cosigner` in `note`, and returns its Unix time in seconds; `None` if the line is
+    /// missing or is not a valid cosignature of this checkpoint. The cosigner need not be a node.
     #[cfg(feature = "signatures")]
     pub fn cosigned(&self, cosigner: &VerifierKey, note: &Note) -> Option<u64> {
         let (time_s, signature) = timed(cosigner.line(note)?)?;
@@ -96,14 +96,13 @@ impl Checkpoint {
         key.verify(message.as_bytes(), &signature).then_some(time_s)
     }
 
-    /// Whether the two contradict each other: same log and size, another root.
+    /// Whether two checkpoints contradict each other: they have the same log and size, but different roots.
     pub fn conflicts_with(&self, other: &Checkpoint) -> bool {
         self.same_log(other) && self.size == other.size && self.root != other.root
     }
 
-    /// Whether `path` (a [`consistency_path`](crate::log::consistency_path)) shows that the larger
-    /// log does not begin with this smaller one: it recomputes the larger root, but yields another
-    /// root for the smaller size.
+    /// Whether `path` (a [`consistency_path`](crate::log::consistency_path)) proves that this log is not a prefix of
+    /// the `larger` one: the path yields the larger root, but a different root for the smaller size.
     pub fn conflicts_along(&self, larger: &Checkpoint, path: &[Hash]) -> bool {
         self.same_log(larger)
             && roots_from_consistency(self.size, larger.size, path)
@@ -114,7 +113,7 @@ impl Checkpoint {
         self.genesis == other.genesis && self.epoch == other.epoch
     }
 
-    /// What a cosignature signs (C2SP tlog-cosignature, `cosignature/v1`).
+    /// Returns the message that a cosignature signs (C2SP tlog-cosignature, `cosignature/v1`).
     fn cosigned_message(&self, time_s: u64) -> String {
         format!("cosignature/v1\ntime {time_s}\n{}", self.body())
     }
@@ -132,7 +131,7 @@ fn parse_lines(text: &str) -> Option<Checkpoint> {
     Some(Checkpoint { genesis, epoch, size, root })
 }
 
-/// Genesis hash and epoch from a log's name. Tolerates what numbers' own parser does.
+/// Parses the genesis hash and the epoch from a log's origin. Accepts non-canonical numbers, as `u64::from_str` does.
 pub(crate) fn parse_origin(origin: &str) -> Option<(Hash, u64)> {
     let (genesis, epoch) = origin.strip_prefix("precinto/")?.split_once('/')?;
     Some((genesis.parse().ok()?, epoch.parse().ok()?))
@@ -141,13 +140,13 @@ pub(crate) fn parse_origin(origin: &str) -> Option<(Hash, u64)> {
 /// A node's cosignature of a checkpoint. CBOR `[checkpoint, node, time_s, signature]`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct SignedCheckpoint {
-    /// What it signed.
+    /// The checkpoint that the node signed.
     #[n(0)]
     pub checkpoint: Checkpoint,
     /// The node that signed.
     #[n(1)]
     pub node: NodeId,
-    /// When: seconds since the Unix epoch, by the node's clock.
+    /// Time of signing by the node's clock, Unix time in seconds.
     #[n(2)]
     pub time_s: u64,
     /// Ed25519 signature by the node's attestation key.
@@ -168,20 +167,21 @@ impl SignedCheckpoint {
         SignedCheckpoint { checkpoint, node, time_s, signature }
     }
 
-    /// Whether `key` made the signature. The message does not name the node: that the key is the
-    /// node's is for the caller to know.
+    /// Whether `key` made the signature. The signed message does not name the node, so the caller must check that the
+    /// key belongs to the node.
     #[cfg(feature = "signatures")]
     pub fn verify(&self, key: &PublicKey) -> bool {
         self.verify_with(&key.to_bytes(), &|_, message, signature| key.verify(message, signature))
     }
 
-    /// The same with the caller's check of signatures.
+    /// Whether `key` made the signature, as verified by `check`. The caller must check that the key belongs to the
+    /// node.
     pub fn verify_with(&self, key: &[u8; 32], check: CheckSignature<'_>) -> bool {
         let message = self.checkpoint.cosigned_message(self.time_s);
         self.time_s <= MAX_TIME_S && check(key, message.as_bytes(), &self.signature)
     }
 
-    /// The signature's line in a note; `public_key` is the node's attestation key.
+    /// Returns the cosignature as a line of a note. `public_key` is the node's attestation key.
     pub fn note_signature(&self, public_key: &[u8; 32]) -> NoteSignature {
         let mut signature = self.time_s.to_be_bytes().to_vec();
         signature.extend_from_slice(&self.signature);
@@ -189,8 +189,8 @@ impl SignedCheckpoint {
         NoteSignature { key_id: cosigner.id(), name: cosigner.name, signature }
     }
 
-    /// A node's cosignature in a note, not yet [verified](SignedCheckpoint::verify): the first line
-    /// with its name and the id of `public_key`. `None` if there is none.
+    /// Extracts a node's cosignature from a note, without [verifying](SignedCheckpoint::verify) it: the first line with
+    /// the node's name and the id of `public_key`. Returns `None` if there is no such line.
     ///
     /// # Errors
     /// [`NoteError::NotACheckpoint`] if the note's text is not a checkpoint,

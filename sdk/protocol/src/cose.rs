@@ -16,7 +16,7 @@ pub(crate) struct Sign1<'b, U> {
     pub(crate) protected: &'b ByteSlice,
     #[n(1)]
     pub(crate) unprotected: U,
-    /// Absent if it is detached: the verifier has it from elsewhere.
+    /// The payload; `None` if it is detached, in which case the verifier supplies it.
     #[b(2)]
     pub(crate) payload: Option<&'b ByteSlice>,
     #[cbor(n(3), with = "minicbor::bytes")]
@@ -32,15 +32,15 @@ pub(crate) struct NoHeader {}
 #[derive(Encode, Decode)]
 #[cbor(map)]
 pub(crate) struct Claims<'b> {
-    /// Who says it.
+    /// The issuer claim (`iss`).
     #[b(1)]
     pub(crate) issuer: &'b str,
-    /// What it is about.
+    /// The subject claim (`sub`).
     #[b(2)]
     pub(crate) subject: &'b str,
 }
 
-/// What is signed (RFC 9052 section 4.4), with empty external data.
+/// Returns the `Sig_structure` to be signed (RFC 9052 section 4.4), with empty external data.
 pub(crate) fn sig_structure(protected: &[u8], payload: &[u8]) -> Vec<u8> {
     let mut e = Encoder::new(Vec::with_capacity(protected.len() + payload.len() + 32));
     let result =

@@ -1,16 +1,17 @@
-//! Evidence: that a node signed what no honest node signs, in one file that convinces whoever sees it.
+//! Evidence: a self-contained file that proves that a node signed something that no honest node signs.
 //!
 //! # Mental model
-//! A node answers for what its keys signed: as leader for the blocks that it ordered, and always for the
-//! history that it computed (its checkpoints). [`Misconduct`] lists what of this speaks against it. The
-//! signatures show who did it; why, they cannot show: a lie, a defect, or a stolen key.
+//! A node is accountable for everything that its keys sign: the blocks that it orders as leader, and the checkpoints of
+//! the history that it computes. [`Misconduct`] lists the provable violations. Signatures identify the node, but not
+//! the cause, which may be malice, a defect or a stolen key.
 //!
 //! # Invariants
-//! * Only signatures accuse. A missing or failing proof never does.
-//! * One node is accused, by the key that signed; a verifier who knows the channel's nodes learns whose it is.
+//! * Only signatures prove misconduct. A missing or invalid proof never does.
+//! * Evidence accuses one node, by the key that signed. A verifier that knows the channel's nodes learns the key's
+//!   owner.
 //! * Every part is needed, and a changed byte is refused.
 //!
-//! Signatures are checked by a function that the caller gives: contracts ask their host.
+//! The caller supplies the function that verifies signatures, so that contracts can use their host's.
 
 use alloc::vec::Vec;
 
@@ -32,53 +33,52 @@ use crate::{
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/evidence/1", tag: "precinto/evidence" };
 
-/// Evidence against one node. CBOR `[node, public key, misconduct]`, which a file wraps as it does a
-/// [proof bundle](crate::proof::ProofBundle), with the label `precinto/evidence/1`.
+/// Evidence against one node. CBOR `[node, public key, misconduct]`. Its file has the same envelope as a [proof
+/// bundle](crate::proof::ProofBundle), with the label `precinto/evidence/1`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Evidence {
-    /// The accused.
+    /// The accused node.
     #[n(0)]
     pub node: NodeId,
-    /// The Ed25519 public key that signed: its attestation key for checkpoints, its identity key for
-    /// blocks.
+    /// The Ed25519 public key that signed: the node's attestation key for checkpoints, its identity key for blocks.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub key: [u8; 32],
-    /// What it did.
+    /// The violation, with the signed messages that prove it.
     #[n(2)]
     pub misconduct: Misconduct,
 }
 
-/// What a node signed and must not have.
+/// A protocol violation that a node's own signatures prove.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Misconduct {
-    /// Two checkpoints of one log of which one is false. CBOR `[0, [signed checkpoint, signed
-    /// checkpoint, [hash, ...]]]`.
+    /// Equivocation: two checkpoints of one log that contradict each other.
+    /// CBOR `[0, [signed checkpoint, signed checkpoint, [hash, ...]]]`.
     #[n(0)]
     TwoHistories {
-        /// The one of the smaller log, if they differ in size.
+        /// The first checkpoint: the smaller one, if the sizes differ.
         #[n(0)]
         first: SignedCheckpoint,
-        /// The other.
+        /// The conflicting checkpoint.
         #[n(1)]
         second: SignedCheckpoint,
-        /// If they differ in size, the [`consistency_path`](crate::log::consistency_path) that shows that
-        /// the larger log does not begin with the smaller one.
+        /// If the sizes differ, the [`consistency_path`](crate::log::consistency_path) that proves that the smaller log
+        /// is not a prefix of the larger one.
         #[n(2)]
         path: Vec<Hash>,
     },
-    /// Two blocks for one place in the Raft log. CBOR `[1, [signed header, signed header]]`.
+    /// Two different blocks for the same Raft term and index. CBOR `[1, [signed header, signed header]]`.
     #[n(1)]
     TwoBlocks {
-        /// One.
+        /// The header of the first block.
         #[n(0)]
         first: SignedHeader,
-        /// The other.
+        /// The header of the conflicting block.
         #[n(1)]
         second: SignedHeader,
     },
-    /// A block with an item that its leader had to refuse: no transaction, one for another channel, or
-    /// one that its author did not sign. CBOR `[2, [block (byte string), index, public key]]`, the last
-    /// left out when absent.
+    /// A block with an item that the leader should have refused: a malformed transaction, one for another channel, or
+    /// one that its author did not sign.
+    /// CBOR `[2, [block (byte string), index, public key]]`; the public key is omitted when absent.
     #[n(2)]
     BadItem {
         /// The encoded block.
@@ -87,24 +87,24 @@ pub enum Misconduct {
         /// Index of the item.
         #[n(1)]
         item: u32,
-        /// The key that the item names as its author's, if the signature is what is bad.
+        /// The public key of the item's author; present only if the violation is an invalid signature.
         #[n(2)]
         author: Option<ByteArray<32>>,
     },
-    /// A checkpoint, and another history that more than half of the members signed. CBOR `[3, [signed
-    /// checkpoint, checkpoint, [hash, ...], [cosignature, ...]]]`.
+    /// A checkpoint that contradicts the history that more than half of the members signed.
+    /// CBOR `[3, [signed checkpoint, checkpoint, [hash, ...], [cosignature, ...]]]`.
     #[n(3)]
     Outvoted {
-        /// That of the accused.
+        /// The accused node's checkpoint.
         #[n(0)]
         checkpoint: SignedCheckpoint,
-        /// What the others signed, of the same size or a larger one.
+        /// The checkpoint that the majority signed, of the same or a larger size.
         #[n(1)]
         other: Checkpoint,
-        /// As in `TwoHistories`.
+        /// The consistency path if the sizes differ, as in `TwoHistories`.
         #[n(2)]
         path: Vec<Hash>,
-        /// Their signatures, ascending by node, one per member.
+        /// The majority's signatures, ascending by node, one per member.
         #[n(3)]
         cosignatures: Vec<Cosignature>,
     },
@@ -123,12 +123,12 @@ impl Misconduct {
 }
 
 impl Evidence {
-    /// Its bytes: the content of a `.precinto` file.
+    /// Encodes the evidence as a `.precinto` file.
     pub fn encode(&self) -> Vec<u8> {
         FORMAT.encode(self)
     }
 
-    /// Reads a file. Nothing is verified yet.
+    /// Decodes a `.precinto` file without verifying the evidence.
     ///
     /// # Errors
     /// [`ProofError::TooLarge`], [`ProofError::UnknownFormat`], [`ProofError::Encoding`] and
@@ -137,9 +137,9 @@ impl Evidence {
         FORMAT.decode(bytes)
     }
 
-    /// Checks that the accused did it, on the channel with this genesis hash and these `nodes`;
-    /// signatures by the strict rule. Returns the accused, or `None` if `nodes` know neither its id nor its
-    /// key: then it is only the key that is convicted.
+    /// Verifies the evidence with strict Ed25519, for the channel with this genesis hash and these `nodes`. Returns the
+    /// accused node, or `None` if `nodes` contains neither its id nor its key: the misconduct is then proven of the key
+    /// only.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -152,7 +152,7 @@ impl Evidence {
         self.verify_with(channel, nodes, &crate::keys::verify_signature)
     }
 
-    /// The same with the caller's check of signatures.
+    /// Like [`Evidence::verify`], but verifies signatures with `check`.
     ///
     /// # Errors
     /// See [`Evidence::verify`].
@@ -218,7 +218,7 @@ impl Evidence {
     }
 }
 
-/// What is checked of every misconduct: that the accused signed, on this channel.
+/// The check that all kinds of misconduct share: the accused node signed the message, for this channel.
 struct Case<'a> {
     accused: &'a Evidence,
     channel: &'a Hash,
@@ -273,7 +273,7 @@ impl Case<'_> {
         guilty_if(!good, "the block item shows no violation")
     }
 
-    /// That more than half of the members of `signers` signed it.
+    /// Checks that more than half of the members of `signers` signed the checkpoint.
     fn majority(
         &self,
         checkpoint: &Checkpoint,
@@ -304,7 +304,7 @@ impl Case<'_> {
     }
 }
 
-/// Whether one of the two is false: with a path, the second is the larger one.
+/// Whether two checkpoints contradict each other. With a path, `second` must be the larger one.
 fn conflict(first: &Checkpoint, second: &Checkpoint, path: &[Hash]) -> bool {
     if path.is_empty() { first.conflicts_with(second) } else { first.conflicts_along(second, path) }
 }

@@ -1,4 +1,4 @@
-//! Genesis: what a channel starts with. Afterwards everything changes by transactions alone.
+//! Genesis: the initial configuration of a channel. All later changes are made by transactions.
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
@@ -24,7 +24,7 @@ use crate::{
     state::StateKey,
 };
 
-/// Member ids, at most this many bytes: they are part of state keys.
+/// Maximum length of a member id in bytes. Member ids are part of state keys.
 pub const MAX_MEMBER_ID_BYTES: usize = 16;
 
 /// A channel parameter.
@@ -33,21 +33,21 @@ pub struct Parameter {
     /// See [`crate::registry::parameter`].
     #[n(0)]
     pub name: String,
-    /// Its value.
+    /// The parameter's value.
     #[n(1)]
     pub value: u64,
 }
 
-/// The first state of a channel. Its hash names the channel for ever.
+/// The initial state of a channel. Its hash identifies the channel permanently.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Genesis {
     /// Protocol version at the start.
     #[n(0)]
     pub version: u32,
-    /// Name of network and channel, for people.
+    /// Human-readable name of the network and the channel.
     #[n(1)]
     pub name: String,
-    /// When it was made, milliseconds since 1970: the first block's time is later.
+    /// Creation time, Unix time in milliseconds. The first block's time is later.
     #[n(2)]
     pub created_ms: u64,
     /// Sorted by id.
@@ -68,12 +68,12 @@ pub struct Genesis {
 }
 
 impl Genesis {
-    /// SHA-256(tag "precinto/genesis", encoding): the channel's name in every signature.
+    /// Returns SHA-256(tag "precinto/genesis", encoding), which identifies the channel in every signature.
     pub fn hash(&self) -> Hash {
         tagged("precinto/genesis", &[&cbor::encode(self)])
     }
 
-    /// Everything that is wrong with it, in words; empty when it is sound.
+    /// Returns all validation errors as messages; empty if the genesis is valid.
     pub fn problems(&self) -> Vec<String> {
         let mut problems = Vec::new();
         if !(PROTOCOL_VERSION..=NEWEST_VERSION).contains(&self.version) {
@@ -277,7 +277,7 @@ impl Genesis {
     }
 }
 
-/// Whether `id` may be a member's: 1 to 16 lower-case letters, digits and hyphens.
+/// Whether `id` is a valid member id: 1 to 16 lower-case letters, digits and hyphens.
 pub fn is_member_id(id: &str) -> bool {
     (1..=MAX_MEMBER_ID_BYTES).contains(&id.len())
         && id.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-')

@@ -45,19 +45,19 @@ pub const CONTRACT: &str = "governance";
 /// The method by which the first running node of a new member joins the signers. It takes no arguments.
 pub const START_SIGNING: &str = "start-signing";
 
-/// Method `enrol`: the caller's member enrols a key of its own. Arguments of `enrol`.
+/// Arguments of the method `enrol`: the caller's member enrols one of its own keys.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Enrol {
     /// The new Ed25519 public key.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub public_key: [u8; 32],
-    /// Sorted, unique, not empty; never `node`.
+    /// The key's roles: sorted, unique, not empty, and never `node`.
     #[n(1)]
     pub roles: Vec<Role>,
-    /// First ledger time at which it may sign, milliseconds since 1970.
+    /// First ledger time at which the key may sign, Unix time in milliseconds.
     #[n(2)]
     pub valid_from_ms: u64,
-    /// Ledger time from which it may no longer sign.
+    /// Ledger time from which the key may no longer sign.
     #[n(3)]
     pub valid_until_ms: u64,
     /// The new key's signature over [`key_possession`].
@@ -78,7 +78,7 @@ pub struct Rotate {
     /// Ledger time from which the old key may no longer sign; not later than its present end.
     #[n(2)]
     pub old_until_ms: u64,
-    /// Ledger time from which the new key may no longer sign; does not count if the old one has no end.
+    /// Ledger time from which the new key may no longer sign; ignored if the old key has no expiry date.
     #[n(3)]
     pub valid_until_ms: u64,
     /// The new key's signature over [`key_possession`].
@@ -86,8 +86,8 @@ pub struct Rotate {
     pub possession: [u8; 64],
 }
 
-/// What a key signs to show that whoever enrols it for `member` holds it: nobody can enrol
-/// another's key as his own.
+/// Returns the digest that a new key signs as proof of possession for `member`. The proof prevents a member from
+/// enrolling another party's key as its own.
 pub fn key_possession(channel: &Hash, member: &str, public_key: &[u8; 32]) -> Hash {
     tagged(
         "precinto/key-possession",
@@ -101,15 +101,15 @@ pub struct Revoke {
     /// The key.
     #[n(0)]
     pub key_id: KeyId,
-    /// Why, a short code: `[a-z0-9-]{1,64}`.
+    /// The reason, as a short code: `[a-z0-9-]{1,64}`.
     #[n(1)]
     pub reason: String,
 }
 
-/// A node that takes the place of another one of the same member.
+/// A node that replaces another node of the same member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Successor {
-    /// Its Raft id: above every id the channel ever had.
+    /// The new node's Raft id: higher than every id that the channel has ever had.
     #[n(0)]
     pub id: NodeId,
     /// The node it replaces.
@@ -124,7 +124,7 @@ pub struct Successor {
     /// Ed25519 key that signs checkpoints.
     #[cbor(n(4), with = "minicbor::bytes")]
     pub attestation_key: [u8; 32],
-    /// Where peers reach it: `host:port`.
+    /// Addresses at which peers reach the node: `host:port`.
     #[n(5)]
     pub addresses: Vec<String>,
     /// Random id of its data directory.
@@ -133,46 +133,46 @@ pub struct Successor {
 }
 
 impl Successor {
-    /// What each of its three keys signs to show that whoever registers it holds them.
+    /// Returns the digest that each of the node's three keys signs as proof of possession.
     pub fn possession(&self, channel: &Hash) -> Hash {
         tagged("precinto/node-possession", &[channel.as_bytes(), &cbor::encode(self)])
     }
 
-    /// Its keys, in the order of their proofs.
+    /// Returns the identity, network and attestation keys, in the order of their proofs of possession.
     pub fn keys(&self) -> [&[u8; 32]; 3] {
         [&self.identity_key, &self.network_key, &self.attestation_key]
     }
 }
 
-/// Method `replace-node`: the caller's member retires a node of its own and registers another one
-/// in its place, which starts as a learner.
+/// Method `replace-node`: the caller's member retires one of its nodes and registers a successor, which starts as a
+/// learner.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ReplaceNode {
     /// The new node.
     #[n(0)]
     pub successor: Successor,
-    /// Signature of its identity key over [`Successor::possession`].
+    /// Signature of the new node's identity key over [`Successor::possession`].
     #[cbor(n(1), with = "minicbor::bytes")]
     pub identity_possession: [u8; 64],
-    /// The same by its network key.
+    /// Signature of the new node's network key over the same digest.
     #[cbor(n(2), with = "minicbor::bytes")]
     pub network_possession: [u8; 64],
-    /// The same by its attestation key.
+    /// Signature of the new node's attestation key over the same digest.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub attestation_possession: [u8; 64],
-    /// Ledger time until which its identity key may sign, milliseconds since 1970.
+    /// Ledger time until which the new node's identity key may sign, Unix time in milliseconds.
     #[n(4)]
     pub valid_until_ms: u64,
 }
 
 impl ReplaceNode {
-    /// The proofs, in the order of [`Successor::keys`].
+    /// Returns the proofs of possession, in the order of [`Successor::keys`].
     pub fn possessions(&self) -> [&[u8; 64]; 3] {
         [&self.identity_possession, &self.network_possession, &self.attestation_possession]
     }
 }
 
-/// Method `promote-node`: a node of the caller's member that holds a voter's seat becomes a voter.
+/// Method `promote-node`: a node of the caller's member that holds a voter slot becomes a voter.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct PromoteNode {
     /// The node.
@@ -197,7 +197,7 @@ pub struct NodeEvent {
     /// The node.
     #[n(0)]
     pub node: NodeId,
-    /// Its member.
+    /// The member that runs the node.
     #[n(1)]
     pub member: MemberId,
     /// `retire`, `register`, `promote`, `demote` or `move`.
@@ -208,7 +208,7 @@ pub struct NodeEvent {
 /// Event `governance.signers`: another signer set is in force.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct SignersEvent {
-    /// Its version.
+    /// Version of the new signer set.
     #[n(0)]
     pub version: u64,
 }
@@ -219,7 +219,7 @@ pub struct MisconductEvent {
     /// The accused node.
     #[n(0)]
     pub node: NodeId,
-    /// Its member.
+    /// The member that runs the node.
     #[n(1)]
     pub member: MemberId,
     /// Code of the [`Misconduct`](crate::evidence::Misconduct).
@@ -233,7 +233,7 @@ pub struct IdentityEvent {
     /// The key.
     #[n(0)]
     pub key_id: KeyId,
-    /// Its member.
+    /// The member to which the key belongs.
     #[n(1)]
     pub member: String,
     /// `enrol`, `rotate` or `revoke`.
@@ -248,10 +248,10 @@ pub struct IdentitiesQuery {
     /// The member.
     #[n(0)]
     pub member: MemberId,
-    /// Key id of the last identity of the page before; absent for the first page.
+    /// Key id of the last identity of the previous page; absent for the first page.
     #[n(1)]
     pub after: Option<KeyId>,
-    /// At most this many, 1 to 100.
+    /// Maximum number of identities in the page, 1 to 100.
     #[n(2)]
     pub limit: u32,
 }

@@ -24,7 +24,7 @@ impl Hash {
         hex::encode(self.0)
     }
 
-    /// The first eight hex characters, for people.
+    /// Returns the first eight hex characters, for display.
     pub fn short(&self) -> String {
         hex::encode(&self.0[..4])
     }
@@ -49,8 +49,7 @@ pub fn tagged(tag: &str, parts: &[&[u8]]) -> Hash {
     Hash(hasher.finalize().into())
 }
 
-/// Plain SHA-256, for formats of others (RFC 6962, C2SP, contract code) that separate domains
-/// themselves.
+/// Returns the untagged SHA-256, for external formats (RFC 6962, C2SP, contract code) that separate domains themselves.
 pub fn sha256(parts: &[&[u8]]) -> Hash {
     #[cfg(feature = "assembly")]
     if crate::assembly::is_faster() {

@@ -1,4 +1,4 @@
-//! What the host of a contract and the contract agree on beyond one call's input and output.
+//! Types and limits of the host interface, other than a call's input and output.
 
 use alloc::vec::Vec;
 
@@ -6,10 +6,10 @@ use minicbor::{Decode, Encode};
 
 use crate::limits::MAX_NAME_BYTES;
 
-/// Items of one page of a state scan: bounds what one host call holds in memory.
+/// Maximum number of items in one page of a state scan. It bounds the memory of one host call.
 pub const MAX_SCAN_ITEMS: u32 = 256;
 
-/// Encoded page of a state scan, in bytes, above which it ends early (after at least one item).
+/// Encoded size in bytes above which a page of a state scan ends early (after at least one item).
 pub const MAX_SCAN_BYTES: usize = 256 * 1024;
 
 /// An entry of a page of a state scan. Encoding of a page: CBOR array of [key, value].
@@ -23,7 +23,7 @@ pub struct StateItem {
     pub value: Vec<u8>,
 }
 
-/// Why the host ends a call. Each is the same on every node, and its code is the outcome's.
+/// The reason why the host aborts a call. It is identical on every node, and its code becomes the outcome's code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// A key that is empty, longer than the limit, or not a sequence of escaped components.

@@ -1,4 +1,4 @@
-//! Who signs: members, roles, key ids.
+//! Identifiers of signers: key ids, member ids, node ids and roles.
 
 use alloc::string::String;
 use core::{fmt, str::FromStr};
@@ -45,7 +45,7 @@ pub type MemberId = String;
 /// Raft id of a node within a channel; never 0, never reused.
 pub type NodeId = u64;
 
-/// What an identity may do for its member.
+/// A role that determines which actions an identity may take for its member.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum Role {
@@ -58,10 +58,10 @@ pub enum Role {
     /// Certifies operators, looks them up.
     #[n(2)]
     Officer,
-    /// The second pair of eyes (maker/checker).
+    /// Acts as the approver in four-eyes approval (maker-checker).
     #[n(3)]
     Supervisor,
-    /// Records what an inspection found.
+    /// Records the findings of inspections.
     #[n(4)]
     Inspector,
     /// Annotates reference images.
@@ -109,7 +109,7 @@ impl fmt::Display for Role {
     }
 }
 
-/// The text names no role.
+/// The text is not the name of a role.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "unknown role {0:?}: expected node, admin, officer, supervisor, inspector, annotator, analyst or auditor"

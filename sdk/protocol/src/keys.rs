@@ -1,5 +1,5 @@
-//! Ed25519 keys. Accepts a signature iff S, A and R are canonical, A and R are not of small order
-//! and the cofactorless equation holds: `verify_strict`, in every language the same rule.
+//! Ed25519 keys with strict verification. A signature is valid if and only if S, A and R are canonical, A and R are not
+//! of small order, and the cofactorless equation holds. This is the rule of `verify_strict`; every language uses it.
 
 use ed25519_dalek::{Signer, SigningKey as DalekSigningKey, Verifier, VerifyingKey};
 
@@ -42,7 +42,7 @@ const fn least_significant(byte: u8) -> [u8; 32] {
 pub struct SigningKey(DalekSigningKey);
 
 impl SigningKey {
-    /// The key of a 32-byte seed (RFC 8032 private key). Randomness comes from the caller.
+    /// Creates a key from a 32-byte seed (RFC 8032 private key). The caller supplies the randomness.
     pub fn from_seed(seed: &[u8; 32]) -> SigningKey {
         SigningKey(DalekSigningKey::from_bytes(seed))
     }
@@ -52,12 +52,12 @@ impl SigningKey {
         zeroize::Zeroizing::new(self.0.to_bytes())
     }
 
-    /// The public half.
+    /// Returns the public key.
     pub fn public(&self) -> PublicKey {
         PublicKey(self.0.verifying_key())
     }
 
-    /// The public half's id.
+    /// Returns the id of the public key.
     pub fn key_id(&self) -> KeyId {
         self.public().key_id()
     }
@@ -74,7 +74,7 @@ impl core::fmt::Debug for SigningKey {
     }
 }
 
-/// A parsed, not weak public key. Parsing decompresses a curve point: keep parsed keys.
+/// A parsed public key that is not weak. Parsing decompresses a curve point, so cache parsed keys.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct PublicKey(VerifyingKey);
 
@@ -82,7 +82,7 @@ impl PublicKey {
     /// Parses 32 bytes.
     ///
     /// # Errors
-    /// [`WeakKey`] if they are no canonical curve point or one of small order.
+    /// [`WeakKey`] if the bytes are not a canonical curve point, or the point has small order.
     pub fn from_bytes(bytes: &[u8; 32]) -> Result<PublicKey, WeakKey> {
         let key = VerifyingKey::from_bytes(bytes).map_err(|_| WeakKey)?;
         // `from_bytes` accepts non-canonical encodings of some points; the round trip refuses them.
@@ -118,8 +118,7 @@ fn is_small_order(point: &[u8; 32]) -> bool {
     SMALL_ORDER.contains(&y)
 }
 
-/// Whether the Ed25519 public key `key` signed `message`, by the strict rule; false too if it is no
-/// public key.
+/// Whether the Ed25519 public key `key` signed `message`, under strict verification; `false` if the key is invalid.
 pub fn verify_signature(key: &[u8; 32], message: &[u8], signature: &Signature) -> bool {
     PublicKey::from_bytes(key).is_ok_and(|key| key.verify(message, signature))
 }

@@ -1,5 +1,5 @@
-//! Leaves of the log. Per block, in order: for each executed transaction an outcome leaf, for a
-//! committed one directly before it a statement leaf; last the block leaf.
+//! Leaves of the log. For each executed transaction in order, a block appends a statement leaf (only if the transaction
+//! committed) and then an outcome leaf. The block leaf comes last.
 //!
 //! A statement leaf is the statement itself (a COSE_Sign1, first byte 0xd2); outcome and block
 //! leaves are CBOR arrays whose first element is their version and whose second is their kind.
@@ -20,7 +20,7 @@ use crate::{
 /// Version of the leaf formats.
 pub const LEAF_VERSION: u32 = 1;
 
-/// Which leaf this is.
+/// The kind of a leaf that is not a statement.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum LeafKind {
@@ -32,7 +32,7 @@ pub enum LeafKind {
     Block,
 }
 
-/// That a transaction was executed, by whom it was signed and with what outcome.
+/// The leaf that records a transaction's execution, its signers and its outcome.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OutcomeLeaf {
     /// [`LEAF_VERSION`].
@@ -73,7 +73,7 @@ pub struct OutcomeLeaf {
     pub events: Hash,
 }
 
-/// What every node derives from executing a block.
+/// The last leaf of a block, with the results that every node derives from executing it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockLeaf {
     /// [`LEAF_VERSION`].
@@ -91,16 +91,16 @@ pub struct BlockLeaf {
     /// Height of the block, from 1.
     #[n(4)]
     pub height: u64,
-    /// Content hash of the block before.
+    /// Content hash of the previous block.
     #[n(5)]
     pub previous: Hash,
     /// Content hash of this block.
     #[n(6)]
     pub content: Hash,
-    /// Ledger time, milliseconds since 1970.
+    /// Ledger time, Unix time in milliseconds.
     #[n(7)]
     pub time_ms: u64,
-    /// Raft term in which it was proposed.
+    /// Raft term in which the block was proposed.
     #[n(8)]
     pub term: u64,
     /// SHA-256(tag "precinto/leader-signature", leader key id, signature).
@@ -109,10 +109,10 @@ pub struct BlockLeaf {
     /// Root of the state tree after the block.
     #[n(10)]
     pub state_root: Hash,
-    /// Committed transactions of the block.
+    /// Number of committed transactions in the block.
     #[n(11)]
     pub committed: u32,
-    /// Rejected transactions of the block.
+    /// Number of rejected transactions in the block.
     #[n(12)]
     pub rejected: u32,
     /// Version of the signer set in force.

@@ -1,9 +1,9 @@
-//! Who takes part in Raft, and how that follows the registry.
+//! The membership of the Raft group, and the steps that bring it in line with the registry.
 //!
-//! Members decide in the registry what each node is to be; consensus brings the Raft group there,
-//! one change at a time. A change is an entry of the Raft log of its own, and takes effect where it
-//! is executed: only if the registry as of that entry [asks for it](Membership::after). So a leader
-//! cannot change the group by itself, and all nodes decide alike.
+//! Members set each node's role in the registry, and consensus then updates the Raft group one change at a time. Each
+//! change is a separate Raft log entry. It takes effect when it is executed, and only if the registry at that entry
+//! [requires it](Membership::after). A leader therefore cannot change the group alone, and all nodes reach the same
+//! result.
 
 use alloc::collections::BTreeSet;
 
@@ -48,7 +48,7 @@ impl MembershipChange {
 }
 
 impl Membership {
-    /// What the registry wants of `nodes`.
+    /// Returns the membership that the registry entries `nodes` require.
     pub fn wanted<'n>(nodes: impl IntoIterator<Item = &'n Node>) -> Membership {
         let mut wanted = Membership::default();
         for node in nodes.into_iter().filter(|node| node.is_active()) {
@@ -65,8 +65,8 @@ impl Membership {
         self.voters.contains(&node) || self.learners.contains(&node)
     }
 
-    /// The membership after `change`; `None` if the registry, in which the changed node is `node`,
-    /// does not ask for it, or if nobody would be left to vote.
+    /// Returns the membership after `change`, where `node` is the changed node's registry entry. Returns `None` if the
+    /// registry does not require the change, or if no voter would remain.
     pub fn after(&self, change: MembershipChange, node: Option<&Node>) -> Option<Membership> {
         let node = node.filter(|node| node.is_active());
         let mut after = self.clone();
@@ -88,9 +88,9 @@ impl Membership {
         (asked && !after.voters.is_empty()).then_some(after)
     }
 
-    /// The steps that are left towards `wanted`, in the order in which they are taken: a new node
-    /// can fetch the ledger as soon as it is a learner; and a retired voter leaves before its
-    /// successor votes, because a dead one is no use in a larger quorum.
+    /// Returns the remaining steps towards `wanted`, in order: additions, removals, promotions, demotions. A new node
+    /// can fetch the ledger as soon as it is a learner. A retired voter leaves before its successor votes, because a
+    /// dead voter would only enlarge the quorum.
     pub fn steps_to<'a>(
         &'a self,
         wanted: &'a Membership,

@@ -15,10 +15,10 @@ macro_rules! named {
         }
 
         impl $name {
-            /// Every one, in encoding order.
+            /// All variants, in encoding order.
             pub const ALL: &[$name] = &[$($name::$variant),+];
 
-            /// Its name in text.
+            /// Returns the variant's name in text.
             pub fn name(self) -> &'static str {
                 match self { $($name::$variant => $text,)+ }
             }
@@ -45,12 +45,12 @@ macro_rules! named {
 
 pub(crate) use named;
 
-/// The text is none of the names.
+/// The text is not the name of any variant.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is not one of {}", known.join(", "))]
 pub struct UnknownName {
-    /// What was written.
+    /// The text that was parsed.
     pub text: alloc::string::String,
-    /// What may be written.
+    /// The valid names.
     pub known: alloc::vec::Vec<&'static str>,
 }

@@ -1,4 +1,4 @@
-//! What became of a transaction.
+//! Outcomes, statuses and events of transactions.
 
 use alloc::{string::String, vec::Vec};
 use core::fmt;
@@ -22,7 +22,7 @@ pub enum Outcome {
     },
 }
 
-/// Codes of rejections that execution itself gives. Contracts add their own.
+/// Rejection codes that execution itself returns. Contracts add their own.
 pub mod code {
     /// No contract of this name is active.
     pub const UNKNOWN_CONTRACT: &str = "unknown-contract";
@@ -40,11 +40,11 @@ pub mod code {
     pub const CONTRACT_TRAPPED: &str = "contract-trapped";
     /// The call used up its fuel.
     pub const OUT_OF_FUEL: &str = "out-of-fuel";
-    /// What the contract returned is not an output, or is too large.
+    /// The contract's output is malformed or too large.
     pub const BAD_OUTPUT: &str = "bad-output";
 }
 
-/// Why an item of a block leaves nothing behind: no leaf, its id not consumed.
+/// The reason why a block item is void: it adds no leaf, and its transaction id is not consumed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum VoidReason {
@@ -54,7 +54,7 @@ pub enum VoidReason {
     /// Signed for another channel.
     #[n(1)]
     WrongChannel,
-    /// The author's key id names no identity.
+    /// The author's key id is not that of a registered identity.
     #[n(2)]
     UnknownIdentity,
     /// The author's signature is invalid.
@@ -63,13 +63,13 @@ pub enum VoidReason {
     /// Expires further ahead than the channel allows.
     #[n(4)]
     ExpiryTooFar,
-    /// Endorsements do not meet the policy, are invalid or more than it needs.
+    /// The endorsements are invalid, do not meet the policy, or exceed what the policy needs.
     #[n(5)]
     Endorsements,
 }
 
 impl VoidReason {
-    /// Whether the leader should have known: the signed block is then evidence against it.
+    /// Whether the leader should have refused the item. The signed block is then evidence against the leader.
     pub fn blames_leader(self) -> bool {
         match self {
             VoidReason::Malformed
@@ -93,7 +93,7 @@ impl VoidReason {
     }
 }
 
-/// What a node keeps of every executed transaction, to answer status queries.
+/// The data that a node stores for each executed transaction, to answer status queries.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OutcomeRecord {
     /// The outcome.
@@ -105,7 +105,7 @@ pub struct OutcomeRecord {
     /// Index of the item in the block.
     #[n(2)]
     pub index: u32,
-    /// The block's time, milliseconds since 1970.
+    /// The block's time, Unix time in milliseconds.
     #[n(3)]
     pub time_ms: u64,
     /// The author's key.
@@ -117,7 +117,7 @@ pub struct OutcomeRecord {
     /// The contract's encoded result; empty when rejected.
     #[cbor(n(6), with = "minicbor::bytes")]
     pub result: Vec<u8>,
-    /// What the contract said about a rejection, for people. Not part of any hash.
+    /// The contract's human-readable explanation of a rejection. Not part of any hash.
     #[n(7)]
     pub message: String,
     /// Index of the outcome leaf in the log.
@@ -139,7 +139,7 @@ pub enum Status {
     Committed,
     /// Executed and refused, with a code.
     Rejected,
-    /// Ledger time passed its expiry without it being executed. Final.
+    /// Ledger time passed the transaction's expiry before it was executed. This status is final.
     Expired,
 }
 
@@ -155,13 +155,13 @@ impl fmt::Display for Status {
     }
 }
 
-/// What a committed transaction announces.
+/// An event that a committed transaction emitted.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Event {
     /// Name of the contract that emitted it.
     #[n(0)]
     pub contract: String,
-    /// What kind of event, defined by the contract (`aeo.suspended`).
+    /// The kind of event, defined by the contract (`aeo.suspended`).
     #[n(1)]
     pub topic: String,
     /// Encoded payload, defined by contract and topic.

@@ -1,18 +1,17 @@
-//! Endorsement policies: whose signatures a method needs.
+//! Endorsement policies: the signatures that a call of a method needs.
 //!
 //! ```text
 //! policy = term { "and" term } | term { "or" term }
 //! term   = [ count "of" ] who [ "." role ] | "(" policy ")"
 //! who    = "owner" | "others" | "members" | "anyone"
 //! ```
-//! `owner` is the author's member; `others` are all members but that one, `members` all of them, and
-//! `2 of members` are two different ones; `anyone` is any member, without the demand that members
-//! differ. Examples: `owner.officer`, `owner.officer and owner.supervisor` (maker/checker: two
-//! keys), `owner.officer and 1 of others`, `2 of members`.
+//! `owner` is the author's member, `others` are all other members, and `members` are all members. `2 of members`
+//! requires two different members; `anyone` is any member, without that requirement. Examples: `owner.officer`,
+//! `owner.officer and owner.supervisor` (four-eyes approval: two keys), `owner.officer and 1 of others`,
+//! `2 of members`.
 //!
-//! Every part of a policy is met by a signature of its own, and no signature may be surplus: the
-//! set of signers that satisfies a policy is exact, so a transaction has one set of endorsements
-//! that everybody checks alike.
+//! Each part of a policy needs a separate signature, and surplus signatures are refused. The signers must satisfy the
+//! policy exactly, so a transaction has one set of endorsements that every node checks in the same way.
 
 mod seating;
 
@@ -22,9 +21,9 @@ use core::{fmt, str::FromStr};
 use self::seating::Seating;
 use crate::{call::Signer, identity::Role};
 
-/// Signatures of one alternative at most: more than any agreement asks for.
+/// Maximum number of signatures in one alternative: more than any agreement requires.
 const MAX_SIGNATURES: usize = 8;
-/// Alternatives after expansion at most.
+/// Maximum number of alternatives after expansion.
 const MAX_ALTERNATIVES: usize = 16;
 
 /// A parsed policy.
@@ -51,15 +50,15 @@ enum Who {
     Member,
 }
 
-/// Why a text is no policy.
+/// The reason why a text is not a valid policy.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PolicyError {
-    /// Not in the grammar.
+    /// The text does not match the grammar.
     #[error("policy {text:?}: {problem}")]
     Syntax {
         /// The whole text.
         text: String,
-        /// What is wrong with it.
+        /// Description of the syntax error.
         problem: String,
     },
     /// Needs more signatures or alternatives than can be checked.
@@ -75,9 +74,9 @@ impl Policy {
         self.completion(signers, &[]).is_some()
     }
 
-    /// The fewest of `candidates`, as indices, that satisfy the policy exactly together with
-    /// `signers` (author first); among as many, those that stand first. Empty if `signers` satisfy
-    /// it already, `None` if no candidates can help.
+    /// Returns the indices of the fewest `candidates` that, together with `signers` (author first), satisfy the policy
+    /// exactly. Earlier candidates are preferred. The result is empty if `signers` already satisfy the policy, and
+    /// `None` if no choice of candidates does.
     pub fn completion(&self, signers: &[Signer], candidates: &[Signer]) -> Option<Vec<usize>> {
         let completions =
             self.alternatives.iter().filter_map(|terms| complete(terms, signers, candidates));
@@ -96,7 +95,7 @@ impl Policy {
         possible.filter_map(|terms| terms.iter().map(members).max()).min()
     }
 
-    /// The most signatures that satisfy it, the author's included: who has as many needs no more.
+    /// Returns the largest number of signatures that any alternative of the policy needs, including the author's.
     pub fn most_signatures(&self) -> usize {
         self.alternatives.iter().map(|terms| signatures(terms)).max().unwrap_or(0)
     }
@@ -119,7 +118,7 @@ fn complete(terms: &[Term], signers: &[Signer], candidates: &[Signer]) -> Option
     seating.is_full().then_some(chosen)
 }
 
-/// How many signatures an alternative asks for.
+/// Returns the number of signatures that an alternative needs.
 fn signatures(terms: &[Term]) -> usize {
     terms.iter().map(|term| term.count).sum()
 }
@@ -178,7 +177,7 @@ fn expand(expression: &Expression) -> Option<Vec<Vec<Term>>> {
     small.then_some(alternatives)
 }
 
-/// Nesting of parentheses at most: keeps the parser's recursion bounded.
+/// Maximum nesting depth of parentheses. It bounds the parser's recursion.
 const MAX_DEPTH: usize = 4;
 
 struct Parser<'a> {

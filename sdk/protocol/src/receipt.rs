@@ -1,10 +1,10 @@
-//! Receipts: signed proofs that a statement is in the log, or that the log only grew, for programs
-//! that know nothing of us: COSE Receipts (RFC 9942) over RFC9162_SHA256.
+//! Receipts: signed inclusion and consistency proofs that standard tools can verify. They are COSE Receipts (RFC 9942)
+//! over RFC9162_SHA256.
 //!
-//! A receipt is a [`Checkpoint`] in other clothes. Its protected header has the origin as issuer and
-//! the size as subject; what is signed is the root, which is left out: the verifier computes it from
-//! what it knows and the proof. So a receipt binds its signer to nothing but the checkpoint, and no
-//! signature can be checked without the proof.
+//! A receipt is a signed [`Checkpoint`] in COSE format. Its protected header has the origin as issuer and the size as
+//! subject. The signed payload is the root, which is detached: the verifier computes it from the proof and the leaf or
+//! old root. A receipt therefore binds its signer only to the checkpoint, and its signature cannot be checked without
+//! the proof.
 //!
 //! A statement with receipts of any number of nodes is a [`TransparentStatement`] (RFC 9943).
 
@@ -26,47 +26,46 @@ use crate::{
     statement::{Statement, StatementError},
 };
 
-/// Receipts on a statement: one of every node of a network, many times over.
+/// Maximum number of receipts on a statement: many times the number of a network's nodes.
 pub const MAX_RECEIPTS: usize = 256;
 
 /// RFC9162_SHA256 in the registry of verifiable data structures.
 const RFC9162_SHA256: u64 = 1;
 
-/// Why a receipt was refused.
+/// The reason why a receipt was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum ReceiptError {
     /// Not the deterministic encoding of a receipt of a Precinto log.
     #[error("receipt: {0}")]
     Encoding(#[from] CborError),
-    /// The statement that has the receipts is none.
+    /// The statement that carries the receipts is invalid.
     #[error(transparent)]
     Statement(#[from] StatementError),
     /// No receipt, or more than [`MAX_RECEIPTS`].
     #[error("a transparent statement must have 1 to {MAX_RECEIPTS} receipts")]
     Count,
-    /// It proves another kind of thing.
+    /// The receipt has a consistency proof where an inclusion proof is expected, or the reverse.
     #[error("the receipt has the wrong kind of proof")]
     WrongKind,
-    /// The proof does not fit what it should prove.
+    /// The proof is invalid for its index, sizes or old root.
     #[error("invalid proof in the receipt: {0}")]
     Proof(#[from] LogProofError),
-    /// Not signed by the key over what the proof leads to.
+    /// The signature is not valid for the key and the root that the proof yields.
     #[error("the receipt's signature does not match the key and the proof")]
     Signature,
 }
 
-/// What a receipt proves of the log of its [`size`](Receipt::size). Paths are as in
-/// [`log`](crate::log).
+/// The proof in a receipt, for the log of the receipt's [`size`](Receipt::size). Paths are as in [`log`](crate::log).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Evidence {
-    /// That it contains a leaf.
+    /// Proof that the log contains a leaf.
     Inclusion {
         /// The leaf's index.
         index: u64,
         /// The inclusion proof.
         path: Vec<Hash>,
     },
-    /// That it begins with an older log.
+    /// Proof that an older log is a prefix of the log.
     Consistency {
         /// The older log's size.
         old: u64,
@@ -82,11 +81,11 @@ pub struct Receipt {
     pub genesis: Hash,
     /// Number of quorum-loss recoveries the channel went through.
     pub epoch: u64,
-    /// Leaves in the log.
+    /// Number of leaves in the log.
     pub size: u64,
     /// The signer's key.
     pub key_id: KeyId,
-    /// What it proves.
+    /// The inclusion or consistency proof.
     pub evidence: Evidence,
     /// Ed25519 signature.
     pub signature: [u8; 64],
@@ -103,9 +102,8 @@ impl Receipt {
         Receipt { genesis, epoch, size, key_id, evidence, signature }
     }
 
-    /// Checks that `key` signed a log that contains `leaf`, for a receipt on a statement its
-    /// encoding. Returns the signed checkpoint; that its log is the one meant is for the caller to
-    /// compare.
+    /// Checks that `key` signed a log that contains `leaf`; for a receipt on a statement, `leaf` is the encoded
+    /// statement. Returns the signed checkpoint. The caller must check that it belongs to the expected log.
     ///
     /// # Errors
     /// [`ReceiptError::WrongKind`], [`ReceiptError::Proof`] and [`ReceiptError::Signature`].
@@ -154,7 +152,7 @@ impl Receipt {
         }
     }
 
-    /// COSE_Sign1 with tag 18 and a detached payload.
+    /// Encodes the receipt as a COSE_Sign1 with tag 18 and a detached payload.
     pub fn encode(&self) -> Vec<u8> {
         let Receipt { genesis, epoch, size, .. } = *self;
         // The root is not part of the header.
@@ -182,7 +180,7 @@ impl Receipt {
         if receipt.encode() == bytes { Ok(receipt) } else { Err(CborError::NotCanonical.into()) }
     }
 
-    /// What the bytes say, where they say it in more than one way: that is for the caller to find.
+    /// Decodes a receipt without checking that the encoding is canonical; the caller checks that.
     fn decode_loosely(bytes: &[u8]) -> Option<Receipt> {
         let sign1: Sign1<'_, Unprotected> = minicbor::decode(bytes).ok()?;
         let header: Protected<'_> = minicbor::decode(sign1.protected).ok()?;
@@ -229,7 +227,7 @@ impl TransparentStatement {
     /// [`SealedStatement`] are dropped.
     ///
     /// # Errors
-    /// All but those of verification.
+    /// [`ReceiptError::Encoding`], [`ReceiptError::Statement`] and [`ReceiptError::Count`].
     pub fn decode(bytes: &[u8]) -> Result<TransparentStatement, ReceiptError> {
         Ok(SealedStatement::decode(bytes)?.transparent)
     }
@@ -260,7 +258,7 @@ impl SealedStatement {
     /// Decodes a transparent statement with or without seals. Nothing is verified.
     ///
     /// # Errors
-    /// All but those of verification.
+    /// [`ReceiptError::Encoding`], [`ReceiptError::Statement`] and [`ReceiptError::Count`].
     pub fn decode(bytes: &[u8]) -> Result<SealedStatement, ReceiptError> {
         if bytes.len() > MAX_BUNDLE_BYTES {
             return Err(CborError::Malformed.into());

@@ -1,5 +1,6 @@
-//! Who and what a channel consists of: entries of the governance contract's state, read by
-//! execution, admission and clients, written by genesis and the governance contract alone.
+//! The registry: a channel's members, nodes, identities, contracts and parameters, stored in the governance contract's
+//! state. Execution, admission and clients read it. Only the genesis, that contract and, where noted, execution write
+//! it.
 
 use alloc::{collections::BTreeSet, string::String, vec::Vec};
 
@@ -14,17 +15,17 @@ use crate::{
     state::{StateKey, StateKeyError},
 };
 
-/// Contract id under which execution keeps its own inputs: replay entries, last time.
+/// Contract id under which execution stores its own state, such as replay entries and the time of the last block.
 pub const SYSTEM_CONTRACT: u32 = 0;
 /// Contract id of `governance`.
 pub const GOVERNANCE_CONTRACT: u32 = 1;
 
-/// The end of keys that have none, in milliseconds since 1970 (9999-12-31, as in X.509 certificates): of a
-/// node, whose key goes with it, and of the admin who remains when all others' keys have expired.
-/// With the last one a member could not enrol any more.
+/// The end of validity of a key without an expiry date, Unix time in milliseconds (9999-12-31, as in X.509
+/// certificates). It applies to a node's key, which ends with the node, and to the admin key that remains when all
+/// others have expired: a member without a valid admin key could not enrol any more keys.
 pub const NO_END_MS: u64 = Date::LAST.0 as u64 * DAY_MS;
 
-/// An administration.
+/// An administration that takes part in a channel.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Member {
     /// Id within the channel.
@@ -41,7 +42,7 @@ pub struct Member {
     pub root_key: [u8; 32],
 }
 
-/// What a node is to be in the Raft quorum.
+/// The role that the registry assigns to a node in the Raft group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 #[cbor(index_only)]
 pub enum NodeRole {
@@ -51,7 +52,7 @@ pub enum NodeRole {
     /// Replicates and executes.
     #[n(1)]
     Learner,
-    /// A learner that holds a voter's seat until its member promotes it.
+    /// A learner that holds a voter slot until its member promotes it.
     #[n(2)]
     Joining,
 }
@@ -66,7 +67,7 @@ impl core::fmt::Display for NodeRole {
     }
 }
 
-/// A process of a member.
+/// A member's server process.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Node {
     /// Raft id; never 0, never reused.
@@ -87,20 +88,20 @@ pub struct Node {
     /// Ed25519 key that signs checkpoints.
     #[cbor(n(5), with = "minicbor::bytes")]
     pub attestation_key: [u8; 32],
-    /// Where peers reach it: `host:port`.
+    /// Addresses at which peers reach the node: `host:port`.
     #[n(6)]
     pub addresses: Vec<String>,
     /// Random id of its data directory: a wiped or copied disk is another node.
     #[cbor(n(7), with = "minicbor::bytes")]
     pub storage_id: [u8; 16],
-    /// Ledger time at which its member retired it, milliseconds since 1970; absent while it is
-    /// active. A retired node stays listed and never comes back.
+    /// Ledger time at which the node was retired, Unix time in milliseconds; absent while it is active. A retired node
+    /// stays listed and never becomes active again.
     #[n(8)]
     pub retired_ms: Option<u64>,
 }
 
 impl Node {
-    /// Whether it takes part in the channel.
+    /// Whether the node is not retired.
     pub fn is_active(&self) -> bool {
         self.retired_ms.is_none()
     }
@@ -115,7 +116,7 @@ pub enum IdentityStatus {
     /// Revoked by its member; never active again.
     #[n(1)]
     Revoked {
-        /// Ledger time of the revocation, milliseconds since 1970.
+        /// Ledger time of the revocation, Unix time in milliseconds.
         #[n(0)]
         at_ms: u64,
     },
@@ -127,16 +128,16 @@ pub struct Identity {
     /// Ed25519 public key.
     #[cbor(n(0), with = "minicbor::bytes")]
     pub public_key: [u8; 32],
-    /// Its member.
+    /// The member to which the key belongs.
     #[n(1)]
     pub member: MemberId,
-    /// Sorted, unique, not empty.
+    /// The key's roles: sorted, unique and not empty.
     #[n(2)]
     pub roles: Vec<Role>,
-    /// First ledger time at which it may sign.
+    /// First ledger time at which the key may sign.
     #[n(3)]
     pub valid_from_ms: u64,
-    /// Ledger time from which it may no longer sign.
+    /// Ledger time from which the key may no longer sign.
     #[n(4)]
     pub valid_until_ms: u64,
     /// Active or revoked.
@@ -184,38 +185,38 @@ impl ContractEntry {
 
 /// Channel parameters by name; all are unsigned integers.
 pub mod parameter {
-    /// How far ahead of ledger time a transaction may expire, milliseconds.
+    /// Maximum time by which a transaction's expiry may be ahead of ledger time, in milliseconds.
     pub const MAX_EXPIRY_MS: &str = "max-expiry-ms";
-    /// How many members' checkpoints make a transaction attested.
+    /// Number of members whose checkpoints are needed to attest a transaction.
     pub const ATTEST_MEMBERS: &str = "attest-members";
     /// Protocol version in force.
     pub const PROTOCOL_VERSION: &str = "protocol-version";
-    /// Fuel of one call.
+    /// Fuel limit of one call.
     pub const CALL_FUEL: &str = "call-fuel";
-    /// Transactions that a node takes of one member per second. Not part of execution.
+    /// Rate limit: transactions per second that a node accepts from one member. Not part of execution.
     pub const MEMBER_TX_PER_SECOND: &str = "member-tx-per-second";
-    /// Bytes of transactions that a node takes of one member per second. Not part of execution.
+    /// Rate limit: transaction bytes per second that a node accepts from one member. Not part of execution.
     pub const MEMBER_BYTES_PER_SECOND: &str = "member-bytes-per-second";
-    /// Transactions of one member that may be unfinished at a node. Not part of execution.
+    /// Maximum number of one member's pending transactions at a node. Not part of execution.
     pub const MEMBER_PENDING_MAX: &str = "member-pending-max";
-    /// Longest WCO Trader Identification Number that nodes take, in characters: 35 if absent, and at
-    /// most. Not part of execution.
+    /// Maximum length, in characters, of a WCO Trader Identification Number that nodes accept. The default and the
+    /// upper limit are 35. Not part of execution.
     pub const TIN_MAX_LENGTH: &str = "tin-max-length";
-    /// After how long nodes notarize who read the records of others there, milliseconds: an hour if absent. Not part of
-    /// execution.
+    /// Period after which a node notarizes its access reports on other members' records, in milliseconds; one hour by
+    /// default. Not part of execution.
     pub const READING_PERIOD_MS: &str = "reading-period-ms";
 }
 
-/// Whose checkpoints count. Another set takes its place when it is [sealed](crate::proof::Seal).
+/// The keys whose checkpoint signatures count. A new set replaces this one when it is [sealed](crate::proof::Seal).
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 pub struct SignerSet {
-    /// Number of its changes; 1 at genesis.
+    /// Version of the set: 1 at genesis, and one higher after each change.
     #[n(0)]
     pub version: u64,
     /// Parameter [`parameter::ATTEST_MEMBERS`], if the channel has it.
     #[n(1)]
     pub attest_members: Option<u64>,
-    /// Ascending by node.
+    /// The signers, ascending by node id.
     #[n(2)]
     pub signers: Vec<Signer>,
 }
@@ -232,17 +233,16 @@ pub struct Signer {
     /// The member that runs it.
     #[n(1)]
     pub member: MemberId,
-    /// Its Ed25519 key that signs checkpoints.
+    /// The Ed25519 public key that signs checkpoints: an attestation key or a root key.
     #[cbor(n(2), with = "minicbor::bytes")]
     pub key: [u8; 32],
 }
 
-/// Members whose checkpoints make a transaction attested, unless the channel says otherwise: no
-/// single one is believed.
+/// Default number of members whose checkpoints are needed to attest a transaction, so that no single member is trusted.
 pub const DEFAULT_ATTEST_MEMBERS: u64 = 2;
 
 impl SignerSet {
-    /// The set of all active nodes, which come in order of their ids.
+    /// Creates the set of all active nodes. `nodes` must be sorted by id.
     pub fn of(version: u64, attest_members: Option<u64>, nodes: &[Node]) -> SignerSet {
         let active = nodes.iter().filter(|node| node.is_active());
         let signers = active.map(|node| Signer {
@@ -277,13 +277,14 @@ impl SignerSet {
         self.signers.iter().filter(|signer| signer.node < FIRST_ROOT_SIGNER)
     }
 
-    /// SHA-256(tag "precinto/signer-set", CBOR [parameter `attest-members` or null, [[node id,
-    /// member, attestation key], ...]]): how block leaves name it, beside its version.
+    /// Returns the digest that identifies the set in block leaves, together with its version:
+    /// SHA-256(tag "precinto/signer-set", CBOR [parameter `attest-members` or null, [[node id, member, attestation
+    /// key], ...]]).
     pub fn digest(&self) -> Hash {
         tagged("precinto/signer-set", &[&cbor::encode(&(self.attest_members, &self.signers))])
     }
 
-    /// Whether the two differ in nothing but their version.
+    /// Whether two sets are equal apart from their version.
     pub fn same_signers(&self, other: &SignerSet) -> bool {
         self.attest_members == other.attest_members && self.signers == other.signers
     }
@@ -293,18 +294,17 @@ impl SignerSet {
         self.signers.iter().find(|signer| signer.node == node)
     }
 
-    /// Number of members.
+    /// Returns the number of distinct members in the set.
     pub fn members(&self) -> usize {
         self.signers.iter().map(|signer| &signer.member).collect::<BTreeSet<_>>().len()
     }
 
-    /// The fewest members that are more than half of them: what a seal needs, and what a verifier
-    /// demands who demands nothing else.
+    /// Returns the smallest majority of the set's members. A seal needs this many, and so does a verifier by default.
     pub fn majority(&self) -> usize {
         self.members() / 2 + 1
     }
 
-    /// How many members' checkpoints make a transaction attested: at least 1 and at most all.
+    /// Returns the number of members whose checkpoints are needed to attest a transaction: at least 1 and at most all.
     pub fn attesting(&self) -> usize {
         let wanted = self.attest_members.unwrap_or(DEFAULT_ATTEST_MEMBERS);
         usize::try_from(wanted).unwrap_or(usize::MAX).clamp(1, self.members().max(1))
@@ -353,7 +353,7 @@ impl RegistryKey {
         Self::fixed(PARAMETER)
     }
 
-    /// A [`Member`].
+    /// Returns the key of a [`Member`].
     ///
     /// # Errors
     /// If the id is too long for a key.
@@ -361,12 +361,12 @@ impl RegistryKey {
         Self::members().component(id.as_bytes())
     }
 
-    /// A [`Node`]: the id as eight big-endian bytes.
+    /// Returns the key of a [`Node`], with the id as eight big-endian bytes.
     pub fn node(id: NodeId) -> StateKey {
         Self::nodes().component(&id.to_be_bytes()).expect("eight bytes fit a key")
     }
 
-    /// An [`Identity`].
+    /// Returns the key of an [`Identity`].
     pub fn identity(id: &KeyId) -> StateKey {
         Self::identities().component(id.0.as_bytes()).expect("a hash fits a key")
     }
@@ -393,7 +393,7 @@ impl RegistryKey {
         Self::member_identities(member)?.component(id.0.as_bytes())
     }
 
-    /// A [`ContractEntry`].
+    /// Returns the key of a [`ContractEntry`].
     ///
     /// # Errors
     /// If the name is too long for a key.
@@ -401,7 +401,7 @@ impl RegistryKey {
         Self::contracts().component(name.as_bytes())
     }
 
-    /// A parameter (CBOR unsigned integer).
+    /// Returns the key of a parameter (CBOR unsigned integer).
     ///
     /// # Errors
     /// If the name is too long for a key.
@@ -409,19 +409,19 @@ impl RegistryKey {
         Self::parameters().component(name.as_bytes())
     }
 
-    /// The [`Membership`](crate::membership::Membership) in force. Written by execution: what
-    /// consensus did, not what members want.
+    /// Returns the key of the [`Membership`](crate::membership::Membership) in force. Execution writes it: it is the
+    /// actual Raft group, which may lag behind the roles that members have set.
     pub fn membership() -> StateKey {
         Self::fixed(MEMBERSHIP)
     }
 
-    /// The [`SignerSet`] in force.
+    /// Returns the key of the [`SignerSet`] in force.
     pub fn signer_set() -> StateKey {
         Self::fixed(SIGNER_SET)
     }
 
-    /// The [`SignerSet`] that the registry asks for, while it differs from the one in force. Written
-    /// by execution.
+    /// Returns the key of the [`SignerSet`] that the registry requires. Execution stores it while it differs from the
+    /// set in force.
     pub fn next_signer_set() -> StateKey {
         Self::fixed(NEXT_SIGNER_SET)
     }
@@ -453,7 +453,7 @@ impl RegistryKey {
         Self::fixed(b"former-member")
     }
 
-    /// A [`FormerMember`](crate::governance::FormerMember).
+    /// Returns the key of a [`FormerMember`](crate::governance::FormerMember).
     ///
     /// # Errors
     /// If the id is too long for a key.
@@ -461,7 +461,7 @@ impl RegistryKey {
         Self::former_members().component(id.as_bytes())
     }
 
-    /// A [`Proposal`](crate::governance::Proposal): its number as eight big-endian bytes.
+    /// Returns the key of a [`Proposal`](crate::governance::Proposal), with its number as eight big-endian bytes.
     pub fn proposal(id: u64) -> StateKey {
         Self::fixed(b"proposal").component(&id.to_be_bytes()).expect("eight bytes fit a key")
     }
@@ -514,7 +514,7 @@ impl SystemKey {
         StateKey::new(SYSTEM_CONTRACT).component(b"recovery").expect("a short name fits a key")
     }
 
-    /// Time of the last block (CBOR unsigned integer, milliseconds since 1970).
+    /// Time of the last block (CBOR unsigned integer, Unix time in milliseconds).
     pub fn time() -> StateKey {
         StateKey::new(SYSTEM_CONTRACT).component(b"time").expect("a short name fits a key")
     }

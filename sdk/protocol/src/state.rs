@@ -2,11 +2,11 @@
 //! and of completeness.
 //!
 //! # Mental model
-//! A [`Trie`] is a compressed binary (crit-bit) Merkle trie over [`StateKey`]s in byte order. A
-//! branch names the first bit at which the keys below it differ; what they share above that bit is
-//! not stored. So the set of entries alone determines the shape and the root, and *n* keys need
-//! *n* leaves and *n* - 1 branches. An [`Entry`] is what a key holds: the digest of a plain value
-//! or of a *record log* (its length and RFC 6962 root, [`record_log_digest`]).
+//! A [`Trie`] is a compressed binary (crit-bit) Merkle trie over [`StateKey`]s in byte order. A branch stores the first
+//! bit at which the keys below it differ; their common bits are not stored. The set of entries alone therefore
+//! determines the shape and the root, and *n* keys need *n* leaves and *n* - 1 branches. An [`Entry`] is the digest
+//! stored under a key: that of a plain value or of a *record log* (its length and RFC 6962 root,
+//! [`record_log_digest`]).
 //!
 //! ```text
 //! leaf   = tagged("precinto/state-leaf",  kind u8, key length u16, key, digest)
@@ -18,21 +18,20 @@
 //! one bit where the other is all zeros. It also keeps the trie's order equal to byte order.
 //!
 //! # Why the proofs are sound
-//! Roots are computed by execution on every node and attested by many; a lying *prover* has to
-//! work under an honest root. By collision resistance and the domain tags, whatever hashes to the
-//! root *is* the tree: a leaf cannot pass as a branch, nor a bit index, count or child be changed.
+//! Every node computes the roots by execution, and several members attest them, so a malicious *prover* must work with
+//! an honest root. By collision resistance and the domain tags, only the real tree hashes to that root: a leaf cannot
+//! pass as a branch, and no bit index, count or child can be changed.
 //!
-//! * *One key* ([`StateProof::verify_key`]). The path is folded with the directions that the
-//!   **asked** key takes at each branch, never with directions the prover names. If it gives the
-//!   root, the shown leaf is where the look-up of the asked key ends, and a look-up ends at the
-//!   key's own leaf if there is one. So another key there means absence. The shown leaf must agree
-//!   with the asked key at every branch; where they differ lies within bits that the trie skips.
-//! * *How many keys under a prefix* ([`StateProof::verify_count`]). Keys with the prefix take its
-//!   direction at every branch whose bit lies within the prefix, so all of them are below the
-//!   first branch on the path whose bit is at or beyond the prefix's end (or are the leaf itself).
-//!   Everything below that branch agrees on all earlier bits, so one witness leaf decides: if it
-//!   has the prefix, so have all, and the branch's leaf count is the answer; if it diverges inside
-//!   the skipped bits, none has, and the answer is 0.
+//! * *One key* ([`StateProof::verify_key`]). The path is folded in the directions that the **queried** key takes at
+//!   each branch, never in directions that the prover supplies. If it yields the root, the look-up of the queried key
+//!   ends at the proof's leaf. A look-up ends at the key's own leaf if there is one, so a different key in that leaf
+//!   proves absence. The leaf must agree with the queried key at every branch; the two differ only in bits that the
+//!   trie skips.
+//! * *The number of keys under a prefix* ([`StateProof::verify_count`]). Keys with the prefix take its direction at
+//!   every branch whose bit lies within the prefix, so all of them are below the first branch on the path whose bit is
+//!   at or beyond the prefix's end (or are the leaf itself). All keys below that branch agree on all earlier bits, so
+//!   one witness leaf decides. If it has the prefix, they all do, and the result is the branch's leaf count. If it
+//!   diverges within the skipped bits, none does, and the result is 0.
 //! * *All keys under a prefix* ([`PrefixProof::verify`]). The listed entries determine their
 //!   subtree's hash. Folded with branches whose bits all lie within the prefix, in the prefix's
 //!   directions, it must give the root; then it is that subtree, and a key left out, added or
@@ -60,7 +59,7 @@ use crate::{
     log::Frontier,
 };
 
-/// What sort of thing a key holds.
+/// The kind of value stored under a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[cbor(index_only)]
 pub enum EntryKind {
@@ -72,7 +71,7 @@ pub enum EntryKind {
     RecordLog,
 }
 
-/// What the state tree commits to under a key. CBOR `[kind, digest]`.
+/// The state tree's commitment to the value under a key. CBOR `[kind, digest]`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Entry {
     /// Plain value or record log.
@@ -89,7 +88,7 @@ impl Entry {
         Entry { kind: EntryKind::Plain, digest: tagged("precinto/state-value", &[value]) }
     }
 
-    /// The entry of a record log, by the frontier over its entries.
+    /// Returns the entry of a record log, from the frontier over the log's entries.
     pub fn record_log(log: &Frontier) -> Entry {
         Entry { kind: EntryKind::RecordLog, digest: record_log_digest(log) }
     }

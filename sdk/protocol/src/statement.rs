@@ -1,5 +1,5 @@
-//! Statements: one signed contract call, as COSE_Sign1 (RFC 9052, EdDSA) and as RFC 9943 asks of what is
-//! put on a transparent log: with claims of who says it, and about what.
+//! Statements: signed contract calls, encoded as COSE_Sign1 (RFC 9052, EdDSA). Each has the issuer and subject claims
+//! that RFC 9943 requires of an entry in a transparency log.
 
 use alloc::{string::String, vec::Vec};
 
@@ -18,7 +18,8 @@ use crate::{
 /// Content type in the protected header.
 pub const CONTENT_TYPE: &str = "application/precinto-call+cbor";
 
-/// An officer for whom a member's node signs: vouched for by that member, binding it alone.
+/// An officer for whom a member's node signs. The member vouches for the officer, and the signature binds only that
+/// member.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct OnBehalf {
     /// Random pseudonym that only the member can resolve.
@@ -33,13 +34,13 @@ pub struct OnBehalf {
 /// absent.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Call {
-    /// Genesis hash of the channel, so that no statement is valid in two.
+    /// Genesis hash of the channel, so that a statement is valid on only one channel.
     #[n(0)]
     pub channel: Hash,
     /// Name of the contract.
     #[n(1)]
     pub contract: String,
-    /// The contract version the author expects; another active one rejects the call.
+    /// The contract version that the author expects. The call is rejected if another version is active.
     #[n(2)]
     pub contract_version: u32,
     /// Name of the method.
@@ -51,15 +52,15 @@ pub struct Call {
     /// Makes two otherwise equal calls different transactions.
     #[cbor(n(5), with = "minicbor::bytes")]
     pub nonce: [u8; 16],
-    /// Ledger time, milliseconds since 1970, after which the call must not be executed.
+    /// Ledger time after which the call must not be executed, Unix time in milliseconds.
     #[n(6)]
     pub expires_ms: u64,
-    /// Set when a node signs for an officer logged in at it.
+    /// The officer, if a node signs for an officer who is logged in at that node.
     #[n(7)]
     pub on_behalf: Option<OnBehalf>,
 }
 
-/// Why bytes are no statement.
+/// The reason why bytes are not a valid statement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum StatementError {
     /// Larger than [`MAX_STATEMENT_BYTES`].
@@ -107,7 +108,7 @@ impl Statement {
         key.verify(&self.signed_bytes(), &self.signature)
     }
 
-    /// Whether the public key `key` signed the statement, by the caller's check of signatures.
+    /// Whether the public key `key` signed the statement, as verified by `check`.
     pub fn verify_with(&self, key: &[u8; 32], check: CheckSignature<'_>) -> bool {
         check(key, &self.signed_bytes(), &self.signature)
     }
@@ -131,13 +132,13 @@ impl Statement {
         TransactionId(tagged("precinto/transaction", &[&self.signed_bytes()]))
     }
 
-    /// COSE_Sign1 with tag 18 and an empty unprotected header: the wire form and the statement
+    /// Encodes the statement as a COSE_Sign1 with tag 18 and an empty unprotected header: its wire format and its log
     /// leaf.
     pub fn encode(&self) -> Vec<u8> {
         self.encode_with(NoHeader {})
     }
 
-    /// The same with another unprotected header.
+    /// Like [`Statement::encode`], but with the specified unprotected header.
     pub(crate) fn encode_with<U: Encode<()>>(&self, unprotected: U) -> Vec<u8> {
         let sign1 = Sign1 {
             protected: self.protected.as_slice().into(),
@@ -150,8 +151,8 @@ impl Statement {
         bytes
     }
 
-    /// Decodes a statement: canonical, within limits, with exactly our header. The signature is
-    /// the caller's to check ([`Statement::verify`]).
+    /// Decodes a statement, which must be canonical, within the limits, and have exactly Precinto's protected header.
+    /// The caller must check the signature ([`Statement::verify`]).
     ///
     /// # Errors
     /// See [`StatementError`].
@@ -168,8 +169,8 @@ impl Statement {
         Ok(statement)
     }
 
-    /// A statement from its envelope, whatever is in the unprotected header. That the whole is
-    /// canonical is the caller's to check.
+    /// Reads a statement from its envelope, and ignores the unprotected header. The caller must check that the whole
+    /// encoding is canonical.
     pub(crate) fn from_sign1<U>(sign1: &Sign1<'_, U>) -> Result<Statement, StatementError> {
         let header: Protected<'_> =
             minicbor::decode(sign1.protected).map_err(|_| StatementError::Header)?;

@@ -13,8 +13,8 @@ use crate::{
     statement::{Statement, StatementError},
 };
 
-/// Id of a transaction: SHA-256(tag "precinto/transaction", COSE Sig_structure of its statement).
-/// It covers the author's key id, so nobody can burn another's id; a retry has the same id.
+/// Id of a transaction: SHA-256(tag "precinto/transaction", COSE Sig_structure of its statement). It covers the
+/// author's key id, so nobody can consume another author's id. A retry has the same id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
 #[cbor(transparent)]
 pub struct TransactionId(#[n(0)] pub Hash);
@@ -50,8 +50,8 @@ pub struct Endorsement {
     pub signature: [u8; 64],
 }
 
-/// What an endorser signs: SHA-256(tag "precinto/endorsement", id, contract version as u32
-/// big-endian).
+/// Returns the digest that an endorser signs:
+/// SHA-256(tag "precinto/endorsement", id, contract version as u32 big-endian).
 pub fn endorsement_digest(id: &TransactionId, contract_version: u32) -> Hash {
     tagged("precinto/endorsement", &[id.0.as_bytes(), &contract_version.to_be_bytes()])
 }
@@ -68,7 +68,7 @@ pub fn endorsements_digest(endorsements: &[Endorsement]) -> Hash {
 pub struct Transaction {
     /// The author's signed call.
     pub statement: Statement,
-    /// Sorted by key id, unique, none by the author.
+    /// The endorsements: sorted by key id, unique, and none by the author.
     pub endorsements: Vec<Endorsement>,
 }
 
@@ -80,7 +80,7 @@ struct Wire {
     endorsements: Vec<Endorsement>,
 }
 
-/// Why bytes are no transaction.
+/// The reason why bytes are not a valid transaction.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransactionError {
     /// Not the deterministic encoding.
@@ -115,7 +115,8 @@ impl Transaction {
         })
     }
 
-    /// Decodes and checks form and order; signatures are the caller's to check.
+    /// Decodes a transaction, and checks its encoding and the order of its endorsements. The caller checks the
+    /// signatures.
     ///
     /// # Errors
     /// See [`TransactionError`].
@@ -130,7 +131,7 @@ impl Transaction {
         Ok(Transaction { statement, endorsements: wire.endorsements })
     }
 
-    /// [`endorsements_digest`] of its endorsements.
+    /// Returns the [`endorsements_digest`] of the transaction's endorsements.
     pub fn endorsements_digest(&self) -> Hash {
         endorsements_digest(&self.endorsements)
     }

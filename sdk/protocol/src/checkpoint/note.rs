@@ -5,10 +5,10 @@ use core::fmt;
 
 use base64ct::{Base64, Encoding};
 
-/// Signature lines in a note: every node of a network and its witnesses, many times over.
+/// Maximum number of signature lines in a note: many times the number of a network's nodes and witnesses.
 pub const MAX_NOTE_SIGNATURES: usize = 256;
 
-/// A note, in bytes: that many Ed25519 lines and some larger post-quantum ones.
+/// Maximum size of a note in bytes: enough for the maximum number of Ed25519 lines and some larger post-quantum ones.
 pub const MAX_NOTE_BYTES: usize = 128 * 1024;
 
 /// Begins every signature line: em dash and space.
@@ -18,7 +18,7 @@ const LINE_START: &str = "\u{2014} ";
 /// form.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Note {
-    /// What is signed, with its final newline.
+    /// The signed text, including its final newline.
     pub text: String,
     /// The signature lines, in order.
     pub signatures: Vec<NoteSignature>,
@@ -31,17 +31,17 @@ pub struct NoteSignature {
     pub name: String,
     /// Id of the key, computed from name, signature type and public key.
     pub key_id: [u8; 4],
-    /// The signature, in the form of its type.
+    /// The signature, encoded as its signature type requires.
     pub signature: Vec<u8>,
 }
 
-/// Why a note was refused.
+/// The reason why a note was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NoteError {
     /// More than [`MAX_NOTE_BYTES`] or [`MAX_NOTE_SIGNATURES`].
     #[error("the note is too large")]
     TooLarge,
-    /// Not text, an empty line and signature lines, or control characters in it.
+    /// The input is not a text followed by an empty line and signature lines, or it contains control characters.
     #[error("not a signed note")]
     Malformed,
     /// The text is not origin, size and root of a Precinto log.
@@ -53,7 +53,7 @@ pub enum NoteError {
 }
 
 impl Note {
-    /// Reads a note. It has at least one signature line; its signatures are not checked.
+    /// Parses a note, which must have at least one signature line. The signatures are not verified.
     ///
     /// # Errors
     /// [`NoteError::TooLarge`] and [`NoteError::Malformed`].

@@ -1,4 +1,4 @@
-//! Verifier keys (C2SP signed-note): how others are told whose signature to expect.
+//! Verifier keys (C2SP signed-note): the named public keys with which third parties verify notes.
 
 use alloc::{format, string::String, vec::Vec};
 use core::{fmt, str::FromStr};
@@ -8,12 +8,12 @@ use base64ct::{Base64, Encoding};
 use super::{Note, NoteSignature};
 use crate::hash::sha256;
 
-/// What a key signs, by the byte that C2SP signed-note assigns.
+/// The signature type of a key, with the byte that C2SP signed-note assigns to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyKind {
-    /// Ed25519 over a note's text, as its log.
+    /// The log's own Ed25519 signature over a note's text.
     Log = 0x01,
-    /// Ed25519 over text and time, as somebody who watches the log (C2SP tlog-cosignature).
+    /// A node's or a witness's Ed25519 cosignature over the text and a time (C2SP tlog-cosignature).
     Cosigner = 0x04,
 }
 
@@ -23,26 +23,26 @@ pub enum KeyKind {
 pub struct VerifierKey {
     /// The log's origin, or the cosigner's name: no spaces, no plus sign.
     pub name: String,
-    /// What it signs.
+    /// The signature type.
     pub kind: KeyKind,
     /// Ed25519 public key.
     pub key: [u8; 32],
 }
 
-/// The text is no verifier key, or one of a kind that is not used here.
+/// The text is not a verifier key, or the key has an unsupported signature type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not an Ed25519 verifier key: <name>+<8 hexadecimal characters>+<base64>")]
 pub struct ParseKeyError;
 
 impl VerifierKey {
-    /// Names the key in signature lines: the first four bytes of SHA-256(name, newline, kind, key).
+    /// Returns the key's id in signature lines: the first four bytes of SHA-256(name, newline, kind, key).
     pub fn id(&self) -> [u8; 4] {
         let hash = sha256(&[self.name.as_bytes(), b"\n", &[self.kind as u8], &self.key]);
         let [a, b, c, d, ..] = hash.0;
         [a, b, c, d]
     }
 
-    /// The first line of a note that claims to be by this key.
+    /// Returns the first line of `note` with this key's name and id. The signature is not verified.
     pub fn line<'n>(&self, note: &'n Note) -> Option<&'n NoteSignature> {
         let id = self.id();
         note.signatures.iter().find(|line| line.name == self.name && line.key_id == id)

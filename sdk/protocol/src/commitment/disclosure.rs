@@ -1,4 +1,4 @@
-//! Some fields of a record, shown to belong to it.
+//! Selective disclosure: chosen fields of a record, with a proof that they belong to it.
 
 use alloc::vec::Vec;
 
@@ -14,54 +14,54 @@ use crate::{
     log::{leaf_hash, node_hash},
 };
 
-/// Some fields of a record, with what shows that they are in its commitment. CBOR `[record type, schema
-/// hash, leaf count, [field, ...], [hash, ...]]`.
+/// Chosen fields of a record, with the hashes that tie them to its commitment.
+/// CBOR `[record type, schema hash, leaf count, [field, ...], [hash, ...]]`.
 ///
-/// Whoever has it can make one of fewer fields, and none of others.
+/// The holder of a disclosure can derive a disclosure of fewer fields, but cannot add other fields.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Disclosure {
-    /// What the record is about.
+    /// The type of the record.
     #[n(0)]
     pub record_type: RecordType,
-    /// Hash of the schema under which its owner says it is valid.
+    /// Hash of the schema under which the owner declares the record valid.
     #[n(1)]
     pub schema: Hash,
-    /// Leaves of its tree, a power of two: there are at most so many fields, and more than half as many.
+    /// Number of leaves in the record's tree: the number of fields, rounded up to a power of two.
     #[n(2)]
     pub leaves: u32,
-    /// The fields that are shown, ascending by index and pointer.
+    /// The disclosed fields, ascending by index and by pointer.
     #[n(3)]
     pub fields: Vec<DisclosedField>,
-    /// The nodes of the tree that cannot be computed from them but are needed for its root: level by
-    /// level from the leaves up, from left to right.
+    /// The sibling hashes that are needed, in addition to the fields, to compute the root. They are ordered by level
+    /// from the leaves up, and from left to right within a level.
     #[n(4)]
     pub hashes: Vec<Hash>,
 }
 
-/// A field with its place in the tree. CBOR `[index, salt, field]`.
+/// A disclosed field with its salt and its position in the tree. CBOR `[index, salt, field]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct DisclosedField {
-    /// Index of its leaf.
+    /// Index of the field's leaf.
     #[n(0)]
     pub index: u32,
-    /// Its salt.
+    /// The field's salt.
     #[n(1)]
     pub salt: Hash,
-    /// What stands where.
+    /// The field's pointer and value.
     #[n(2)]
     pub field: Field,
 }
 
-/// Why a disclosure shows nothing.
+/// The reason why a disclosure was refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DisclosureError {
-    /// It is of another record or version, or something in it was changed.
+    /// The disclosure belongs to another record or version, or was altered.
     #[error("the disclosure does not belong to the record on the ledger, or was altered")]
     WrongCommitment,
-    /// Truncated, or not in the one form that is allowed.
+    /// The bytes are truncated, or are not the canonical encoding.
     #[error("the disclosure cannot be read: {0}")]
     Encoding(#[from] CborError),
-    /// No record has such a tree or such fields.
+    /// The tree or the fields are not those of any valid record.
     #[error("invalid disclosure: {0}")]
     Impossible(&'static str),
 }
@@ -78,10 +78,10 @@ impl DisclosureError {
 }
 
 impl Record {
-    /// Shows some fields: for each pointer the one there, or all within that place.
+    /// Creates a disclosure of the fields that are at or below any of `pointers`.
     ///
     /// # Errors
-    /// [`Unfit::Missing`] for each pointer where there is nothing, and [`Unfit::Empty`] without any.
+    /// [`Unfit::Missing`] for each pointer that matches no field, and [`Unfit::Empty`] if `pointers` is empty.
     pub fn disclose(&self, secret: &Secret, pointers: &[&str]) -> Result<Disclosure, RecordError> {
         let missing = |pointer: &&&str| !self.fields.iter().any(|field| field.is_within(pointer));
         let problem = |pointer: &&str| Problem::at(pointer, Unfit::Missing);
@@ -91,7 +91,7 @@ impl Record {
         Ok(self.show(secret, |field| pointers.iter().any(|at| field.is_within(at))))
     }
 
-    /// Shows the fields that `choose` says; there should be one at least.
+    /// Creates a disclosure of the fields that `choose` accepts. A disclosure without any field fails verification.
     pub fn show(&self, secret: &Secret, choose: impl Fn(&Field) -> bool) -> Disclosure {
         let salts = secret.salts();
         let chosen = |(_, field): &(usize, &Field)| choose(field);
@@ -112,7 +112,7 @@ impl Record {
     }
 }
 
-/// The nodes that are needed for the root of a tree beside the leaves `known`, ascending.
+/// Returns the sibling hashes that the root needs in addition to the leaves `known`, whose indices must ascend.
 fn beside(mut level: Vec<Hash>, mut known: Vec<usize>) -> Vec<Hash> {
     let mut hashes = Vec::new();
     while level.len() > 1 {
@@ -126,12 +126,12 @@ fn beside(mut level: Vec<Hash>, mut known: Vec<usize>) -> Vec<Hash> {
 }
 
 impl Disclosure {
-    /// Its bytes.
+    /// Returns the deterministic encoding.
     pub fn encode(&self) -> Vec<u8> {
         cbor::encode(self)
     }
 
-    /// Reads a disclosure. Nothing is verified yet.
+    /// Decodes a disclosure without verifying it.
     ///
     /// # Errors
     /// [`DisclosureError::Encoding`].
@@ -139,7 +139,7 @@ impl Disclosure {
         Ok(cbor::decode(bytes)?)
     }
 
-    /// Checks that all of this is of the record with this commitment.
+    /// Checks that the disclosure belongs to the record with this commitment.
     ///
     /// # Errors
     /// [`DisclosureError`].
@@ -151,10 +151,10 @@ impl Disclosure {
         }
     }
 
-    /// The commitment of the record that it is of.
+    /// Computes the commitment of the record to which the disclosure belongs.
     ///
     /// # Errors
-    /// [`DisclosureError::Impossible`] if there is no such record.
+    /// [`DisclosureError::Impossible`] if no valid record can have this disclosure.
     pub fn commitment(&self) -> Result<Hash, DisclosureError> {
         let leaves = self.leaves;
         if !leaves.is_power_of_two() || leaves as usize > MAX_FIELDS {

@@ -1,4 +1,4 @@
-//! Fields: what stands where in a document.
+//! Fields: the leaf values of a document, each with its JSON pointer.
 
 use alloc::{string::String, vec::Vec};
 
@@ -7,57 +7,58 @@ use minicbor::{Decode, Decoder, Encode, Encoder, data::Type, decode, encode};
 use super::{Problem, Unfit};
 use crate::hash::{Hash, tagged};
 
-/// Fields of a record: a declaration of 999 items with 60 fields each. A power of two, as leaves are.
+/// Maximum number of fields in a record: enough for a declaration of 999 items with 60 fields each. It is a power of
+/// two, like the number of leaves.
 pub const MAX_FIELDS: usize = 65_536;
 
-/// A JSON pointer, in bytes: several times the longest in any schema.
+/// Maximum length of a JSON pointer in bytes: several times the longest pointer in any schema.
 pub const MAX_POINTER_BYTES: usize = 512;
 
-/// Objects and lists within each other: programs in every language can go so deep by recursion.
+/// Maximum nesting depth of objects and lists: shallow enough for a recursive parser in any language.
 pub const MAX_DEPTH: usize = 32;
 
-/// A text, in bytes: the full report of an inspection. Images are files beside the record.
+/// Maximum length of a string value in bytes: enough for a full inspection report. Images are stored as separate files.
 pub const MAX_TEXT_BYTES: usize = 65_535;
 
-/// A document as text, and the pointers and texts of a record together, in bytes: what nodes hand to each
-/// other in one piece.
+/// Maximum size in bytes of a document's JSON text, and of all pointers and strings of a record together. Nodes
+/// transfer a record in one piece.
 pub const MAX_RECORD_BYTES: usize = 4 * 1024 * 1024;
 
-/// The largest integer, 2^53 - 1; its negative is the smallest. All programs read these exactly (RFC
-/// 8259 section 6).
+/// The largest allowed integer, 2^53 - 1; its negative is the smallest. JSON parsers read this range exactly (RFC 8259
+/// section 6).
 pub const MAX_INTEGER: i64 = (1 << 53) - 1;
 
-/// What stands at a place in a document. CBOR: the text, truth value, null, integer, or the empty array or
-/// map itself.
+/// The value of a field. CBOR: a text string, boolean, null, integer, empty array or empty map.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Value {
-    /// A text, as it was given: no normalization.
+    /// A string, exactly as written, without normalization.
     Text(String),
     /// True or false.
     Bool(bool),
-    /// Null, which is not the same as no field.
+    /// Null, which differs from an absent field.
     Null,
-    /// Within [`MAX_INTEGER`]. Other numbers are written as text, so that there is one form of each.
+    /// An integer of magnitude up to [`MAX_INTEGER`]. Other numbers are written as strings, so that each has one
+    /// encoding.
     Integer(i64),
-    /// A list without elements. Others are their elements.
+    /// An empty list. A non-empty list is represented by the fields of its elements.
     EmptyList,
-    /// An object without fields. Others are their fields.
+    /// An empty object. A non-empty object is represented by its fields.
     EmptyObject,
 }
 
-/// A place in a document that has no places within it, and what stands there. CBOR `[pointer, value]`.
+/// A leaf value of a document, with its JSON pointer. CBOR `[pointer, value]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Field {
-    /// JSON pointer (RFC 6901): `/goods/0/origin`; empty for a document that is but one value.
+    /// JSON pointer (RFC 6901), such as `/goods/0/origin`; empty if the whole document is a single value.
     #[n(0)]
     pub pointer: String,
-    /// What stands there.
+    /// The value at the pointer.
     #[n(1)]
     pub value: Value,
 }
 
 impl Field {
-    /// The leaf of a field with this salt. `buffer` is room to write in, used again and again.
+    /// Returns the field's leaf under `salt`. `buffer` is reusable scratch space.
     pub(super) fn leaf(&self, salt: &Hash, buffer: &mut Vec<u8>) -> Hash {
         buffer.clear();
         encode(&self.value, &mut *buffer).expect("writing into a vector does not fail");
@@ -83,15 +84,15 @@ impl Field {
         self.pointer.len() + text
     }
 
-    /// Whether it is at this place or within it.
+    /// Whether the field is at or below the pointer `place`.
     pub(super) fn is_within(&self, place: &str) -> bool {
         let rest = self.pointer.strip_prefix(place);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
     }
 }
 
-/// Why there can be no field at a pointer. One is nothing, or names that each follow a slash, with `~` only in
-/// `~0` and `~1`.
+/// Returns the reason why a pointer is invalid. A valid pointer is empty or a sequence of names that each follow a
+/// slash, with `~` only in `~0` and `~1`.
 pub(super) fn unfit_pointer(pointer: &str) -> Option<Unfit> {
     if pointer.len() > MAX_POINTER_BYTES {
         return Some(Unfit::LongPointer);
@@ -111,7 +112,7 @@ pub(super) fn unfit_pointer(pointer: &str) -> Option<Unfit> {
     (depth > MAX_DEPTH).then_some(Unfit::Deep)
 }
 
-/// Finds what keeps fields, ascending by pointer, from being those of one record.
+/// Checks that `fields`, ascending by pointer, can form one record, and appends each validation error to `problems`.
 pub(super) fn check<'a>(
     fields: impl ExactSizeIterator<Item = &'a Field> + Clone,
     problems: &mut Vec<Problem>,

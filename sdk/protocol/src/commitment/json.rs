@@ -1,9 +1,9 @@
 //! Records from JSON documents.
 //!
-//! Documents are read as text, because what other readers make of it has lost what matters here: `1.0`
-//! looks like 1, and of two equal names one is gone. serde_json finds where each value begins and ends
-//! and decodes texts; what a number is, is decided by how it is written. It stands here so
-//! that owners and receivers of records read them by the same rules.
+//! Documents are parsed from their text, because a generic JSON value loses details that matter here: `1.0` looks like
+//! 1, and one of two duplicate names disappears. serde_json finds the bounds of each value and decodes strings; the
+//! written form of a number decides whether it is an integer. The parser is in this crate so that the owners and the
+//! receivers of records apply the same rules.
 
 use alloc::{borrow::Cow, collections::BTreeSet, format, string::String, vec::Vec};
 use core::fmt;
@@ -24,7 +24,7 @@ impl Record {
     /// Reads a record from a JSON document (RFC 8259).
     ///
     /// # Errors
-    /// [`RecordError`] with everything that is wrong; if the text is no JSON at all, with where that shows.
+    /// [`RecordError`] with the validation errors; if the text is not JSON, with the position of the syntax error.
     pub fn read(record_type: RecordType, schema: Hash, text: &str) -> Result<Record, RecordError> {
         let mut reader = Reader::default();
         if text.len() > MAX_RECORD_BYTES {
@@ -39,10 +39,10 @@ impl Record {
     }
 }
 
-/// Walks through a document that is JSON, and goes on after a problem.
+/// A traversal of a JSON document that continues after a validation error.
 #[derive(Default)]
 struct Reader {
-    /// Of the place where it is.
+    /// JSON pointer of the current position.
     pointer: String,
     fields: Vec<Field>,
     problems: Vec<Problem>,
@@ -57,7 +57,7 @@ impl Reader {
         }
     }
 
-    /// The value that stands here, or none if there are parts, which are then read.
+    /// Returns the leaf value in `text`. For a non-empty object or list, reads its children and returns `None`.
     fn parts(&mut self, text: &str) -> Result<Option<Value>, Unfit> {
         Ok(Some(match text.as_bytes() {
             [b'{', ..] => {
@@ -107,7 +107,7 @@ impl Reader {
         }
     }
 
-    /// Reads what has this name here, unless there is too much already.
+    /// Calls `read` for the child `name`, unless the limit on fields or validation errors is reached.
     fn within(&mut self, name: &str, read: impl FnOnce(&mut Reader)) {
         if self.fields.len() > MAX_FIELDS || self.problems.len() >= MAX_PROBLEMS {
             return;
@@ -137,7 +137,7 @@ impl From<serde_json::Error> for Unfit {
     }
 }
 
-/// What a text in quotes means. In JSON that was read before, only half of a surrogate pair can be wrong.
+/// Decodes a quoted string. The JSON was parsed before, so the only possible error is an unpaired surrogate.
 fn decoded(text: &str) -> Result<Cow<'_, str>, Unfit> {
     match text.trim_matches('"') {
         plain if !text.contains('\\') => Ok(Cow::Borrowed(plain)),

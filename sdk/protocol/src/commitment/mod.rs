@@ -1,34 +1,33 @@
 //! Commitments of records, and disclosures of some of their fields.
 //!
 //! # Mental model
-//! A record is a JSON document that stays with its owner; on the ledger stands its commitment, 32
-//! bytes that say nothing about it. The document is flattened into [`Field`]s: a place in it (JSON
-//! pointer, RFC 6901) and what stands there. Each field gets a salt, made of its pointer and the
-//! owner's [`Secret`], and becomes a leaf of a Merkle tree.
+//! A record is a JSON document that stays with its owner. The ledger stores only its commitment: 32 bytes that reveal
+//! nothing about the content. The document is flattened into [`Field`]s, each a JSON pointer (RFC 6901) with its value.
+//! Each field gets a salt, derived from its pointer and the owner's [`Secret`], and becomes a leaf of a Merkle tree.
 //! ```text
 //! secret --HMAC--> salts ─┐
 //! document --> fields ────┴─> leaves --> root ─┬─> commitment
 //!                         record type, schema ─┘
 //! ```
-//! * The whole record is shown by the document and the secret: [`Record::commit`] must give the same.
-//! * Some fields are shown by a [`Disclosure`]: their salts, and the hashes that lead to the root.
-//! * A record is erased by destroying the document and the secret: nobody can then tell what the
-//!   commitment was of, or try out what it might have been.
+//! * To prove a whole record, reveal the document and the secret: [`Record::commit`] must return the same commitment.
+//! * To prove chosen fields, use a [`Disclosure`]: the fields, their salts, and the hashes that lead to the root.
+//! * To erase a record, destroy the document and the secret. Nobody can then recover the content from the commitment,
+//!   or test a guess against it.
 //!
-//! # What a disclosure tells beside its fields
-//! How many fields there are, up to the next power of two: the rest are leaves that only the owner
-//! can tell from fields. And the index of each field: fields stand in the order of their pointers, so
-//! it says how many are before it, and who knows the schema may conclude which optional ones are
-//! there or how long a list is. Nothing else: without its salt, not even a field of two possible values
-//! can be guessed from its hash.
+//! # What a disclosure reveals in addition to its fields
+//! A disclosure reveals the number of fields, rounded up to a power of two: without the secret, the padding leaves are
+//! indistinguishable from fields. It also reveals the index of each disclosed field. Fields are sorted by pointer, so
+//! the index is the number of preceding fields, from which a reader who knows the schema may infer which optional
+//! fields are present or how long a list is. It reveals nothing else: without its salt, not even a field with two
+//! possible values can be guessed from its hash.
 //!
 //! # Invariants
-//! * What gives one commitment is one set of fields, one record type and one schema. A list and an object with
-//!   the names 0, 1, ... have the same fields: the schema says which of them it is.
-//! * A secret is for one version of a record on one channel. Under the same one, two commitments would
-//!   show which fields they have in common.
+//! * A commitment binds exactly one set of fields, one record type and one schema. A list and an object with the names
+//!   0, 1, ... have the same fields; the schema distinguishes them.
+//! * A secret is used for only one version of a record on one channel. Two commitments under the same secret would
+//!   reveal which fields they have in common.
 //!
-//! The core knows fields only. [`Record::read`] (feature `json`) makes them of a document's text.
+//! The commitment scheme works on fields only. [`Record::read`] (feature `json`) derives them from a document's text.
 
 mod disclosure;
 mod field;
@@ -56,25 +55,25 @@ use crate::{
 };
 
 named! {
-    /// What a record is about.
+    /// The type of a record.
     #[derive(PartialOrd, Ord)]
     pub enum RecordType {
         /// Details of an operator's authorization.
         Aeo = 0, "aeo";
-        /// What a control found.
+        /// The findings of a customs control.
         ControlResult = 1, "control-result";
-        /// Images or spectra to learn from, with their annotations.
+        /// Images or spectra for training, with their annotations.
         ReferenceData = 2, "reference-data";
         /// A table of codes.
         ReferenceTable = 3, "reference-table";
-        /// A document of trade.
+        /// A trade document.
         Document = 4, "document";
         /// A trained model.
         Model = 5, "model";
     }
 }
 
-/// A record that can be committed to.
+/// A record as a validated set of fields, from which commitments and disclosures are computed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Record {
     record_type: RecordType,
@@ -83,11 +82,11 @@ pub struct Record {
 }
 
 impl Record {
-    /// A record of these fields, in any order. `schema` is the hash of the JSON Schema under which it
-    /// is valid; that it is, is checked elsewhere.
+    /// Creates a record from fields in any order. `schema` is the hash of the record's JSON Schema; this function does
+    /// not validate the fields against it.
     ///
     /// # Errors
-    /// [`RecordError`] with everything that is wrong.
+    /// [`RecordError`] with the validation errors.
     pub fn new(
         record_type: RecordType,
         schema: Hash,
@@ -96,7 +95,7 @@ impl Record {
         Record::checked(record_type, schema, fields, Vec::new())
     }
 
-    /// The same, unless there are `problems` already.
+    /// Like [`Record::new`], but also fails if `problems` already has entries.
     fn checked(
         record_type: RecordType,
         schema: Hash,
@@ -109,22 +108,22 @@ impl Record {
         Ok(Record { record_type, schema, fields })
     }
 
-    /// What it is about.
+    /// Returns the record's type.
     pub fn record_type(&self) -> RecordType {
         self.record_type
     }
 
-    /// Hash of its schema.
+    /// Returns the hash of the record's schema.
     pub fn schema(&self) -> Hash {
         self.schema
     }
 
-    /// Its fields, by the bytes of their pointers.
+    /// Returns the fields, sorted by the bytes of their pointers.
     pub fn fields(&self) -> &[Field] {
         &self.fields
     }
 
-    /// Its commitment under a secret.
+    /// Computes the record's commitment under `secret`.
     pub fn commit(&self, secret: &Secret) -> Hash {
         let mut level = self.leaves(&secret.salts());
         let count = level.len();

@@ -1,52 +1,52 @@
-//! What is wrong with a record: everything, not only the first thing.
+//! Validation errors of a record. Validation collects errors instead of stopping at the first.
 
 use alloc::{string::String, vec::Vec};
 
 use super::{MAX_DEPTH, MAX_FIELDS, MAX_POINTER_BYTES, MAX_RECORD_BYTES, MAX_TEXT_BYTES};
 
-/// Problems that are told of one record: as many as a person corrects at a time.
+/// Maximum number of validation errors reported for one record: as many as a person can correct at a time.
 pub const MAX_PROBLEMS: usize = 100;
 
-/// Why a place in a document cannot be committed to.
+/// The kind of validation error that prevents a commitment to a document.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Unfit {
-    /// The document is no JSON.
+    /// The document is not valid JSON.
     #[error("not a valid JSON document: {0}")]
     NotJson(String),
-    /// A text or name that no UTF-8 can have.
+    /// A string or name has an unpaired surrogate, which UTF-8 cannot encode.
     #[error("string has an unpaired surrogate: write the whole character")]
     HalfCharacter,
     /// A number with a fraction or an exponent.
     #[error("number has a fraction or an exponent: write decimals as strings, such as \"12.50\"")]
     Decimal,
-    /// An integer that not every program reads exactly.
+    /// An integer is outside the range that all JSON parsers read exactly.
     #[error("integer is beyond 2^53 - 1: write it as a string")]
     LargeInteger,
-    /// The same place twice: equal names in an object.
+    /// A field occurs twice, as with duplicate names in an object.
     #[error("duplicate field: keep only one")]
     Repeated,
-    /// No JSON pointer.
+    /// The pointer is not a valid JSON pointer.
     #[error("not a valid JSON pointer (RFC 6901)")]
     NoPointer,
-    /// More than [`MAX_POINTER_BYTES`].
+    /// The pointer is longer than [`MAX_POINTER_BYTES`].
     #[error("the field's path is longer than {MAX_POINTER_BYTES} bytes")]
     LongPointer,
-    /// More than [`MAX_DEPTH`].
+    /// The nesting is deeper than [`MAX_DEPTH`].
     #[error("objects and lists are nested more than {MAX_DEPTH} levels deep")]
     Deep,
-    /// More than [`MAX_TEXT_BYTES`].
+    /// A string is longer than [`MAX_TEXT_BYTES`].
     #[error("string is longer than {MAX_TEXT_BYTES} bytes: store it as a file and record its hash")]
     LongText,
-    /// No field at all.
+    /// The record or the disclosure has no fields.
     #[error("at least one field is required")]
     Empty,
-    /// To be shown, but not in the record.
+    /// A field to be disclosed is not in the record.
     #[error("the record has no such field")]
     Missing,
-    /// More than [`MAX_FIELDS`].
+    /// The record has more than [`MAX_FIELDS`] fields.
     #[error("more than {MAX_FIELDS} fields: split the record")]
     ManyFields,
-    /// More than [`MAX_RECORD_BYTES`].
+    /// The record is larger than [`MAX_RECORD_BYTES`].
     #[error("more than {MAX_RECORD_BYTES} bytes: split the record, or store parts of it as files")]
     Large,
 }
@@ -72,23 +72,23 @@ impl Unfit {
     }
 }
 
-/// One thing that is wrong, and where. Its text has the pointer in quotes, control characters escaped.
+/// A validation error with its location. It displays the pointer in quotes, with control characters escaped.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{pointer:?}: {unfit}")]
 pub struct Problem {
-    /// JSON pointer of the place; empty for the whole document.
+    /// JSON pointer of the error's location; empty for the whole document.
     pub pointer: String,
-    /// What is wrong there.
+    /// The kind of error.
     pub unfit: Unfit,
 }
 
-/// Why a record cannot be committed to: at least one problem, at most [`MAX_PROBLEMS`].
+/// The validation errors that prevent a commitment to a record: at least one, at most [`MAX_PROBLEMS`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{}", .0.iter().map(|problem| alloc::format!("{problem}")).collect::<Vec<_>>().join("\n"))]
 pub struct RecordError(pub Vec<Problem>);
 
 impl Problem {
-    /// At this place; a pointer that is too long is cut.
+    /// Creates a validation error at `pointer`, which is truncated if it is too long.
     pub(super) fn at(pointer: &str, unfit: Unfit) -> Problem {
         Problem { pointer: pointer[..pointer.floor_char_boundary(MAX_POINTER_BYTES)].into(), unfit }
     }

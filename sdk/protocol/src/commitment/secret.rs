@@ -1,4 +1,4 @@
-//! The secret of a record, and the salts that are made of it.
+//! The secret of a record, and the salts that are derived from it.
 
 use core::fmt;
 
@@ -8,19 +8,18 @@ use zeroize::Zeroizing;
 
 use crate::hash::Hash;
 
-/// The secret of one version of a record on one channel: 32 random bytes. Who has it can check
-/// any guess of the record's content; without it, the commitment says nothing. Never printed; zeroed
-/// when dropped.
+/// The secret of one version of a record on one channel: 32 random bytes. Its holder can test any guess of the record's
+/// content; without it, the commitment reveals nothing. Never printed; zeroed when dropped.
 #[derive(Clone)]
 pub struct Secret(Zeroizing<[u8; 32]>);
 
 impl Secret {
-    /// The secret of these bytes. Randomness comes from the caller.
+    /// Creates a secret from random bytes that the caller supplies.
     pub fn new(bytes: [u8; 32]) -> Secret {
         Secret(Zeroizing::new(bytes))
     }
 
-    /// Its bytes, to keep it or to hand it on with the whole record.
+    /// Returns the secret's bytes, for storage or for delivery with the whole record.
     pub fn as_bytes(&self) -> &[u8; 32] {
         &self.0
     }
@@ -52,7 +51,7 @@ impl Salts {
         Hash(self.fields.clone().chain_update(pointer).finalize().into_bytes().into())
     }
 
-    /// The leaf in the place of a field, where there is none.
+    /// Returns the padding leaf at an index that has no field.
     pub(super) fn padding(&self, index: u32) -> Hash {
         Hash(self.padding.clone().chain_update(index.to_be_bytes()).finalize().into_bytes().into())
     }

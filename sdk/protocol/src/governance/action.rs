@@ -57,7 +57,7 @@ pub enum Action {
         /// The node.
         #[n(0)]
         node: NodeId,
-        /// Its new role.
+        /// The node's new role.
         #[n(1)]
         role: NodeRole,
     },

@@ -37,7 +37,7 @@ pub struct Change {
     /// The kind of thing that changes.
     #[n(0)]
     pub subject: Subject,
-    /// Its id or name.
+    /// The id or name of the subject that changes.
     #[n(1)]
     pub name: String,
     /// The old value; absent for something new.

@@ -26,7 +26,7 @@ use crate::{
 pub struct Objection {
     /// One of [`code`].
     pub code: &'static str,
-    /// The cause, for people.
+    /// Human-readable cause.
     pub message: String,
 }
 
@@ -69,7 +69,7 @@ pub struct FormerMember {
     /// The member at its removal.
     #[n(0)]
     pub member: Member,
-    /// Ledger time of the removal, milliseconds since 1970.
+    /// Ledger time of the removal, Unix time in milliseconds.
     #[n(1)]
     pub removed_ms: u64,
 }

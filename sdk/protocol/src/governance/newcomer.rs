@@ -22,7 +22,7 @@ pub struct NewNode {
     /// Voter or learner. A voter starts to vote when it has caught up.
     #[n(1)]
     pub role: NodeRole,
-    /// Its id, keys, addresses and proofs of possession. `replaces` and `valid_until_ms` have no effect here.
+    /// The node's id, keys, addresses and proofs of possession. `replaces` and `valid_until_ms` have no effect here.
     #[n(2)]
     pub request: ReplaceNode,
 }
@@ -64,13 +64,13 @@ impl NewNode {
 /// An administration that asks to become a member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Applicant {
-    /// Its id, name, country and root key.
+    /// The applicant's id, name, country and root key.
     #[n(0)]
     pub member: Member,
     /// Ed25519 public key of its first admin.
     #[cbor(n(1), with = "minicbor::bytes")]
     pub admin_key: [u8; 32],
-    /// Its nodes: at least one.
+    /// The applicant's nodes: at least one.
     #[n(2)]
     pub nodes: Vec<NewNode>,
     /// The root key's signature over [`Applicant::digest`].

@@ -42,7 +42,7 @@ pub struct Propose {
     /// The reason, for the other members.
     #[n(1)]
     pub reason: String,
-    /// Ledger time at which the proposal expires unless it has taken effect, milliseconds since 1970.
+    /// Ledger time at which the proposal expires unless it has taken effect, Unix time in milliseconds.
     #[n(2)]
     pub expires_ms: u64,
     /// Earliest ledger time at which the proposal takes effect; 0 for no limit.
@@ -70,7 +70,7 @@ pub struct Installed {
     /// The proposal.
     #[n(0)]
     pub proposal: ProposalId,
-    /// Why the node cannot; absent if it can.
+    /// The reason why the node cannot execute it; absent if the node can.
     #[n(1)]
     pub problem: Option<String>,
 }
@@ -84,7 +84,7 @@ pub struct Ballot {
     /// Yes or no.
     #[n(1)]
     pub approve: bool,
-    /// Ledger time of the ballot, milliseconds since 1970.
+    /// Ledger time of the ballot, Unix time in milliseconds.
     #[n(2)]
     pub time_ms: u64,
 }
@@ -95,10 +95,10 @@ pub struct InstallReport {
     /// The node.
     #[n(0)]
     pub node: NodeId,
-    /// Ledger time of the report, milliseconds since 1970.
+    /// Ledger time of the report, Unix time in milliseconds.
     #[n(1)]
     pub time_ms: u64,
-    /// Why the node cannot execute what the proposal activates; absent if it can.
+    /// The reason why the node cannot execute what the proposal activates; absent if it can.
     #[n(2)]
     pub problem: Option<String>,
 }
@@ -128,9 +128,9 @@ named! {
     pub enum Waiting {
         /// Too few nodes have installed its modules or support its protocol version.
         Installs = 0, "installs";
-        /// Its time has not come.
+        /// The proposal's `not_before_ms` is not reached.
         Time = 1, "time";
-        /// Its height is not reached.
+        /// The proposal's `not_before_height` is not reached.
         Height = 2, "height";
         /// The Raft group is completing an earlier change of nodes.
         NodeChange = 3, "node-change";
@@ -140,22 +140,22 @@ named! {
 /// A proposal as the registry stores it.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Proposal {
-    /// Its number.
+    /// The proposal's number.
     #[n(0)]
     pub id: ProposalId,
-    /// The member that made it.
+    /// The member that submitted the proposal.
     #[n(1)]
     pub proposer: MemberId,
-    /// Ledger time at which it was made, milliseconds since 1970.
+    /// Ledger time of the submission, Unix time in milliseconds.
     #[n(2)]
     pub created_ms: u64,
-    /// Its actions, reason and times.
+    /// The proposal's actions, reason and times.
     #[n(3)]
     pub terms: Propose,
     /// The effect on which members vote. The proposal fails if its effect would be a different one.
     #[n(4)]
     pub changes: Vec<Change>,
-    /// Its status.
+    /// The proposal's status.
     #[n(5)]
     pub status: ProposalStatus,
     /// The members entitled to vote, as of the last step.
@@ -164,16 +164,16 @@ pub struct Proposal {
     /// Number of yes votes needed, as of the last step.
     #[n(7)]
     pub needed: u32,
-    /// In the order in which they were cast.
+    /// The ballots, in the order in which they were cast.
     #[n(8)]
     pub ballots: Vec<Ballot>,
-    /// At most one per node.
+    /// The installation reports, at most one per node.
     #[n(9)]
     pub installs: Vec<InstallReport>,
-    /// Ledger time at which its status became final, milliseconds since 1970.
+    /// Ledger time at which the status became final, Unix time in milliseconds.
     #[n(10)]
     pub closed_ms: Option<u64>,
-    /// Why an accepted proposal failed or expired, or which proposal cancelled this one.
+    /// The reason why an accepted proposal failed or expired, or the proposal that cancelled this one.
     #[n(11)]
     pub failure: Option<String>,
 }

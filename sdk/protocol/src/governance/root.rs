@@ -429,7 +429,7 @@ pub struct RootRequest {
     /// The new Ed25519 public key.
     #[cbor(n(3), with = "minicbor::bytes")]
     pub key: [u8; 32],
-    /// Ledger time from which the request is refused, milliseconds since 1970.
+    /// Ledger time from which the request is refused, Unix time in milliseconds.
     #[n(4)]
     pub expires_ms: u64,
 }

@@ -5,13 +5,13 @@ use alloc::vec::Vec;
 use super::{empty_root, frontier::root_of, node_hash};
 use crate::hash::Hash;
 
-/// Why a proof could not be made or was refused.
+/// The reason why a proof could not be generated or was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum LogProofError {
     /// The index is not below the size, or the old size is above the new one.
     #[error("index or old size is outside the log")]
     OutOfRange,
-    /// The lookup does not know a node it should.
+    /// The lookup function did not return a required node.
     #[error("node {index} of level {level} is missing")]
     MissingNode {
         /// Height above the leaves.
@@ -19,7 +19,7 @@ pub enum LogProofError {
         /// Position within the level.
         index: u64,
     },
-    /// The path has more or fewer hashes than index and sizes demand.
+    /// The path has more or fewer hashes than the index and sizes require.
     #[error("the path has the wrong length")]
     WrongLength,
     /// The path leads to another root.
@@ -27,7 +27,7 @@ pub enum LogProofError {
     WrongRoot,
 }
 
-/// The path that proves leaf `index` to be in the log of `size` leaves, from the leaf upwards.
+/// Returns the inclusion proof of leaf `index` in the log of `size` leaves, ordered from the leaf upwards.
 ///
 /// `node(level, index)` looks up complete nodes, as [`Frontier::append_with`](super::Frontier)
 /// reported them.
@@ -58,8 +58,8 @@ pub fn inclusion_proof(
     Ok(path)
 }
 
-/// The complete subtrees that the log of `size` leaves breaks into, from the largest (leftmost) on: what
-/// [`root_of`] makes its root of.
+/// Returns the hashes of the complete subtrees of the log of `size` leaves, largest (leftmost) first. [`root_of`]
+/// computes the root from them.
 ///
 /// # Errors
 /// [`LogProofError::MissingNode`].
@@ -70,8 +70,8 @@ pub fn subtrees(
     range_subtrees(0, size, &mut node)
 }
 
-/// The path that proves the log of `new` leaves to begin with the log of `old` leaves. Empty if
-/// `old` is 0 or equals `new`: there is nothing to show.
+/// Returns the proof that the log of `old` leaves is a prefix of the log of `new` leaves. The proof is empty if `old`
+/// is 0 or equals `new`.
 ///
 /// # Errors
 /// [`LogProofError::OutOfRange`] and [`LogProofError::MissingNode`].
@@ -107,7 +107,7 @@ pub fn consistency_proof(
     Ok(path)
 }
 
-/// The root that `proof` leads to from leaf `index` of a log of `size` leaves.
+/// Computes the root from an inclusion proof of leaf `index` in a log of `size` leaves.
 ///
 /// # Errors
 /// [`LogProofError::OutOfRange`] and [`LogProofError::WrongLength`].
@@ -146,18 +146,18 @@ pub fn verify_inclusion(
     expect_root(root_from_inclusion(leaf, index, size, proof)?, root)
 }
 
-/// A consistency proof with its first hash always present: where `old` is a power of two, RFC 9162
-/// leaves out the old log's root because the verifier has it. [`roots_from_consistency`] takes this
-/// form, because evidence of a fork must say which old root the new log contains.
+/// Returns a consistency proof in which the first hash is always present. If `old` is a power of two, RFC 9162 omits
+/// the old log's root because the verifier has it. [`roots_from_consistency`] takes the complete form, because evidence
+/// of a fork must state which old root the new log contains.
 pub fn consistency_path(old: u64, old_root: &Hash, proof: &[Hash]) -> Vec<Hash> {
     let seed = old.is_power_of_two().then_some(*old_root);
     seed.into_iter().chain(proof.iter().copied()).collect()
 }
 
-/// The roots at sizes `old` and `new` (`0 < old < new`) that a [`consistency_path`] leads to.
+/// Computes the roots at the sizes `old` and `new` (`0 < old < new`) from a [`consistency_path`].
 ///
-/// Whoever knows a path that leads to a signed new root knows the old root that this log contains;
-/// if the same signer also signed another root for the old size, it forked the log.
+/// A path that leads to a signed new root also determines the old root that this log contains. If the same signer
+/// signed a different root for the old size, that signer forked the log.
 ///
 /// # Errors
 /// [`LogProofError::OutOfRange`] and [`LogProofError::WrongLength`].

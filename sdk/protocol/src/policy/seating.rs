@@ -1,10 +1,9 @@
-//! Which signers can fill the terms of a policy's alternative together.
+//! Matching of signers to the terms of one alternative of a policy.
 //!
-//! A term has as many seats as signatures it asks for; where its members must differ, each member
-//! has one place in it. Signers are seated one after the other; a seated one moves to another term
-//! if that makes room, but never loses its seat. This is the augmentation of a maximum matching
-//! (Ford and Fulkerson), so it finds a seat whenever there is one, in time linear in signers times
-//! places, and the signers that came first are preferred.
+//! A term has one *seat* for each signature that it needs. If its members must differ, each member has one *place* in
+//! the term. Signers are seated one at a time; a seated signer may move to another term to free a seat, but is never
+//! unseated. This is the augmenting-path step of maximum matching (Ford and Fulkerson): it finds a seat whenever one
+//! exists, in time linear in signers times places, and prefers earlier signers.
 
 use alloc::{collections::BTreeSet, vec, vec::Vec};
 
@@ -14,13 +13,13 @@ use crate::call::Signer;
 /// Signers on the seats of one alternative's terms.
 pub(super) struct Seating<'a> {
     terms: &'a [Term],
-    /// All who may be seated; the first one is the author.
+    /// All signers that may be seated, the author first.
     signers: Vec<&'a Signer>,
-    /// In which term each signer sits.
+    /// Index of the term in which each signer is seated.
     seats: Vec<Option<usize>>,
 }
 
-/// What a search for a seat has looked at.
+/// The places and terms that a search for a seat has visited.
 #[derive(Default)]
 struct Visited {
     places: BTreeSet<(usize, usize)>,
@@ -28,7 +27,7 @@ struct Visited {
 }
 
 impl<'a> Seating<'a> {
-    /// Nobody sits yet. `signers` begins with the author.
+    /// Creates an empty seating. `signers` begins with the author.
     pub(super) fn new(terms: &'a [Term], signers: Vec<&'a Signer>) -> Seating<'a> {
         let seats = vec![None; signers.len()];
         Seating { terms, signers, seats }
@@ -40,7 +39,7 @@ impl<'a> Seating<'a> {
         self.seats.iter().flatten().count() == seats
     }
 
-    /// Seats one more signer, if all that sit can keep a seat.
+    /// Seats one more signer, if every seated signer can keep a seat. Returns whether it succeeded.
     pub(super) fn seat(&mut self, signer: usize) -> bool {
         self.find_seat(signer, &mut Visited::default())
     }

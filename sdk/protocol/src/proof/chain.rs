@@ -46,7 +46,7 @@ pub struct Verifier {
     pub linked: Vec<(u64, Hash)>,
 }
 
-/// Why a [`Verifier`] refused a file.
+/// The reason why a [`Verifier`] refused a file.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ChainError {

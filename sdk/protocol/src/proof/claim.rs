@@ -1,4 +1,4 @@
-//! What a bundle shows of the log and of the state.
+//! Claims: the facts that a bundle proves about the log and the state.
 
 use alloc::vec::Vec;
 
@@ -16,32 +16,32 @@ use crate::{
     statement::Statement,
 };
 
-/// One thing that was the case. CBOR `[0, [transaction]]` or `[1, [listing]]`.
+/// One fact that a bundle proves. CBOR `[0, [transaction]]` or `[1, [listing]]`.
 #[expect(clippy::large_enum_variant, reason = "a bundle has few claims")]
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Claim {
     /// A transaction was executed, with this outcome.
     #[n(0)]
     Transaction(#[n(0)] TransactionClaim),
-    /// These are all records under a prefix.
+    /// The complete list of the records under a prefix.
     #[n(1)]
     Listing(#[n(0)] Listing),
 }
 
-/// That a transaction was executed, by whom it was signed, when, and with what outcome.
+/// Proof of a transaction's execution, author, time and outcome.
 /// CBOR `[index, [hash, ...], outcome leaf, block or null, public key, statement]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct TransactionClaim {
     /// Index of the outcome leaf in the log.
     #[n(0)]
     pub index: u64,
-    /// Its inclusion path.
+    /// Inclusion path of the outcome leaf.
     #[n(1)]
     pub path: Vec<Hash>,
     /// The outcome leaf.
     #[n(2)]
     pub outcome: OutcomeLeaf,
-    /// The block that executed it; absent if that is the head's.
+    /// The block that executed the transaction; absent if it is the head's block.
     #[n(3)]
     pub block: Option<BlockInclusion>,
     /// The author's Ed25519 public key.
@@ -52,13 +52,13 @@ pub struct TransactionClaim {
     pub statement: Vec<u8>,
 }
 
-/// A block leaf and its place in the log. CBOR `[index, [hash, ...], block leaf]`.
+/// A block leaf with its inclusion proof. CBOR `[index, [hash, ...], block leaf]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct BlockInclusion {
     /// Index of the leaf in the log.
     #[n(0)]
     pub index: u64,
-    /// Its inclusion path.
+    /// Inclusion path of the leaf.
     #[n(1)]
     pub path: Vec<Hash>,
     /// The leaf.
@@ -69,24 +69,24 @@ pub struct BlockInclusion {
 /// All records whose keys begin with a prefix. CBOR `[prefix, found]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Listing {
-    /// The prefix; a whole key stands for itself and what continues it.
+    /// The key prefix. A complete key matches itself and all keys that extend it.
     #[n(0)]
     pub prefix: StateKey,
-    /// What there is.
+    /// The matching records with their proof, or a proof that there are none.
     #[n(1)]
     pub found: Found,
 }
 
-/// CBOR `[0, [state proof]]` or `[1, [[record, ...], [step, ...]]]`.
+/// The result of a listing, with its proof. CBOR `[0, [state proof]]` or `[1, [[record, ...], [step, ...]]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum Found {
     /// No record has the prefix.
     #[n(0)]
     Nothing(#[n(0)] StateProof),
-    /// These have.
+    /// At least one record has the prefix.
     #[n(1)]
     All {
-        /// In key order.
+        /// All matching records, in key order.
         #[n(0)]
         records: Vec<Record>,
         /// The branches above their subtree, root first.
@@ -95,18 +95,18 @@ pub enum Found {
     },
 }
 
-/// A key with what it holds. CBOR `[key, value]`.
+/// A state key with its value. CBOR `[key, value]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Record {
     /// The key.
     #[n(0)]
     pub key: StateKey,
-    /// What it holds.
+    /// The value stored under the key.
     #[n(1)]
     pub value: RecordValue,
 }
 
-/// CBOR `[0, [bytes]]` or `[1, [[entry, ...]]]`.
+/// The value under a state key: a plain value or a record log. CBOR `[0, [bytes]]` or `[1, [[entry, ...]]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub enum RecordValue {
     /// A plain value.
@@ -117,7 +117,7 @@ pub enum RecordValue {
     Log(#[n(0)] Vec<RecordLogEntry>),
 }
 
-/// Where a claim stands among the others.
+/// The sort key of a claim within a bundle.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Place<'a> {
     Log(u64),
@@ -191,7 +191,7 @@ impl TransactionClaim {
 }
 
 impl Listing {
-    /// Lists what `trie` has under `prefix`; `read` gets what a key holds.
+    /// Creates the listing of all keys of `trie` under `prefix`. `read` loads the value of each key.
     ///
     /// # Errors
     /// Those of `read`.
@@ -213,7 +213,7 @@ impl Listing {
         Ok(Listing { prefix, found })
     }
 
-    /// All records, in key order; none if there are none.
+    /// Returns all listed records, in key order; empty if no record has the prefix.
     pub fn records(&self) -> &[Record] {
         match &self.found {
             Found::Nothing(_) => &[],
@@ -241,7 +241,7 @@ impl Record {
 }
 
 impl RecordValue {
-    /// What the state tree commits to.
+    /// Returns the entry with which the state tree commits to this value.
     pub fn entry(&self) -> Entry {
         match self {
             RecordValue::Plain(value) => Entry::plain(value),

@@ -18,7 +18,7 @@ use crate::{
 /// JSON pointer of the legal name in an `aeo` record.
 pub const LEGAL_NAME: &str = "/names/0/name";
 
-/// What an issuer's record says about the holder of one authorization.
+/// The details that an issuer's record discloses about the holder of one authorization.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct Holder {
@@ -62,11 +62,11 @@ fn versions(bundle: &ProofBundle) -> BTreeMap<Hash, Vec<(u32, Version<DetailFact
 }
 
 impl Details {
-    /// Checks disclosures against a verified bundle, in which `aeo-details` has the id `contract`. Without that id, nothing is
-    /// known of any holder.
+    /// Checks disclosures against a verified bundle, in which `aeo-details` has the id `contract`. Without that id, the
+    /// result contains no holders.
     ///
     /// # Errors
-    /// [`ProofError::Disclosure`] if a disclosure is not of a record's newest version in the bundle.
+    /// [`ProofError::Disclosure`] if a disclosure does not belong to a record's newest version in the bundle.
     pub fn read(
         bundle: &ProofBundle,
         disclosures: &[Disclosure],

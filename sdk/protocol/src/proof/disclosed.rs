@@ -1,4 +1,4 @@
-//! Fields of a record that the ledger vouches for.
+//! Matching of disclosed fields to a notarized version of a record.
 
 use minicbor::bytes::ByteVec;
 
@@ -9,8 +9,8 @@ use crate::{
     state::RecordLogEntry,
 };
 
-/// The version of a notarized record that the fields are of, among all that the claims show. After a
-/// withdrawal, two versions have one commitment: this is the first of them.
+/// Returns the record version, among those that the claims list, to which the disclosure belongs. After a withdrawal,
+/// two versions have the same commitment; the first is returned.
 ///
 /// # Errors
 /// [`ProofError::Disclosure`].
@@ -29,7 +29,7 @@ pub(super) fn disclosed(
         .ok_or(ProofError::Disclosure(DisclosureError::WrongCommitment))
 }
 
-/// All versions that the state has under a key; none if it is not that of a notarized record.
+/// Returns all versions stored under a key; none if the key is not that of a notarized record.
 fn versions(record: &Record) -> impl Iterator<Item = Version<AnyFacts>> {
     let (plain, log): (Option<&ByteVec>, &[RecordLogEntry]) = match &record.value {
         RecordValue::Plain(value) => (Some(value), &[]),

@@ -1,4 +1,4 @@
-//! `.precinto` files: what they hold, with a label that says what it is and a hash that shows damage.
+//! The envelope of `.precinto` files: a format label, the content, and a hash that detects corruption.
 
 use alloc::{string::String, vec::Vec};
 
@@ -12,7 +12,7 @@ use crate::{
 
 /// One kind of file.
 pub(crate) struct FileFormat {
-    /// What the file begins with: its format and version.
+    /// The label at the start of the file: its format and version.
     pub(crate) label: &'static str,
     /// Tag of the hash.
     pub(crate) tag: &'static str,
@@ -29,14 +29,14 @@ struct Wrapped {
 }
 
 impl FileFormat {
-    /// The file that holds `content`.
+    /// Encodes `content` as a file of this kind.
     pub(crate) fn encode<T: Encode<()>>(&self, content: &T) -> Vec<u8> {
         let body = cbor::encode(content);
         let digest = tagged(self.tag, &[&body]);
         cbor::encode(&Wrapped { label: self.label.into(), body, digest })
     }
 
-    /// What a file of this kind holds.
+    /// Decodes the content of a file of this kind.
     pub(crate) fn decode<T>(&self, bytes: &[u8]) -> Result<T, ProofError>
     where
         T: for<'b> Decode<'b, ()> + Encode<()>,

@@ -18,7 +18,7 @@ pub const ISSUER_LEFT: &str = "issuer-left";
 /// Status of an authorization or a document in a proof that does not show whether its issuer is still a member.
 pub const ISSUER_UNPROVEN: &str = "issuer-unproven";
 
-/// What a node or a proof knows about the removal of members.
+/// The removals of members that a node or a proof knows about.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Removals {
@@ -28,7 +28,7 @@ pub struct Removals {
 }
 
 impl Removals {
-    /// Takes the complete list of former members.
+    /// Creates the removals from the complete list of former members.
     pub fn new(former: Vec<FormerMember>) -> Removals {
         Removals { former, covered: None }
     }
@@ -69,7 +69,7 @@ impl Removals {
         Some(former.removed_ms).filter(|it| *it <= by_ms)
     }
 
-    /// Whether a proof leaves open that the member was removed.
+    /// Whether the proof lacks the data to determine if the member was removed.
     pub fn is_unproven(&self, member: &str) -> bool {
         self.covered.as_ref().is_some_and(|covered| !covered.contains(member))
     }

@@ -1,4 +1,4 @@
-//! A checkpoint with the block that it closes, and who signed it.
+//! Heads: a checkpoint with its last block and its cosignatures.
 
 use alloc::vec::Vec;
 
@@ -15,13 +15,13 @@ use crate::{
     registry::SignerSet,
 };
 
-/// A node's signature over the checkpoint beside which it stands. CBOR `[node, time_s, signature]`.
+/// A node's signature over a checkpoint that is stored separately. CBOR `[node, time_s, signature]`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Cosignature {
     /// The node that signed.
     #[n(0)]
     pub node: NodeId,
-    /// When: seconds since the Unix epoch, by the node's clock.
+    /// Time of signing by the node's clock, Unix time in seconds.
     #[n(1)]
     pub time_s: u64,
     /// C2SP `cosignature/v1` by the node's attestation key.
@@ -36,14 +36,14 @@ impl From<&SignedCheckpoint> for Cosignature {
     }
 }
 
-/// A checkpoint: the log's size, its last leaf, which is a block's, and the path from there to the
-/// root. CBOR `[size, [cosignature, ...], block leaf, [hash, ...]]`.
+/// A cosigned checkpoint at the end of a block: the log's size, the block leaf, which is the last leaf, and its
+/// inclusion path. CBOR `[size, [cosignature, ...], block leaf, [hash, ...]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Head {
-    /// Leaves in the log.
+    /// Number of leaves in the log.
     #[n(0)]
     pub size: u64,
-    /// Ascending by node, one per member.
+    /// The signatures over the checkpoint, ascending by node, one per member.
     #[n(1)]
     pub cosignatures: Vec<Cosignature>,
     /// The last leaf.
@@ -55,7 +55,7 @@ pub struct Head {
 }
 
 impl Head {
-    /// The checkpoint that it shows.
+    /// Computes the checkpoint from the block leaf and its path. The cosignatures are not verified.
     ///
     /// # Errors
     /// [`LogProofError`] if the path does not fit the size.
@@ -70,8 +70,8 @@ impl Head {
         })
     }
 
-    /// Checks that at least `needed` members of `signers`, which must be the set in force at that
-    /// block, signed the checkpoint; returns it.
+    /// Checks that at least `needed` members of `signers` signed the checkpoint, and returns the checkpoint. `signers`
+    /// must be the set in force at the head's block.
     ///
     /// # Errors
     /// [`ProofError`].
@@ -99,8 +99,8 @@ impl Head {
     }
 }
 
-/// How many members of `signers` signed the checkpoint: every cosignature must be good, of another
-/// member, and by a higher node than the one before.
+/// Returns the number of members of `signers` that signed the checkpoint. The cosignatures must be valid, from
+/// different members, and ascending by node.
 pub(crate) fn count_members(
     checkpoint: &Checkpoint,
     cosignatures: &[Cosignature],

@@ -26,13 +26,13 @@ use crate::{
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/list/1", tag: "precinto/list" };
 
-/// The same with the issuers' details, which a verifier before release 0.4 refuses.
+/// The format that includes the issuers' details. A verifier before release 0.4 refuses it.
 const DETAILED: FileFormat = FileFormat { label: "precinto/list/2", tag: "precinto/list/2" };
 
-/// A list proof, in bytes: several times what 10,000 rows need.
+/// Maximum size of a list proof in bytes: several times the size that 10,000 rows need.
 pub const MAX_LIST_BYTES: usize = 128 * 1024 * 1024;
 
-/// Rows of a list.
+/// Maximum number of rows in a list.
 pub const MAX_LIST_ROWS: usize = 10_000;
 
 /// A checked list with its proofs. CBOR `[party, as_of, type, role, [part, ...]]`.
@@ -71,7 +71,7 @@ pub struct ListPart {
     pub details: Option<Vec<Disclosure>>,
 }
 
-/// An entry, and what the node took it for. No member's signature covers a row.
+/// An entry of the list, and the node's interpretation of it. No member's signature covers a row.
 /// CBOR `[entry, match, [subject, ...], [member, number]]`; the last element is absent unless the entry is a number.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Encode, Decode)]
 #[non_exhaustive]

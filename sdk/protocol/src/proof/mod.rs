@@ -1,5 +1,4 @@
-//! Proof bundles: one file that answers a question, checked on a laptop without a network and
-//! without believing any single node.
+//! Proof bundles: self-contained files that a verifier checks offline, without trusting any single node.
 //!
 //! # Mental model
 //! ```text
@@ -7,22 +6,21 @@
 //!                                                          | signs
 //!        [`Claim`]s --> log and state tree --> last block --> [`Head`] (a checkpoint)
 //! ```
-//! The [`Head`] is a checkpoint that stands at the end of a block, with that block's leaf. Members'
-//! cosignatures make it believable; its log contains every transaction, and its last leaf names the
-//! root of the state tree, which contains every record. A [`Claim`] is what is shown of either: that
-//! a transaction was executed ([`TransactionClaim`]), or *all* records under a prefix of state keys
-//! ([`Listing`]), perhaps none. Who may sign is the [`SignerSet`] in force, to which the
-//! [`Seal`]s lead from the one of the genesis. A [`Disclosure`] adds fields of a private record whose
-//! commitment is among what is listed. A [`Verifier`] that knows the seals also accepts bundles without them.
+//! The [`Head`] is a checkpoint at the end of a block, with that block's leaf and the members' cosignatures. Its log
+//! contains every transaction, and its last leaf holds the root of the state tree, which contains every record. A
+//! [`Claim`] proves either that a transaction was executed ([`TransactionClaim`]), or the *complete*, possibly empty,
+//! list of records under a prefix of state keys ([`Listing`]). Only the [`SignerSet`] in force may sign the head;
+//! [`Seal`]s link it to the signer set of the genesis. A [`Disclosure`] adds fields of a private record whose
+//! commitment is listed. A [`Verifier`] that knows the seals also accepts bundles without them.
 //!
 //! # Invariants
-//! * Nothing is stated twice: roots and checkpoints are computed from what is shown, never taken from
-//!   the file. So every byte matters, and a changed one is refused.
-//! * A bundle is refused whole if anything in it fails, repeats another part or is not needed.
-//! * What is proven is what was the case at the head's block. Nothing here knows the present: whoever
-//!   verifies compares times himself.
+//! * Nothing is stated twice: roots and checkpoints are computed from the bundle's contents, never read from the file.
+//!   Every byte therefore matters, and any change is refused.
+//! * The whole bundle is refused if any part is invalid, duplicated or unnecessary.
+//! * A bundle proves the state at the head's block, not the current state. This module has no clock: the caller decides
+//!   whether a proof is recent enough.
 //!
-//! Signatures are checked by a function that the caller gives: contracts ask their host.
+//! The caller supplies the function that verifies signatures, so that contracts can use their host's.
 
 #[cfg(feature = "signatures")]
 mod attested;
@@ -65,89 +63,90 @@ use crate::{
     state::StateProofError,
 };
 
-/// A `.precinto` file, in bytes: the histories of an operator with hundreds of authorizations.
+/// Maximum size of a bundle's `.precinto` file in bytes: enough for an operator with hundreds of authorizations.
 pub const MAX_BUNDLE_BYTES: usize = 4 * 1024 * 1024;
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/proof/1", tag: "precinto/proof" };
 
-/// The same body, with a history that corrects a first day. A verifier before release 0.4 cannot decode that history, and
-/// would take the operator for unknown, so it must refuse the whole file.
+/// The format of a bundle with a history that corrects a first day; the body is unchanged. A verifier before release
+/// 0.4 cannot decode that history and would report the operator as unknown, so it must refuse the whole file.
 const CORRECTED: FileFormat = FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
 
-/// Whether the Ed25519 public key made the signature over the message, by the strict rule.
+/// A function that returns whether a public key signed a message, under strict Ed25519: `(key, message, signature)`.
 pub type CheckSignature<'a> = &'a dyn Fn(&[u8; 32], &[u8], &[u8; 64]) -> bool;
 
-/// What a verifier believes before it sees a bundle.
+/// The trust anchor against which a verifier checks bundles.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Trust {
     /// Genesis hash of the channel.
     pub channel: Hash,
     /// The signer set of the genesis.
     pub signers: SignerSet,
-    /// How many members must have signed the head and every seal; more than half of them if absent.
+    /// Number of members that must have signed the head and every seal; `None` requires more than half of them.
     pub members: Option<usize>,
-    /// What is known to have been the case: no history without it is accepted.
+    /// A known state of the channel. A proof must follow from its signer set, and must not have an older log or a
+    /// conflicting log of the same size.
     pub pin: Option<Pin>,
 }
 
-/// A later state of the channel that a verifier knows, from a bundle that it verified before. So keys
-/// that were retired since cannot be used to show it an older or another history.
+/// A state of the channel that a verifier knows from a bundle that it verified earlier. A pin prevents retired keys
+/// from being used to present an older or a different history.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Pin {
     /// Version of the signer set that was in force.
     pub version: u64,
-    /// Its digest.
+    /// Digest of that signer set.
     pub signers: Hash,
     /// Size of the log.
     pub size: u64,
-    /// Root of the log at that size; `None` in a pin of before it was kept.
+    /// Root of the log at that size; `None` in a pin that was stored without it.
     pub root: Option<Hash>,
 }
 
 impl Trust {
-    /// Trust in a genesis alone.
+    /// Creates a trust anchor from a genesis alone, without a pin and with the default majority.
     pub fn in_genesis(genesis: &Genesis) -> Trust {
         Trust { channel: genesis.hash(), signers: genesis.signer_set(), members: None, pin: None }
     }
 
-    /// Members that must have signed what `signers` vouch for.
+    /// Returns the number of members of `signers` that must sign.
     fn needed(&self, signers: &SignerSet) -> usize {
         self.members.unwrap_or_else(|| signers.majority()).max(1)
     }
 }
 
 /// A proof bundle. CBOR `[[seal, ...], head, [claim, ...], disclosure?]`, which a file wraps:
-/// `["precinto/proof/1", these bytes, SHA-256(tag "precinto/proof", these bytes)]`. The hash shows
-/// damage; it is no protection from lies.
+/// `["precinto/proof/1", these bytes, SHA-256(tag "precinto/proof", these bytes)]`.
+/// The hash detects corruption; it does not protect against forgery.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct ProofBundle {
-    /// From the signer set of the genesis to the one that signed the head, without a gap; empty in a short proof.
+    /// The unbroken chain of seals from the genesis signer set to the set that signed the head; empty in a short proof.
     #[n(0)]
     pub seals: Vec<Seal>,
-    /// What the claims are proven against.
+    /// The signed checkpoint against which the claims are proven.
     #[n(1)]
     pub head: Head,
-    /// Ascending: transactions by their place in the log, then listings by their prefix. Without
-    /// one, the bundle proves the state of the log alone.
+    /// The claims in ascending order: transactions by log index, then listings by prefix. A bundle without claims
+    /// proves only the state of the log.
     #[n(2)]
     pub claims: Vec<Claim>,
-    /// Fields of a notarized record, one of whose versions a listing shows. Whoever owns the record, or was
-    /// shown the fields, puts them in: a node that makes a proof does not know them.
+    /// Fields of a notarized record, one of whose versions is in a listing. The record's owner or a recipient of the
+    /// fields adds them, because the node that generates a proof does not know them.
     #[n(3)]
     pub disclosure: Option<Disclosure>,
 }
 
-/// What a verified bundle proves beside its claims.
+/// The checkpoint and the signer set of a verified bundle.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Proven {
     /// The checkpoint that members signed.
     pub checkpoint: Checkpoint,
-    /// The signer set that they belong to.
+    /// The signer set to which those members belong.
     pub signers: SignerSet,
 }
 
 impl Proven {
-    /// What a verifier may demand of later bundles.
+    /// Returns a pin of this state, which a verifier can require of later bundles.
     pub fn pin(&self) -> Pin {
         Pin {
             version: self.signers.version,
@@ -158,46 +157,46 @@ impl Proven {
     }
 }
 
-/// Why a bundle, or [evidence](crate::evidence), was refused.
+/// The reason why a bundle, or [evidence](crate::evidence), was refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProofError {
-    /// More than [`MAX_BUNDLE_BYTES`].
+    /// The file is larger than [`MAX_BUNDLE_BYTES`].
     #[error("the file is larger than {MAX_BUNDLE_BYTES} bytes")]
     TooLarge,
-    /// Something else, or of another version.
+    /// The file has another format, or an unsupported version.
     #[error("not a Precinto proof, or its version is not supported")]
     UnknownFormat,
-    /// Truncated, or not in the one form that is allowed.
+    /// The file is truncated, or is not canonically encoded.
     #[error("the proof cannot be read: {0}")]
     Encoding(#[from] CborError),
-    /// Some of its bytes are not what they were.
+    /// The file's content does not match its hash.
     #[error("the file was damaged or altered")]
     Damaged,
-    /// Of another channel than the one that is trusted.
+    /// The file belongs to a different channel than the trusted one.
     #[error("the proof is for another channel: {0}")]
     WrongChannel(Hash),
-    /// The head or a seal is not signed by the set that is in force there.
+    /// The head or a seal is not signed by the signer set in force at its block.
     #[error("the proof does not link its signers to the genesis")]
     WrongSigners,
     /// A cosignature by a node that is not in the set.
     #[error("node {0} is not an authorized signer")]
     UnknownSigner(u64),
-    /// Signers out of order, or two of one member.
+    /// The signatures are out of order, or two are from the same member.
     #[error("the signatures are out of order, or two are from the same member")]
     RepeatedSigner,
     /// A cosignature is invalid.
     #[error("the signature of node {0} is invalid")]
     BadSignature(u64),
-    /// Fewer members than demanded.
+    /// Fewer members signed than the verifier requires.
     #[error("too few members signed: {found} of {needed} required")]
     TooFewMembers {
-        /// Members that signed.
+        /// Number of members that signed.
         found: usize,
-        /// Members that the verifier demands.
+        /// Number of members that the verifier requires.
         needed: usize,
     },
-    /// Fewer members than demanded signed a change of the signers: with fewer, those who sealed it could have put
-    /// anybody in the others' place.
+    /// Fewer members signed a change of the signer set than the verifier requires. The requirement applies to seals
+    /// too, because the signers of a seal could replace the other members with any keys.
     #[error(
         "{found} members signed the change to signer set {version}, but {needed} are required: the required \
          number of signatures also applies to every change of the signer set"
@@ -205,42 +204,42 @@ pub enum ProofError {
     WeakSeal {
         /// Version of the set that was put in force.
         version: u64,
-        /// Members that signed.
+        /// Number of members that signed.
         found: usize,
-        /// Members that the verifier demands.
+        /// Number of members that the verifier requires.
         needed: usize,
     },
-    /// Older than what the verifier knows, or another history.
+    /// The proof is older than the verifier's pin, or belongs to a different history.
     #[error("the proof contradicts, or is older than, the channel's known history")]
     BehindPin,
-    /// A path in the log leads elsewhere.
+    /// An inclusion proof in the log is invalid.
     #[error("the log does not contain what is claimed: {0}")]
     Log(#[from] LogProofError),
-    /// A path in the state tree leads elsewhere.
+    /// A proof in the state tree is invalid.
     #[error("the state does not contain what is claimed: {0}")]
     State(#[from] StateProofError),
     /// Parts of a transaction or of a [trace](trace::Trace) that do not belong together.
     #[error("the parts of the proof do not belong together: {0}")]
     Mismatch(&'static str),
-    /// Claims out of order, repeated, or contained in each other.
+    /// The claims are out of order, repeated, or contained in each other.
     #[error("the proof has parts that are not needed")]
     Unneeded,
-    /// The disclosed fields are of none of the records that are shown.
+    /// The disclosed fields do not belong to any listed record.
     #[error("the disclosed fields are not proven: {0}")]
     Disclosure(#[from] DisclosureError),
-    /// Evidence of nothing that an honest node would not do.
+    /// The evidence shows only behaviour that is possible for an honest node.
     #[error("the evidence does not prove misconduct by the node: {0}")]
     Innocent(&'static str),
 }
 
 impl ProofBundle {
-    /// A bundle of these parts; the claims are put in order.
+    /// Creates a bundle, and sorts its claims.
     pub fn new(seals: Vec<Seal>, head: Head, mut claims: Vec<Claim>) -> ProofBundle {
         claims.sort_by(|a, b| a.place().cmp(&b.place()));
         ProofBundle { seals, head, claims, disclosure: None }
     }
 
-    /// Its bytes: the content of a `.precinto` file.
+    /// Encodes the bundle as a `.precinto` file.
     pub fn encode(&self) -> Vec<u8> {
         if self.corrects_first_day() { CORRECTED.encode(self) } else { FORMAT.encode(self) }
     }
@@ -271,8 +270,8 @@ impl ProofBundle {
         }
     }
 
-    /// Checks everything in the bundle, signatures by the strict rule. If it succeeds, each claim
-    /// was the case at the head's block.
+    /// Verifies the whole bundle, with strict Ed25519 for signatures. On success, every claim was true at the head's
+    /// block.
     ///
     /// # Errors
     /// Every [`ProofError`] but those of [`ProofBundle::decode`].
@@ -281,7 +280,7 @@ impl ProofBundle {
         self.verify_with(trust, &crate::keys::verify_signature)
     }
 
-    /// The same with the caller's check of signatures.
+    /// Like [`ProofBundle::verify`], but verifies signatures with `check`.
     ///
     /// # Errors
     /// See [`ProofBundle::verify`].
@@ -312,16 +311,16 @@ impl ProofBundle {
         self.disclosed().map(drop)
     }
 
-    /// The version of a record that the disclosed fields are of, if there are any.
+    /// Returns the record version to which the disclosed fields belong; `None` if the bundle has no disclosure.
     ///
     /// # Errors
-    /// [`ProofError::Disclosure`]; none if the bundle is verified.
+    /// [`ProofError::Disclosure`], which cannot occur for a verified bundle.
     pub fn disclosed(&self) -> Result<Option<Version<AnyFacts>>, ProofError> {
         let disclosure = self.disclosure.as_ref();
         disclosure.map(|it| disclosed::disclosed(it, &self.claims)).transpose()
     }
 
-    /// Claims ascend, and none is part of another.
+    /// Checks that the claims ascend, and that none contains another.
     fn check_order(&self) -> Result<(), ProofError> {
         let apart = |pair: &[Claim]| {
             let contained = match (&pair[0], &pair[1]) {
@@ -339,8 +338,8 @@ impl Pin {
         self.version == signers.version && self.signers == signers.digest()
     }
 
-    /// Whether a log is older than the known one, or another one of the same size. Of a longer one nobody can tell without
-    /// the leaves.
+    /// Whether a log is shorter than the pinned one, or has the same size and a different root. A longer log cannot be
+    /// checked without its leaves.
     fn refuses(&self, checkpoint: &Checkpoint) -> bool {
         let is_other = self.root.is_some_and(|root| root != checkpoint.root);
         checkpoint.size < self.size || (checkpoint.size == self.size && is_other)

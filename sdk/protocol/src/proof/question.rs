@@ -1,4 +1,4 @@
-//! A proof that keeps its question (docs/assurance/FORMATS.md).
+//! Proof files that store their query, the *question*, with the bundle (docs/assurance/FORMATS.md).
 //!
 //! The file states no answer, and no member signs the question. A verifier derives the answer from the bundle.
 
@@ -35,13 +35,13 @@ pub struct Named {
 }
 
 impl Named {
-    /// Creates the pair.
+    /// Creates an operator reference from a lookup tag and its identifier.
     pub fn new(tag: Hash, identifier: PublicIdentifier) -> Named {
         Named { tag, identifier }
     }
 }
 
-/// What an officer asked. CBOR `[index, [field, ...]]`.
+/// The subject of an officer's query. CBOR `[index, [field, ...]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
 pub enum Subject {
@@ -61,7 +61,7 @@ pub enum Subject {
         /// The member that granted it.
         #[n(0)]
         issuer: MemberId,
-        /// Its number.
+        /// The authorization's number.
         #[n(1)]
         number: String,
     },
@@ -90,7 +90,7 @@ pub enum Subject {
     /// Whether the document with this SHA-256 is in force.
     #[n(3)]
     Document(#[n(0)] Hash),
-    /// Which version of a table is in force on the day of the effective time.
+    /// The version of a table that is in force on the day of the effective time.
     #[n(4)]
     Table {
         /// A member's id, or `common`.
@@ -109,7 +109,7 @@ pub struct Question {
     /// The times. The recorded time is not after the proof.
     #[n(0)]
     pub as_of: AsOf,
-    /// What was asked.
+    /// The subject of the query.
     #[n(1)]
     pub subject: Subject,
 }

@@ -1,4 +1,4 @@
-//! Seals: the old signers put the new ones in force.
+//! Seals: the proofs with which one signer set hands over to the next.
 
 use minicbor::{Decode, Encode};
 
@@ -10,25 +10,24 @@ use crate::{
     state::{Entry, StateProof},
 };
 
-/// Proof that members of one signer set signed a state that asks for the next one. It is an argument
-/// of the governance contract's method `seal`, which puts the next set in force, and stays on the ledger for ever.
+/// Proof that members of one signer set signed a state that names the next set. It is the argument of the governance
+/// contract's method `seal`, which puts the next set in force, and it stays on the ledger permanently.
 /// CBOR `[head, signer set, state proof]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Seal {
-    /// Signed by the old set.
+    /// A head that the old set signed.
     #[n(0)]
     pub head: Head,
     /// The new set.
     #[n(1)]
     pub next: SignerSet,
-    /// That the head's state holds it under [`RegistryKey::next_signer_set`].
+    /// Proof that the head's state holds the new set under [`RegistryKey::next_signer_set`].
     #[n(2)]
     pub proof: StateProof,
 }
 
 impl Seal {
-    /// Checks the seal of the set that follows `signers`, by at least `needed` of their members;
-    /// returns it.
+    /// Checks that at least `needed` members of `signers` sealed the set that follows them, and returns that set.
     ///
     /// # Errors
     /// [`ProofError`].

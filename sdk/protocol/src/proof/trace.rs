@@ -91,7 +91,7 @@ pub struct Trace {
     /// Proof of the control result's versions.
     #[n(1)]
     pub record: ProofBundle,
-    /// The control result's place in the manifest.
+    /// Proof that the manifest does or does not list the control result.
     #[n(2)]
     pub membership: Membership,
 }

@@ -17,7 +17,7 @@ const CONTRACT_BYTES: usize = 4;
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StateKey(Vec<u8>);
 
-/// Why bytes are no state key.
+/// The reason why bytes are not a valid state key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum StateKeyError {
     /// More than [`MAX_STATE_KEY_BYTES`].
@@ -35,12 +35,12 @@ pub enum StateKeyError {
 }
 
 impl StateKey {
-    /// The key of a contract without components: as a prefix, all the contract's keys.
+    /// Creates a key without components. As a prefix, it matches all keys of the contract.
     pub fn new(contract: u32) -> StateKey {
         StateKey(contract.to_be_bytes().to_vec())
     }
 
-    /// The key with one more component, which may be any bytes, or none.
+    /// Appends a component, which may be any bytes or empty, and returns the key.
     ///
     /// # Errors
     /// [`StateKeyError::TooLong`].
@@ -52,7 +52,7 @@ impl StateKey {
         Ok(self)
     }
 
-    /// The key with these bytes.
+    /// Parses a key from its encoded bytes.
     ///
     /// # Errors
     /// Every [`StateKeyError`].
@@ -91,7 +91,7 @@ impl StateKey {
         self.0
     }
 
-    /// The contract whose key it is.
+    /// Returns the id of the contract that owns the key.
     pub fn contract(&self) -> u32 {
         let [a, b, c, d, ..] = self.0[..] else { unreachable!("a key has its contract's id") };
         u32::from_be_bytes([a, b, c, d])
@@ -122,8 +122,8 @@ impl StateKey {
         key.0.starts_with(&self.0)
     }
 
-    /// The least bytes above every key with this prefix: the exclusive end of a range scan. `None`
-    /// if there are none (the whole contract 2^32 - 1).
+    /// Returns the smallest byte string above every key with this prefix: the exclusive end of a range scan. Returns
+    /// `None` if there is none, which happens only for the prefix of the whole contract 2^32 - 1.
     pub fn prefix_end(&self) -> Option<Vec<u8>> {
         let mut end = self.0.clone();
         while let Some(byte) = end.pop() {

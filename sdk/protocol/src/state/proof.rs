@@ -11,13 +11,13 @@ use super::{
 };
 use crate::hash::Hash;
 
-/// A key and what it holds. CBOR `[key, entry]`.
+/// A key with its entry. CBOR `[key, entry]`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct StateLeaf {
     /// The key.
     #[n(0)]
     pub key: StateKey,
-    /// What it holds.
+    /// The entry stored under the key.
     #[n(1)]
     pub entry: Entry,
 }
@@ -47,14 +47,13 @@ pub struct StatePath {
     pub steps: Vec<Step>,
 }
 
-/// Proof of what a key holds, that it holds nothing, or how many keys have it as their prefix.
-/// CBOR `[0, []]` or `[1, [path]]`.
+/// Proof of a key's entry, of a key's absence, or of the number of keys with a prefix. CBOR `[0, []]` or `[1, [path]]`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum StateProof {
     /// The tree has no keys.
     #[n(0)]
     Empty,
-    /// Where the look-up of the key, continued by zeros, ends.
+    /// The path to the leaf at which the look-up of the key, padded with zero bits, ends.
     #[n(1)]
     Path(#[n(0)] StatePath),
 }
@@ -63,13 +62,13 @@ pub enum StateProof {
 /// `[1, [[leaf, ...], [step, ...]]]`.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub enum PrefixProof {
-    /// There are none, by a proof that their count is 0.
+    /// No key has the prefix, as a proof of the count 0 shows.
     #[n(0)]
     Nothing(#[n(0)] StateProof),
-    /// There are these.
+    /// At least one key has the prefix.
     #[n(1)]
     All {
-        /// All of them, in key order.
+        /// All matching leaves, in key order.
         #[n(0)]
         leaves: Vec<StateLeaf>,
         /// The branches above their subtree, root first.
@@ -78,16 +77,16 @@ pub enum PrefixProof {
     },
 }
 
-/// Why a proof was refused.
+/// The reason why a state proof was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum StateProofError {
-    /// It leads to another root.
+    /// The proof leads to a different root.
     #[error("the proof leads to another root")]
     WrongRoot,
     /// Bit indices do not rise from the root down, or reach into a subtree listed in full.
     #[error("the bit indices of the path are not ascending, or reach beyond the prefix")]
     BadBits,
-    /// The leaf shown lies in another direction than the key asked for.
+    /// The proof's leaf is not on the look-up path of the queried key.
     #[error("the proof's leaf is not on the key's lookup path")]
     WrongDirection,
     /// Listed keys are not in order or lack the prefix, or a list that should have some is empty.
@@ -99,10 +98,10 @@ pub enum StateProofError {
 }
 
 impl StateProof {
-    /// What `key` holds under `root`; `None` is proven absence.
+    /// Verifies the proof against `root`, and returns the entry of `key`; `None` means proven absence.
     ///
     /// # Errors
-    /// [`StateProofError`] if the proof is not one for this key under this root.
+    /// [`StateProofError`] if the proof is not valid for this key and root.
     pub fn verify_key(
         &self,
         root: &Hash,
@@ -112,10 +111,10 @@ impl StateProof {
         Ok(path.filter(|path| path.leaf.key == *key).map(|path| path.leaf.entry))
     }
 
-    /// How many keys begin with `prefix` under `root`.
+    /// Verifies the proof against `root`, and returns the number of keys that begin with `prefix`.
     ///
     /// # Errors
-    /// [`StateProofError`] if the proof is not one for this prefix under this root.
+    /// [`StateProofError`] if the proof is not valid for this prefix and root.
     pub fn verify_count(&self, root: &Hash, prefix: &StateKey) -> Result<u64, StateProofError> {
         let Some(path) = self.verify_path(root, prefix)? else {
             return Ok(0);
@@ -147,10 +146,10 @@ impl StateProof {
 }
 
 impl PrefixProof {
-    /// All entries whose keys begin with `prefix` under `root`, in key order.
+    /// Verifies the proof against `root`, and returns all entries whose keys begin with `prefix`, in key order.
     ///
     /// # Errors
-    /// [`StateProofError`] if the proof is not one for this prefix under this root.
+    /// [`StateProofError`] if the proof is not valid for this prefix and root.
     pub fn verify(&self, root: &Hash, prefix: &StateKey) -> Result<&[StateLeaf], StateProofError> {
         let (leaves, steps) = match self {
             PrefixProof::Nothing(proof) => {

@@ -11,9 +11,8 @@ use crate::{
     log::{Frontier, leaf_hash},
 };
 
-/// One entry of a record log, as the CBOR array `[height, index, time_ms, transaction, member,
-/// payload]`. Contracts give the payload, the host adds the rest. Its place in the log's RFC 6962
-/// tree is the leaf hash of these bytes.
+/// One entry of a record log. CBOR `[height, index, time_ms, transaction, member, payload]`. The contract supplies the
+/// payload, and the host adds the rest. These bytes are the entry's leaf in the log's RFC 6962 tree.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct RecordLogEntry {
     /// Height of the block.
@@ -22,16 +21,16 @@ pub struct RecordLogEntry {
     /// Index of the transaction within the block.
     #[n(1)]
     pub index: u32,
-    /// Ledger time of the block: milliseconds since the Unix epoch.
+    /// Ledger time of the block, Unix time in milliseconds.
     #[n(2)]
     pub time_ms: u64,
     /// Id of the transaction that appended the entry.
     #[n(3)]
     pub transaction: Hash,
-    /// Member that signed it.
+    /// The member that signed the transaction.
     #[n(4)]
     pub member: MemberId,
-    /// What the contract appended.
+    /// The bytes that the contract appended.
     #[cbor(n(5), with = "minicbor::bytes")]
     pub payload: Vec<u8>,
 }
@@ -43,8 +42,8 @@ impl RecordLogEntry {
     }
 }
 
-/// What the state tree holds for a record log: tagged("precinto/record-log", entry count as u64
-/// big-endian, RFC 6962 root over the entries).
+/// Returns the digest of a record log in the state tree: tagged("precinto/record-log", entry count as u64 big-endian,
+/// RFC 6962 root over the entries).
 pub fn record_log_digest(log: &Frontier) -> Hash {
     tagged("precinto/record-log", &[&log.size().to_be_bytes(), log.root().as_bytes()])
 }

@@ -46,7 +46,7 @@ impl Trie {
         self.root.is_none()
     }
 
-    /// What `key` holds.
+    /// Returns the entry stored under `key`.
     pub fn get(&self, key: &StateKey) -> Option<Entry> {
         let leaf = self.top()?.closest(key.as_bytes());
         (leaf.key(&mut [0; _]) == key.as_bytes()).then(|| leaf.entry())
@@ -57,8 +57,7 @@ impl Trie {
         self.subtree(prefix).map_or(0, Subtree::count)
     }
 
-    /// Hash over all entries whose keys begin with `prefix`, to tell whether one of them changed;
-    /// `None` if there are none.
+    /// Returns a hash over all entries whose keys begin with `prefix`, for detecting changes; `None` if there are none.
     pub fn prefix_hash(&self, prefix: &StateKey) -> Option<Hash> {
         self.subtree(prefix).map(Subtree::hash)
     }
@@ -83,9 +82,8 @@ impl Trie {
         leaves(pending.unwrap_or_default()).map(unpack)
     }
 
-    /// Proves what `key` holds or that it holds nothing ([`StateProof::verify_key`]), and also how
-    /// many keys have `key` as their prefix ([`StateProof::verify_count`]): in both cases the path
-    /// to where the look-up of `key`, continued by zeros, ends.
+    /// Proves the entry or the absence of `key` ([`StateProof::verify_key`]), and also the number of keys with the
+    /// prefix `key` ([`StateProof::verify_count`]). Both use the look-up path of `key`, padded with zero bits.
     pub fn prove(&self, key: &StateKey) -> StateProof {
         let Some(root) = self.top() else {
             return StateProof::Empty;
@@ -95,7 +93,7 @@ impl Trie {
         StateProof::Path(StatePath { leaf: shown(root.closest(key)), steps })
     }
 
-    /// Proves which keys begin with `prefix` and what they hold ([`PrefixProof::verify`]).
+    /// Proves the complete list of entries whose keys begin with `prefix` ([`PrefixProof::verify`]).
     pub fn prove_prefix(&self, prefix: &StateKey) -> PrefixProof {
         let (Some(root), Some(subtree)) = (self.top(), self.subtree(prefix)) else {
             return PrefixProof::Nothing(self.prove(prefix));

@@ -28,8 +28,8 @@ impl Trie {
         self.apply(changes.iter().map(|(key, entry)| (key.borrow(), *entry)).collect(), self.len());
     }
 
-    /// The tree of these entries, whose keys must be strictly ascending. Faster than
-    /// [`Trie::update`]: for loading a whole state.
+    /// Builds a tree from entries with strictly ascending keys. Use it to load a whole state: it is faster than
+    /// [`Trie::update`].
     ///
     /// # Errors
     /// [`NotAscending`].

@@ -1,4 +1,4 @@
-//! Whether an entry is a spelling of an identifier or a number (docs/assurance/FORMATS.md).
+//! Rules that decide whether a list entry spells an identifier or an authorization number (docs/assurance/FORMATS.md).
 //!
 //! The rules accept less than a node does: a missed spelling only leaves a tie unproven.
 
@@ -9,7 +9,7 @@ use crate::aeo::{PublicIdentifier, Scheme, normalize_number, spelling::plain};
 /// Words for "number" after a label.
 const NUMBER_WORDS: [&str; 6] = ["N", "NO", "NR", "NRO", "NUM", "NUMBER"];
 
-/// Characters of the labels before an identifier.
+/// Maximum total length of the labels before an identifier, in characters.
 const MAX_PREFIX_CHARS: usize = 24;
 
 /// Returns the entry in upper case, with ASCII digits, and with spaces, hyphens and full stops as its only separators.

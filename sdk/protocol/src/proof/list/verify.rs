@@ -15,13 +15,13 @@ use crate::{
     proof::{ChainError, ProofError, Proven, Removals, Verifier, details::Details},
 };
 
-/// Subjects of a row. A node states a tax number and its TIN at most.
+/// Maximum number of subjects in a row. A node states at most a tax number and its TIN.
 const MAX_SUBJECTS: usize = 8;
 
 const NOT_IDENTIFIED: &str = "not-identified";
 const UNPROVEN: &str = "unproven";
 
-/// The refusal of a file in which a lookup tag contradicts the lookup key.
+/// The error for a file in which a lookup tag does not match its identifier under the lookup key.
 pub const WRONG_TAG: ProofError =
     ProofError::Mismatch("a lookup tag is not that of its identifier");
 
@@ -179,7 +179,7 @@ impl ListProof {
     }
 }
 
-/// What the rows of one part are decided from.
+/// The data from which the results of one part's rows are derived.
 struct Inputs {
     inquiry: Inquiry,
     operators: ProvenOperators,
