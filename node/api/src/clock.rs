@@ -1,5 +1,4 @@
-//! The node's wall clock, for what a person is told (ages) and defaults of forms: never for
-//! anything that is decided.
+//! The node's wall clock, for ages, defaults and local expiry (such as of tokens). Contracts use ledger time instead.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

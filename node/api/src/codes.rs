@@ -1,8 +1,6 @@
-//! Every code a client may meet, in one place: its HTTP status, title and hint.
+//! All error codes that a client can receive, each on one line with its HTTP status, title and hint.
 //!
-//! A rejection by a contract that is not listed here (contracts add codes of their own) is
-//! answered with 422 and the contract's message. One line per code, so that the tables read as
-//! tables.
+//! Contracts can add their own codes. A rejection with an unlisted code is returned as 422 with the contract's message.
 
 /// What a code means to a client.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

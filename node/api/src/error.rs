@@ -1,4 +1,4 @@
-//! One error type for every handler; it leaves as a problem document (RFC 9457).
+//! `ApiError`, the error type of all handlers. Clients receive it as a problem document (RFC 9457).
 
 use std::time::Duration;
 

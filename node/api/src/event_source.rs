@@ -1,4 +1,4 @@
-//! What event streams and webhooks read.
+//! Ordered events for event streams and webhooks: those of the ledger, or the arrivals of partners' records.
 
 use std::sync::Arc;
 

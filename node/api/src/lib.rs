@@ -1,27 +1,29 @@
-//! HTTP interface of a node: REST, server-sent events, OpenAPI, accounts.
+//! The HTTP API of a node: REST, server-sent events, OpenAPI and accounts.
 //!
 //! # Mental model
-//! [`router`] turns a [`NodePort`] (what a node can do, implemented by the server over consensus,
-//! execution and storage) into an axum router; [`serve`] runs it on a socket. A request passes, in
-//! this order: connection limit and header timeout ([`serve`]), metrics (`middleware`), the bearer token or
-//! session cookie of an account (`auth`, `cookie`, `accounts`, `sso`), load shedding for bulk writes
-//! (`shedding`), concurrency limit and deadline (`middleware`), the key of a repeated write (`idempotency`), strict
-//! extractors (`extract`), one handler in `routes/`, the port; an answer with records leaves a line
-//! in the audit trail first (`reading`, [`audit`]). Whatever fails on the way becomes an
-//! `ApiError` and leaves as a problem document (RFC 9457) whose code stands in [`codes`].
+//! [`router`] builds an axum router over the *ports*: traits such as [`NodePort`] and [`RecordsPort`], which the server
+//! implements. [`serve`] runs the router on a socket. A request passes, in this order: the connection limit and header
+//! timeout, metrics, authentication, load shedding (bulk writes only), the concurrency limit and deadline, the
+//! idempotency key, strict extractors, a handler, and a port. Every failure becomes an `ApiError`, and is returned as a
+//! problem document (RFC 9457) with a code from [`codes`].
+//!
+//! # Modules
+//! * `http` is the transport and the middleware. `access` has accounts, authentication and the [`audit`] trail.
+//! * `routes` has the handlers, and `ports` the traits that they call. To follow a record, start at `routes::records`.
+//! * `idempotency` handles repeated writes. `training` runs training jobs as child processes.
+//! * `feed` reports the present state of what changed, and `event_source` reads events in order. `webhooks` posts both.
 //!
 //! # Invariants
-//! * Default deny: only `/livez`, `/readyz`, the explorer's static files and logging in work without a token; writes on behalf of
-//!   an officer need the role `officer`.
-//! * No record is answered that was not recorded in the audit trail.
-//! * Nothing a client sends can make a handler panic or grow memory without a limit of [`limits`].
-//! * An answer about the ledger's state carries the height and the ledger time it is true at.
-//! * A time-out while waiting is never reported as a failure: the status stays `pending`.
-//! * `schemas/openapi.json` is what the code serves; a test compares them.
+//! * Default deny: only `/livez`, `/readyz`, static pages and login need no token, unless the operator opens `/metrics`
+//!   or `/tlog/`. A write on behalf of a person requires the matching role, such as `officer`.
+//! * A response contains records only after the read was added to the audit trail.
+//! * No client input can make a handler panic, or use memory beyond the [`limits`].
+//! * A response about the ledger's state includes the height and the ledger time at which it is true.
+//! * A timeout while waiting for a transaction is never reported as a failure: the status stays `pending`.
+//! * A test checks that `schemas/openapi.json` equals the document that the code serves.
 //!
-//! # What this crate must never depend on
-//! Any crate of ours that stores data, reaches peers or executes contracts: storage, execution and consensus
-//! are reached through [`NodePort`] alone.
+//! This crate must never depend on a workspace crate that stores data, connects to peers or executes contracts. It
+//! reaches storage, execution and consensus only through the ports.
 #![forbid(unsafe_code)]
 #![allow(unused_qualifications, reason = "utoipa's macros qualify the types they are given")]
 

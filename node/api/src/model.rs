@@ -1,5 +1,5 @@
-//! JSON shapes that several endpoints share. Hashes, keys and encoded bytes are lower-case hex,
-//! times are milliseconds since 1970, dates are `YYYY-MM-DD`.
+//! JSON types that several endpoints share. Hashes, keys and encoded bytes are lower-case hex, times are Unix time in
+//! milliseconds, and dates are `YYYY-MM-DD`.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What every handler shares.
+//! The API's configuration, and the state that all handlers share.
 
 use std::{net::IpAddr, path::PathBuf, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! What a command does with the answers of a node that is cut off from its quorum.
+//! Handling of responses from a node that is cut off from its quorum.
 
 use std::{
     sync::{

@@ -1,4 +1,4 @@
-//! How a command ends: the exit code, and what its user is told.
+//! Maps a command's error to an exit code and a message.
 
 use std::{io, process::ExitCode};
 

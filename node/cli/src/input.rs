@@ -1,4 +1,4 @@
-//! Files and days that commands are given.
+//! Parsing of dates in arguments, and size-limited reading of input files.
 
 use std::{
     fs::File,

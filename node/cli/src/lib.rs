@@ -1,8 +1,8 @@
 //! The `precinto` command line.
 //!
-//! Each command has a module with its arguments and its output. Commands reach running nodes through
-//! `precinto-client` alone, and work on directories through `precinto-admin`. [`exit`] maps errors to exit
-//! codes, and [`output`] prints results for people or as JSON.
+//! clap parses the arguments into [`Cli`], which runs one module of [`commands`]. Commands reach the running node that
+//! [`target`] selects only through `precinto-client`, and work on directories through `precinto-admin`. `node run`
+//! starts `precinto-server`. [`exit`] maps errors to exit codes, and [`output`] prints results as text or as JSON.
 //!
 //! This crate must never depend on a crate of `tests/` or `benches/`.
 #![forbid(unsafe_code)]

@@ -1,4 +1,4 @@
-//! The `precinto` program.
+//! The `precinto` binary.
 
 mod version;
 

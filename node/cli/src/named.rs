@@ -1,5 +1,4 @@
-//! Arguments that are one of some names: listed in the help, completed by shells, and suggested to
-//! those who mistype them.
+//! Arguments with a fixed set of values, which the help lists, shells complete, and errors suggest after a typo.
 
 use std::ffi::OsStr;
 

@@ -1,4 +1,4 @@
-//! What people and machines read on standard output.
+//! Standard output of commands, as text or as JSON.
 
 pub(crate) mod csv_writer;
 pub(crate) mod error_file;

@@ -1,4 +1,4 @@
-//! Proofs as files.
+//! The options that request a proof, and the writing of proof files.
 
 use std::{
     path::PathBuf,

@@ -1,4 +1,4 @@
-//! docs/using/CLI.md, written from the commands themselves, so that it is always true.
+//! Generates docs/using/CLI.md from the command definitions, so that the two always match.
 
 use std::{fmt::Write, fs, path::Path};
 

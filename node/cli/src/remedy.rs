@@ -1,4 +1,4 @@
-//! The remedies of imports, as flags.
+//! Formats the suggested fix of an import error as command-line flags.
 
 use precinto_import::Remedy;
 

@@ -1,4 +1,4 @@
-//! Calls that the user's own key signs, not the node on an officer's behalf.
+//! Contract calls that the user signs with their own key, instead of the node signing on their behalf.
 
 use precinto_client::{Client, NewCall, Signer, types::TransactionAnswer};
 use precinto_protocol::keys::SigningKey;

@@ -1,4 +1,4 @@
-//! "Did you mean": what somebody probably wanted to type.
+//! "Did you mean" suggestions for mistyped input.
 
 use precinto_records::nearest;
 

@@ -1,4 +1,4 @@
-//! Which node a command talks to, and as whom.
+//! Selection of the target node, the channel and the account of a command.
 
 use std::{
     path::{Path, PathBuf},

@@ -1,6 +1,4 @@
-//! The text of `precinto --version`.
-//!
-//! This module belongs to the binary, so that a new commit does not recompile the library.
+//! The text of `precinto --version`. It is part of the binary, so that a new commit does not recompile the library.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,4 @@
-//! Who may do what, and the record of it: accounts, sign-on, sessions and the audit trail.
+//! Access control: accounts, authentication, single sign-on, sessions and the audit trail.
 
 pub(crate) mod accounts;
 pub mod audit;

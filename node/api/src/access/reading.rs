@@ -1,4 +1,4 @@
-//! Reads of records, each of which leaves a line in the audit trail before it is answered.
+//! Audited reads: each read of records adds an entry to the audit trail before the response is sent.
 
 use std::{
     collections::BTreeMap,

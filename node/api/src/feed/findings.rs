@@ -1,4 +1,4 @@
-//! Partners' findings, linked to the operators of the register: for Today, the feed and the checks.
+//! Links partners' findings to the operators of the register, for the explorer's Today page, the feed and list checks.
 
 use std::{
     collections::BTreeSet,

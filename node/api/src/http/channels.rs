@@ -1,5 +1,4 @@
-//! A node's channels behind one address: `main` has the interface at the root, and every further channel the
-//! same one below `/channels/<name>`. Accounts and audit trail are the node's.
+//! Routing by channel: `main` at the root, and others under `/channels/<name>`. All share accounts and audit trail.
 
 use std::{
     collections::BTreeMap,

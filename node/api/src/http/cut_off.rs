@@ -1,4 +1,4 @@
-//! The headers with which a node says that it is cut off, and with which a caller limits the age of an answer.
+//! The headers with which a node reports that it is cut off, and with which a client limits the age of a result.
 
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 

@@ -1,4 +1,4 @@
-//! Limits of the HTTP interface, each with its reason. None is consensus-relevant.
+//! Limits of the HTTP API, each with its reason. None affects consensus.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Metrics of the interface itself.
+//! Prometheus metrics of the HTTP API.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The transport: serving, TLS, middleware, limits and extractors.
+//! The HTTP transport: server, TLS, middleware, limits and extractors.
 
 pub(crate) mod channels;
 mod cut_off;

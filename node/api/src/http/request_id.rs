@@ -1,4 +1,4 @@
-//! An id per request, so that an answer, a log line and a line of the audit trail can be joined.
+//! The request id, which links a response to its log lines and its entry in the audit trail.
 
 use axum::http::{HeaderName, HeaderValue};
 

@@ -1,5 +1,4 @@
-//! The HTTP server: axum's router on hyper, with TLS and limits on connections, header time and unread
-//! answers that `axum::serve` does not offer.
+//! The HTTP server on hyper. Unlike `axum::serve`, it has TLS and limits connections, header time and unread responses.
 
 use std::{io, net::SocketAddr, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Connections of clients that do not read what they asked for.
+//! A write timeout that closes the connection of a client that does not read its response.
 
 use std::{
     io,

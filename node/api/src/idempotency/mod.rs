@@ -9,7 +9,7 @@
 //! * Attempts with one key submit one after the other, and a submission ends even if its client disconnects.
 //! * The key is on disk before a call is signed. If the node stops before it has recorded the transactions, a repetition
 //!   fails with `outcome-unknown`.
-//! * Changes of records need no such mark, because their content keeps them from being applied twice.
+//! * Changes of records need no such mark: their content prevents duplicates (see the server's `services::records`).
 
 mod journal;
 

@@ -1,4 +1,4 @@
-//! What the HTTP API needs of a node's analytics.
+//! `AnalyticsPort`: training data, scoring and the evaluation of risk models.
 
 use precinto_protocol::{
     aeo::Date,

@@ -1,4 +1,4 @@
-//! The changes of private records, as the feed of current state reads them.
+//! The query and the result of `RecordsPort::changes`, from which the feed reads the changes of records.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The port through which the HTTP interface reads governance state and stores contract modules.
+//! `GovernancePort`: reads the governance state and stores contract modules.
 
 use std::{collections::BTreeSet, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The traits that a node implements for the API, and the types that cross them.
+//! The ports: traits through which handlers use the node, and the types that cross them. The server implements them.
 
 pub(crate) mod analytics;
 pub(crate) mod exchange;

@@ -1,4 +1,4 @@
-//! The port: what the HTTP interface needs of a node. The server implements it.
+//! `NodePort`: transactions, queries, blocks, events and status. The server implements it in `node::port`.
 
 use std::{collections::BTreeMap, fmt, str::FromStr, time::Duration};
 

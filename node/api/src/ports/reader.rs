@@ -1,4 +1,4 @@
-//! The caller of a read, as far as the owner's access report depends on it.
+//! `Reader`: the facts about a caller that go into the access report for a record's owner.
 
 use precinto_protocol::{agreements::Purpose, identity::Role};
 

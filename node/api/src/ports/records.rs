@@ -1,4 +1,6 @@
-//! What the HTTP interface needs of a node's private records.
+//! `RecordsPort`: files, finds and reads private records. The server implements it in `services::records`.
+//!
+//! A search is a `RecordQuestion`: search terms (`precinto_records::Terms`), and other filters as separate fields.
 
 use std::{collections::BTreeMap, sync::Arc};
 

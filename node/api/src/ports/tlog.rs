@@ -1,4 +1,4 @@
-//! The port of the log's face to programs that know nothing of us.
+//! `TlogPort`: the ledger's log in standard formats (COSE receipts, C2SP), for third-party tools.
 
 use std::{fmt, str::FromStr};
 

@@ -1,4 +1,4 @@
-//! Agreements on sharing records, and what follows from them.
+//! Agreements on sharing records, and the access that they grant.
 
 use std::{collections::BTreeSet, str::FromStr, sync::Arc};
 

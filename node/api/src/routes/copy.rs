@@ -1,4 +1,4 @@
-//! The ledger itself, for auditors who execute it again: genesis, contract modules, whole blocks.
+//! Downloads of the genesis, contract modules and whole blocks, for auditors who re-execute the ledger.
 
 use std::sync::Arc;
 

@@ -1,9 +1,8 @@
-//! Events as server-sent events (HTML Living Standard, section 9.2), with resume.
+//! Resumable streams of server-sent events (HTML Living Standard, section 9.2).
 //!
-//! Every stream has a task that reads pages of events from the node and feeds a bounded buffer;
-//! the response drains it. A client that leaves its buffer full for too long is cut off with a last
-//! message `closed` that says where to resume, and so is every stream when the node stops, or when the session or token
-//! ends that it was opened with.
+//! Each stream has a task that reads pages of events into a bounded buffer, which the response drains. A stream ends
+//! with a message `closed`, which says where to resume, if its buffer stays full for too long, if the node stops, or if
+//! the session or token that opened the stream ends.
 
 use std::{convert::Infallible, time::Duration};
 

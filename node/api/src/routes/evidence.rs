@@ -1,4 +1,4 @@
-//! Evidence against nodes that signed what they must not have.
+//! Evidence of node misconduct.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! How records travel between members.
+//! The status of the record exchange, the holders of a record, access reports, and rotation of the vault's key.
 
 use std::sync::Arc;
 

@@ -1,6 +1,4 @@
-//! Files that belong to records, such as X-ray images.
-//!
-//! They go in chunks, so that what was interrupted goes on, and no file is ever held in memory.
+//! Files of records, such as X-ray images. Transfers use chunks, so they can resume and no whole file is in memory.
 
 use std::sync::Arc;
 

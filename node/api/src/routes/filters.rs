@@ -1,5 +1,4 @@
-//! Checks that the filters of all lists share. A filter that cannot match is an error, because an empty list would say
-//! that nothing is on record.
+//! Validation of list filters. A filter that cannot match is an error: an empty list would imply that nothing exists.
 
 use precinto_protocol::{identity::MemberId, proof::Removals};
 use precinto_records::nearest;

@@ -1,4 +1,4 @@
-//! For those who run the node: liveness, readiness, metrics.
+//! Liveness, readiness and metrics, for monitoring.
 
 use axum::{
     Json,

@@ -1,4 +1,4 @@
-//! The router: one file per resource.
+//! The router and the OpenAPI document. Each resource has a module of handlers, which are registered here.
 
 pub(crate) mod aeo;
 mod agreements;

@@ -1,4 +1,4 @@
-//! Members, nodes, and the state of this one.
+//! Members, nodes, and the status of this node.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Receipts: proofs about the log for programs that know nothing of us (RFC 9942).
+//! COSE receipts (RFC 9942): proofs about the log that third-party tools can verify.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
-//! The log under `/tlog/`, as C2SP tlog-tiles: what others' monitors, witnesses and verifiers read. Its
-//! paths are those of the specification, so they are not in the OpenAPI document.
+//! The log as C2SP tlog-tiles under `/tlog/`, for third-party monitors, witnesses and verifiers. The specification
+//! defines these paths, so the OpenAPI document omits them.
 
 use std::sync::Arc;
 

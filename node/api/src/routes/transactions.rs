@@ -1,4 +1,4 @@
-//! Submitting signed transactions, and what became of them.
+//! Submitting signed transactions, and reading their status.
 
 use std::sync::Arc;
 

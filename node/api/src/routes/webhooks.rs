@@ -1,4 +1,4 @@
-//! Webhooks of this node: whom it tells by itself what happens.
+//! Routes that manage this node's webhooks. `crate::webhooks` makes the deliveries.
 
 use axum::{Json, extract::State, http::StatusCode};
 use precinto_protocol::{agreements::Purpose, identity::Role};

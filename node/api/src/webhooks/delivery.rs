@@ -1,4 +1,4 @@
-//! One webhook's deliveries.
+//! The task that delivers the events of one webhook.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},

@@ -1,14 +1,13 @@
-//! Webhooks: the node tells a national system by itself what happened on the ledger.
+//! Webhooks: the node posts notifications to a national system.
 //!
-//! A webhook is an address and a choice of topics. Each has a task that reads events from its
-//! cursor on and posts them in order, up to 64 at once, signed ([`signature`]). A
-//! delivery counts when it is answered with a status of 200 to 299; only then does the cursor move,
-//! and it is on disk before the next delivery. So each event arrives at least once, in order: after
-//! a crash in between, the delivery is repeated with the same id and the same events.
-//! Instead of the ledger's events it may be told of private records that have come to the node ([`Feed::Received`]).
-//! A third kind posts the pages of the feed of current state ([`pages`]).
-//! Nothing is queued beyond one delivery: what a receiver misses while it is down stays on the
-//! ledger, and is sent when it answers again. What a snapshot has left out here is told as missed.
+//! A webhook has a URL and one of three sources: the ledger's events of chosen topics, the arrivals of private records
+//! ([`Feed::Received`]), or the feed ([`pages`]). Each webhook has a task that reads events from its cursor and posts
+//! up to 64 in one signed request ([`signature`]). The cursor moves only after a response with a status of 200 to 299,
+//! and is on disk before the next delivery. Each event therefore arrives at least once and in order: after a crash, a
+//! delivery is repeated with the same id and the same events.
+//!
+//! Only one delivery is queued. While a receiver is down, its events stay on the ledger, and are sent when it responds
+//! again. Events that this node lacks because it started from a snapshot are reported as `missed`.
 
 mod delivery;
 mod pages;

@@ -1,6 +1,5 @@
-//! Signatures of deliveries after the Standard Webhooks specification: header `webhook-signature`
-//! is `v1,` and base64 of HMAC-SHA256(secret, `id.timestamp.body`), so that receivers can use the
-//! libraries that exist.
+//! Signatures of deliveries. They follow Standard Webhooks, so that receivers can use existing libraries: the header
+//! `webhook-signature` is `v1,` followed by the base64 of HMAC-SHA256(secret, `id.timestamp.body`).
 
 use base64ct::{Base64, Encoding};
 use hmac::{Hmac, KeyInit, Mac};

@@ -1,5 +1,4 @@
-//! The file of webhooks: small, replaced as a whole, readable by its owner alone (it holds the
-//! secrets that deliveries are signed with).
+//! The file of webhooks. It is replaced as a whole, and only its owner may read it because it holds signing secrets.
 
 use std::{
     collections::BTreeMap,

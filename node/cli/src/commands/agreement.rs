@@ -1,4 +1,4 @@
-//! `precinto agreement`: which members give which records to whom.
+//! `precinto agreement`: the agreements under which members share records.
 
 use clap::{Args, Subcommand};
 use precinto_client::{

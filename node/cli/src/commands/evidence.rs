@@ -1,4 +1,4 @@
-//! `precinto evidence`: which nodes signed what they must not have.
+//! `precinto evidence`: lists the evidence of node misconduct.
 
 use std::path::PathBuf;
 

@@ -1,4 +1,4 @@
-//! `precinto exchange`: how records travel between members.
+//! `precinto exchange`: monitors the exchange of records between members.
 
 use clap::Subcommand;
 use precinto_client::types::{ExchangeReport, Partner};

@@ -1,4 +1,4 @@
-//! `precinto fsck`: whether what a stopped node has on disk is what it should be.
+//! `precinto fsck`: checks and repairs the data of a stopped node.
 
 use std::{
     collections::BTreeSet,

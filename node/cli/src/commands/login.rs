@@ -1,5 +1,4 @@
-//! `precinto login` and `precinto logout`: a session's token is kept in the user's state directory,
-//! one file per node.
+//! `precinto login` and `logout`. The session token is stored in the user's state directory, in one file per node.
 
 use std::{
     fs::{self, DirBuilder},

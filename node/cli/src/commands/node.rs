@@ -1,4 +1,4 @@
-//! `precinto node`: one node, and one node after another.
+//! `precinto node`: runs, inspects, backs up, moves or replaces a node.
 
 pub mod backup;
 pub mod export;

@@ -1,4 +1,4 @@
-//! Proofs on paper and screens: as text that QR codes hold densely, and scanners read without loss.
+//! Proofs as QR codes, in a text encoding that is compact in a QR code and that scanners read without loss.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! One account, as it stands in the accounts file.
+//! An account, as it is stored in the accounts file.
 
 use std::{collections::BTreeSet, fmt};
 

@@ -1,4 +1,4 @@
-//! All accounts of a node, and the changes that may be made to them.
+//! The set of a node's accounts, and the permitted changes to it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

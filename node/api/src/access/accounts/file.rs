@@ -1,4 +1,4 @@
-//! The accounts file: replaced as a whole, so that it is there whole or as it was.
+//! The accounts file, which is replaced atomically.
 
 use std::{
     fs::{self, File, OpenOptions},

@@ -1,10 +1,9 @@
-//! Local accounts: who may use this node's interface, and in which roles. Each member keeps its
-//! own; the ledger knows officers by pseudonym alone.
+//! Local accounts: the users of this node's API, and their roles. The ledger knows officers only by pseudonym.
 //!
-//! An account is used with a session, which begins with its password or with single sign-on, or with one of its tokens.
-//! Both are bearer tokens of 256 random bits, of which the node keeps digests alone. Accounts are
-//! kept in one file that this process owns; a change is in force once it is on disk. Accounts are
-//! disabled, never deleted: their past acts must stay attributable.
+//! Each member manages its own accounts. A client authenticates with an API token, or with a session that starts with a
+//! password or single sign-on. Both are bearer tokens of 256 random bits, and the node stores only their digests. This
+//! process owns the one file of accounts, and a change takes effect once it is on disk. Accounts are disabled, never
+//! deleted, so that their past actions stay attributable.
 
 mod account;
 mod book;

@@ -1,4 +1,4 @@
-//! Sessions: who is logged in. Kept in memory alone, so a restart of the node ends them all.
+//! Login sessions. They are only in memory, so a restart of the node ends them all.
 
 use std::{
     collections::BTreeMap,

@@ -1,4 +1,4 @@
-//! One line of the audit trail, and the chain that lines make.
+//! An entry of the audit trail, and the hash chain that links the entries.
 
 use std::{
     collections::BTreeSet,

@@ -1,15 +1,13 @@
-//! The audit trail: who read which records at this node, and who changed accounts.
+//! The audit trail: a hash-chained log of the reads of records and the changes of accounts at this node.
 //!
-//! # Mental model
-//! A handler that answers with records hands an [`Act`] to the [`Trail`] before it answers; the
-//! queue is bounded, and when it is full or lines cannot be written the read is refused, because an
-//! unaudited read must not happen. The [`TrailWriter`], on a thread of its own, numbers the acts,
-//! chains them by hashes and appends them as JSON Lines to files in one directory, named after
-//! their first line. Files are synced shortly after; a power failure can lose the last moments, a
-//! crash of the process the last milliseconds. Nothing here ever removes a file: retention is the operator's.
+//! A handler passes an [`Act`] to the [`Trail`] before it responds with records. If the bounded queue is full or the
+//! files cannot be written, the read is refused, because every read must be audited. The [`TrailWriter`] thread numbers
+//! the acts, chains them by hashes, and appends them as JSON Lines to files in one directory. Files are synced shortly
+//! afterwards: a power failure can lose the last moments, and a crash of the process the last milliseconds.
 //!
-//! A file is closed after its day. The end of the chain is also kept beside the directory, so the chain continues after any
-//! of the files were moved away.
+//! A file is named after its first entry, and closed when it is full or its day has ended. The node never removes a
+//! file: the operator manages retention. The end of the chain is also stored beside the directory, so the chain
+//! continues after files are moved away.
 
 mod entry;
 mod search;

@@ -1,4 +1,4 @@
-//! Reading the trail back, a bounded part at a time.
+//! Search in the audit trail. Each call reads a bounded part of it.
 
 use std::{
     fmt,

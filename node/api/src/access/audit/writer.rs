@@ -1,4 +1,4 @@
-//! The thread that appends.
+//! The thread that appends entries to the audit trail.
 
 use std::{
     fs::{DirBuilder, File, OpenOptions},

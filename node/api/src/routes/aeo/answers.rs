@@ -1,4 +1,4 @@
-//! JSON shapes of authorizations and of what belongs to them, in answers and events alike.
+//! JSON types of authorizations and related data, for responses and events.
 
 use precinto_protocol::{
     aeo::{self, Alias, Authorization, Mra, PendingAction, Person, Standing, Terms, Transition},

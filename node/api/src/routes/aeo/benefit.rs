@@ -1,4 +1,4 @@
-//! Is a benefit due, and why?
+//! The decision, with its reasons, on whether an operator is eligible for MRA benefits.
 
 use axum::{
     Json,

@@ -1,4 +1,4 @@
-//! What an officer does to one authorization. The node signs on behalf of the officer.
+//! Granting or changing one authorization. The node signs on behalf of the officer.
 
 use std::sync::Arc;
 

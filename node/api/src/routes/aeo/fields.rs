@@ -1,4 +1,4 @@
-//! Identifiers, numbers, types and roles as people write them, read into the protocol's values.
+//! Parsers from user input to the protocol's identifiers, numbers, types and roles.
 
 use precinto_protocol::{
     aeo::{

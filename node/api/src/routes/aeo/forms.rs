@@ -1,4 +1,4 @@
-//! What officers write about an authorization, made into the contract's arguments.
+//! Request bodies for authorizations, and their conversion to the contract's arguments.
 
 use minicbor::Encode;
 use precinto_protocol::{

@@ -1,4 +1,4 @@
-//! Who asserted what about an authorization, and when.
+//! The history of an authorization: each change, with its author and its time.
 
 use std::sync::Arc;
 

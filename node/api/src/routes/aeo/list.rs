@@ -1,8 +1,7 @@
-//! Lists of authorizations, in pages that fit together.
+//! Lists of authorizations, with consistent pagination.
 //!
-//! A cursor carries all that a page depends on: the filter, the two times and the height that the
-//! first page was read at. So pages fit together whatever is recorded meanwhile, and the next one may
-//! be asked of another node, once that has reached the height.
+//! A cursor holds the filter, the effective and recorded times, and the height of the first page. Later changes
+//! therefore do not affect the pages, and any node that has reached that height can serve the next page.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Authorized Economic Operators: what officers do and ask.
+//! Routes for Authorized Economic Operators (AEOs): authorizations, aliases, arrangements and eligibility.
 
 pub(super) mod aliases;
 pub(super) mod answers;

@@ -1,4 +1,4 @@
-//! Maker and checker: what waits for a second person of the member, and what that person says.
+//! Four-eyes approval of revocations and annulments: listing, approving and declining proposals.
 
 use std::sync::Arc;
 

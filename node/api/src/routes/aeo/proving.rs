@@ -1,4 +1,4 @@
-//! The issuers' details in proofs: the legal name, and the identifier that was asked about.
+//! The issuers' details in proofs: the legal name, and the queried identifier.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What anyone with an account asks about operators and their authorizations.
+//! Lookups of operators and their authorizations, which every account may use.
 
 use axum::{
     Json,

@@ -1,4 +1,4 @@
-//! Lookup tags of many identifiers: what a list needs to be compared with the ledger.
+//! Lookup tags of many identifiers, with which a client compares a list with the ledger.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What a model's scores rest on now: its training data, and the published tables.
+//! The present state of a model's inputs: its training data, and the published tables.
 
 use axum::{Json, extract::State};
 use precinto_records::RecordType;

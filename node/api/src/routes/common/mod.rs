@@ -1,4 +1,4 @@
-//! What the routes of all resources share.
+//! Helpers that all routes share: contract calls, and parsers of fields and times.
 
 pub(super) mod calls;
 pub(super) mod fields;

@@ -1,8 +1,7 @@
-//! Times as people and machines write them, and the two times of a question.
+//! Parsing of times in requests, including the effective time and the recorded time of a query.
 //!
-//! A time is milliseconds since 1970, an RFC 3339 time (`2026-11-22T10:00:00Z`), or a date, which
-//! stands for a whole UTC day: a change made "on" a day takes effect with its first millisecond, a
-//! question about a day is about its last.
+//! A time is Unix time in milliseconds, an RFC 3339 time (`2026-11-22T10:00:00Z`), or a date (a whole UTC day). A
+//! change takes effect at the first millisecond of a date, and a query refers to the last.
 
 use std::time::Duration;
 

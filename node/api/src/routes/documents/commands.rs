@@ -1,4 +1,4 @@
-//! What officers and holders of titles do with documents.
+//! Issuing and revoking documents, transferring titles, and recording the movements of carnets.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Lists of documents: of an issuer, of a holder, or of those whose records say something.
+//! Lists of documents, filtered by issuer, by holder or by the content of their records.
 
 use std::sync::Arc;
 

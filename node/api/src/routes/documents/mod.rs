@@ -1,4 +1,4 @@
-//! Documents that are shown at a border: who issued them, whether they are still valid, and whose they are.
+//! Routes for documents that are presented at a border: their issuer, validity and holder.
 
 pub(crate) mod commands;
 pub(crate) mod list;

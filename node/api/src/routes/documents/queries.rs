@@ -1,4 +1,4 @@
-//! The four questions about a document: does it exist, is it unchanged, whose word is it, and whose is it.
+//! The lookup of one document: its existence, integrity, issuer and holder.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Proposals as JSON.
+//! JSON types of proposals in responses.
 
 use precinto_protocol::{
     governance::{Action, Change, Configuration, Objection, Proposal, ProposalStatus},

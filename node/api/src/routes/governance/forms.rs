@@ -1,4 +1,4 @@
-//! The JSON form of a proposal, and its conversion to the contract's arguments.
+//! The request body of a proposal, and its conversion to the contract's arguments.
 
 use precinto_protocol::{
     aeo::DAY_MS,

@@ -1,4 +1,4 @@
-//! Fetches the facts of [`Plan::of`] and the contract's answer, for previews and for the rows that a client has read.
+//! Fetches the inputs of [`Plan::of`] and the contract's result, for previews and for the rows that a client has read.
 
 use std::collections::BTreeSet;
 

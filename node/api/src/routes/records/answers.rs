@@ -1,4 +1,4 @@
-//! Records as answers show them.
+//! JSON types of records in responses.
 
 use precinto_protocol::{hash::Hash, records::Version};
 use precinto_records::{Delay, Facts, Problem};

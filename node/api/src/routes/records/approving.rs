@@ -1,4 +1,4 @@
-//! Maker and checker: what waits for a second person of the member, and what that person says.
+//! Four-eyes approval of filings and withdrawals: listing, approving and declining proposals.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Erasures that leave a record on the ledger as it is.
+//! Erasure of replaced versions and of received copies. The record's commitments stay on the ledger.
 
 use std::sync::Arc;
 

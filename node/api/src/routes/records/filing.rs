@@ -1,4 +1,8 @@
-//! Filing and withdrawing records.
+//! Filing (`POST /v1/records/{type}`) and withdrawing records.
+//!
+//! The handler passes the documents through `idempotency` to `RecordsPort::file`, and can wait for the transactions.
+//! The server's `services::records` validates each document, stores it in the vault and notarizes it. A partner's node
+//! sees the version on the ledger, fetches it under an agreement (`services::exchange`), and lists it in its `feed`.
 
 use std::sync::Arc;
 

@@ -1,4 +1,7 @@
-//! Finding and showing records.
+//! Searching records (`GET /v1/records/{type}`) and reading one record.
+//!
+//! `FindParams` becomes a `RecordQuestion` (`ports::records`) for `RecordsPort::find`. A new search term needs a
+//! parameter here, a term in `precinto_records::Terms`, and an option in the CLI's `commands/record/find.rs`.
 
 use std::{
     collections::BTreeSet,

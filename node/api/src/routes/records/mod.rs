@@ -1,4 +1,5 @@
-//! Private records of the node's own member: filed, found and shown.
+//! Routes for private records, such as control results. `filing` writes the member's own records, and `finding`
+//! searches own and received ones. Handlers check the caller's role, and then call `RecordsPort` (`ports::records`).
 
 pub(crate) mod agreeing;
 pub(crate) mod answers;

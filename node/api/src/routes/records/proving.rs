@@ -1,4 +1,4 @@
-//! Proofs of many records at once, for tables that were made of them.
+//! One proof for many records, such as the records from which a table was built.
 
 use std::{collections::BTreeSet, sync::Arc};
 

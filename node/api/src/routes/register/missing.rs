@@ -1,4 +1,4 @@
-//! The authorizations that a list of the member lacks.
+//! The member's authorizations that are missing from an import file.
 
 use axum::{
     Json,

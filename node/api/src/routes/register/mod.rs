@@ -1,4 +1,4 @@
-//! Questions about many operators, answered from the node's register in memory.
+//! Queries about many operators, served from the node's in-memory register (`precinto_register`).
 
 pub(super) mod changes;
 pub(super) mod check;

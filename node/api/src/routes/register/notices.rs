@@ -1,4 +1,4 @@
-//! What is announced to an account until it is dismissed.
+//! The notifications that an account sees until it dismisses them.
 
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Arguments that several commands have.
+//! Arguments that several `aeo` commands share.
 
 use std::ffi::OsStr;
 

@@ -1,4 +1,4 @@
-//! What officers do to one authorization.
+//! The `aeo` commands that grant or change one authorization.
 
 use clap::{ArgAction, Args};
 use precinto_client::{

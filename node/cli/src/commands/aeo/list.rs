@@ -1,4 +1,4 @@
-//! `aeo list`, and walking through its pages.
+//! `aeo list`, and pagination of the list of authorizations.
 
 use clap::Args;
 use precinto_client::{

@@ -1,4 +1,4 @@
-//! What is known of one operator.
+//! `aeo show`: one operator and its authorizations.
 
 use clap::Args;
 use precinto_client::{

@@ -1,4 +1,4 @@
-//! Executing a whole ledger again.
+//! Re-execution of a whole ledger.
 
 use std::{
     fs,

@@ -1,4 +1,4 @@
-//! `precinto audit`: whether a whole ledger is what its members signed; and who read what at a node.
+//! `precinto audit`: re-executes a ledger to check what its members signed, or inspects a node's audit trail.
 
 pub mod ledger;
 pub mod trail;

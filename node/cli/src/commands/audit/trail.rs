@@ -1,4 +1,4 @@
-//! The audit trail: who read what at a node.
+//! The commands that inspect a node's audit trail.
 
 use std::{fs::File, io::BufReader, path::PathBuf};
 

@@ -1,4 +1,4 @@
-//! How far a change has reached: each channel has its own ledger, and a node knows only the channels that it serves.
+//! Reports which channels have a change. Each channel has its own ledger, and a node knows only its own channels.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! Which document: by its file, or by the file's SHA-256.
+//! Arguments that select a document by its file, or by the file's SHA-256.
 
 use std::path::{Path, PathBuf};
 

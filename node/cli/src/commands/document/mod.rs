@@ -1,4 +1,4 @@
-//! `precinto document`: papers that are shown at a border.
+//! `precinto document`: documents that are presented at a border, such as certificates, carnets and bills of lading.
 
 pub mod file;
 pub(crate) mod goods;

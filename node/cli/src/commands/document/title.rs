@@ -1,4 +1,4 @@
-//! Titles change hands: what holders sign with their own keys.
+//! Transfers of titles, which the holders sign with their own keys.
 
 use std::path::{Path, PathBuf};
 

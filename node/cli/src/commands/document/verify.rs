@@ -1,4 +1,4 @@
-//! `document verify`: does it exist, is it unchanged, whose word is it, and whose is it.
+//! `document verify`: checks a document's existence, integrity, issuer and holder.
 
 use clap::Args;
 use precinto_client::{

@@ -1,4 +1,4 @@
-//! `precinto identity revoke`: a key that is lost is lost in every channel.
+//! `precinto identity revoke`: revokes a key. A revocation in `main` is repeated in the node's other channels.
 
 use std::collections::BTreeMap;
 

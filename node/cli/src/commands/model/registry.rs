@@ -1,4 +1,4 @@
-//! The model registry, as a client sees it.
+//! The client side of the model registry.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! `record pending`, `record approve` and `record decline`: what waits for a second person.
+//! `record pending`, `record approve` and `record decline`: four-eyes approval.
 
 use clap::Args;
 use precinto_client::{Client, types::PendingRecord};

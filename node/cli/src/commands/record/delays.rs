@@ -1,4 +1,4 @@
-//! `record delays`: how late findings are when others can know of them.
+//! `record delays`: the time from a control until its record was entered, and until it was on the ledger.
 
 use clap::Args;
 use futures::{StreamExt, TryStreamExt, stream};

@@ -1,4 +1,5 @@
-//! `record find` and what shows a record.
+//! `record find`, and the display of a record. A new search term needs an option in `Filter`, which builds the client's
+//! `RecordFilter`, and a parameter in the API's `routes/records/finding.rs`.
 
 use std::{path::PathBuf, sync::Arc};
 

@@ -1,4 +1,4 @@
-//! Who has a record, and who reads it there.
+//! Output of the nodes that hold a record, and of their access reports.
 
 use precinto_client::types::{Holder, Reads, ToldReading};
 use serde_json::Value;

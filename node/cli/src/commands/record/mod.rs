@@ -1,4 +1,4 @@
-//! `precinto record`: what stays with one's own administration and is notarized.
+//! `precinto record`: private records, which the member's node stores and notarizes. `file` writes and `find` searches.
 
 mod approval;
 mod codes;

@@ -1,4 +1,4 @@
-//! `table correlate`: which codes of one edition became which of another.
+//! `table correlate`: maps the codes of one HS edition to those of another.
 
 use std::path::Path;
 

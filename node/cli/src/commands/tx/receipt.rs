@@ -1,4 +1,4 @@
-//! `precinto tx receipt`: one statement with the receipts of every node that gives one.
+//! `precinto tx receipt`: one statement with the receipts of every node that returns one.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Declarations that an identifier means an operator of another one.
+//! The aliases in a proof: declarations that an identifier means an operator with another identifier.
 
 use precinto_protocol::{
     aeo::{Alias, AsOf, Period},

@@ -1,4 +1,4 @@
-//! Whom evidence convicts, and of what, in plain words.
+//! Describes verified evidence in plain words: the node and its misconduct.
 
 use precinto_protocol::{
     block::Block,

@@ -1,4 +1,4 @@
-//! What a verified file says, in the few words of one row of a report.
+//! The summary of a verified file, for one row of a report.
 
 use precinto_protocol::aeo::standing::Recorded;
 use serde::Serialize;

@@ -1,5 +1,4 @@
-//! `precinto verify`: what a proof proves, or whom evidence convicts, without a network and without believing
-//! any single node.
+//! `precinto verify`: checks a proof or evidence of misconduct offline, without trusting any single node.
 
 mod aliases;
 mod benefit;

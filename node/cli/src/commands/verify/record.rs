@@ -1,4 +1,4 @@
-//! Notarized records, and fields of them that their owners show.
+//! The notarized records in a proof, and the fields that their owners disclose.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What the claims of a verified bundle say, for people and machines.
+//! Output of the claims of a verified bundle, as text and as JSON.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Whom or what a proof must be about.
+//! The subject that a proof must be about, such as an operator.
 
 use std::path::PathBuf;
 

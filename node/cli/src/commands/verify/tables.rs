@@ -1,4 +1,4 @@
-//! What was published and withdrawn of a reference table.
+//! The published and withdrawn versions of a reference table in a proof.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What a verifier trusts, as a file (docs/assurance/FORMATS.md).
+//! The verifier's trust file (docs/assurance/FORMATS.md).
 
 use std::{collections::BTreeMap, path::Path};
 

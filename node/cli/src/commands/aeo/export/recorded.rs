@@ -1,4 +1,4 @@
-//! An authorization of a response, in the protocol's types.
+//! Conversion of an authorization in a response to the protocol's types.
 
 use precinto_client::{ClientError, types::StandingAuthorization};
 use precinto_import::aeo::{ListedTerms, Recorded};

@@ -1,4 +1,4 @@
-//! The authorizations that a list lacks: their report, and their suspension.
+//! Reports and suspends the authorizations that are missing from the import file.
 
 use std::collections::BTreeSet;
 

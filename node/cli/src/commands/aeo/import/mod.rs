@@ -1,9 +1,9 @@
-//! `precinto aeo import`: a list of authorizations becomes the member's state on the ledger.
+//! `precinto aeo import`: updates the member's authorizations on the ledger from an import file.
 //!
-//! # Mental model
-//! [`precinto_import::aeo`] reads and checks the whole list. The node then plans every row (`planning`), and this
+//! [`precinto_import::aeo`] reads and checks the whole file. The node then plans every row (`planning`), and this
 //! command shows the plans (`outline`, [`report`]) and sends their requests: the authorizations (`apply`), and then the
-//! company names ([`names`]). A plan has only the differences from the ledger, so an interrupted import can be run again.
+//! company names ([`names`]). A plan has only the differences from the ledger, so an interrupted import can be
+//! repeated.
 
 mod apply;
 mod asking;

@@ -1,4 +1,4 @@
-//! What an import found and did, for people and for machines.
+//! The report of an import, as text and as JSON.
 
 use std::{collections::BTreeMap, fmt, path::Path, sync::Arc};
 
