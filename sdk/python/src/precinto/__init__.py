@@ -1,13 +1,13 @@
-"""Client of Precinto, a permissioned ledger for customs administrations.
+"""Python SDK for Precinto, a permissioned ledger for customs administrations.
 
-Mental model: a `Client` talks to one node, of one's own administration, as one of its accounts.
-Queries are answered from that node's state and say when they were true; officers' commands
-(`Client.aeo`) are signed by the node, which also keeps the administration's own records
-(`Client.control_results`, `Client.reference_data`) and knows documents and reference tables
-(`Client.documents`, `Client.tables`); programs with a key of their own sign statements
-(`Signer`) and submit them. `Client.events` follows what is committed, and `Client.feed` what is in
-force. Every failure is a `PrecintoError` with a code, a hint and whether trying again can help.
-`precinto.verify` needs no node: it says what a proof bundle proves.
+A `Client` connects to one node of your administration, as one of its accounts. Query results come from that
+node's state and include its ledger time. The node signs officers' commands (`Client.aeo`), stores the
+administration's records (`Client.control_results`, `Client.reference_data`), and serves documents and
+reference tables (`Client.documents`, `Client.tables`). An application with its own key signs statements
+(`Signer`) and submits them. `Client.events` streams committed events, and `Client.feed` the current state.
+A failed request raises `PrecintoError`, which has a code, a hint and retry advice.
+
+`precinto.verify` verifies proof bundles offline, without a node.
 """
 
 from precinto.aeo import Aeo

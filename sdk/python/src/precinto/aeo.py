@@ -1,4 +1,4 @@
-"""Authorized Economic Operators: what can be asked and, with the role for it, commanded."""
+"""Queries and commands for Authorized Economic Operators (AEOs). Commands need a suitable role."""
 
 from __future__ import annotations
 
@@ -44,11 +44,11 @@ if TYPE_CHECKING:
     import pandas as pd
 
 MAX_PAGE = 100
-"""Authorizations a node gives at once."""
+"""Maximum number of authorizations in one page."""
 MAX_BATCH = 1000
-"""Rows a node takes in one request."""
+"""Maximum number of rows in one request."""
 WAIT = 10.0
-"""Seconds a command waits to be committed."""
+"""Default time, in seconds, that a command waits for its commit."""
 
 _AEO = ("v1", "aeo")
 _AUTHORIZATIONS = (*_AEO, "authorizations")
@@ -57,23 +57,23 @@ _MRAS = (*_AEO, "mras")
 _OF_EVERY_PAGE = ("limit", "consistency")
 
 Row = Certification | Amendment | tuple[Action, Change]
-"""A row of an import; a change of status with the action it is."""
+"""A row of a bulk import. A status change is a pair of the action and the `Change`."""
 
 
 class Aeo:
-    """The AEO part of a node's interface (`Client.aeo`).
+    """The AEO part of a node's API (`Client.aeo`).
 
-    Queries take `effective`, the time they are about, and `known`, so that only what was recorded
-    by then counts; both are now if left out. Commands are signed by the node on behalf of the
-    account; with `wait` (seconds, `None` for not at all), one that the contract refuses is a
-    `PrecintoError` that names its transaction. A command that may have taken effect although it
-    failed says so (`maybe_done`) and is never repeated by itself.
+    Queries take `effective` (effective time) and `known` (recorded time: later entries are ignored). Both
+    default to now. The node signs commands on behalf of the account. With `wait` (seconds; `None` does not
+    wait), a command that the contract rejects raises a `PrecintoError` that names its transaction. If a
+    failed command may have taken effect, the error has `maybe_done`. The client repeats such a command only
+    if the node still remembers its idempotency key.
     """
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self.records = Records(transport, "aeo", OperatorRecord)
-        """Who operators are: private records, shared under agreements."""
+        """Operators' details: private records that are shared under agreements."""
 
     # --- Questions --------------------------------------------------------------------------------
 
@@ -86,7 +86,7 @@ class Aeo:
         known: When | None = None,
         consistency: Consistency = Consistency.LOCAL,
     ) -> Found:
-        """What an identifier leads to, directly and by aliases. Nobody is an answer, no error."""
+        """Looks up operators by an identifier and its aliases. Without a match, the result is empty."""
         query = _as_of(effective, known, consistency)
         return read(Found, self._transport.get(*_OPERATORS, scheme, identifier, query=query))
 
@@ -100,7 +100,7 @@ class Aeo:
         known: When | None = None,
         names: bool = False,
     ) -> bytes:
-        """A proof of all that an identifier leads to, which stores the question: see `precinto.verify`.
+        """Returns a proof of an identifier's lookup, including the query: see `precinto.verify`.
 
         `names` discloses the holder's legal name and this identifier from the issuer's record. The node
         reports that read to the issuer.
@@ -121,7 +121,7 @@ class Aeo:
         known: When | None = None,
         consistency: Consistency = Consistency.LOCAL,
     ) -> StandingAuthorization:
-        """The authorization of this number of a member; `unknown-authorization` if there is none."""
+        """Returns a member's authorization by number; raises `unknown-authorization` if there is none."""
         query = _as_of(effective, known, consistency)
         answer = self._transport.get(*_AEO, "numbers", member, number, query=query)
         return read(StandingAuthorization, answer["authorization"])
@@ -129,14 +129,14 @@ class Aeo:
     def history(
         self, scheme: str, identifier: str, member: str, number: str, *, known: When | None = None
     ) -> Iterator[HistoryEntry]:
-        """Who asserted what of an authorization, and when: oldest first."""
+        """Yields an authorization's transitions with their authors and times, oldest first."""
         query = {"member": member, "number": number}
         return self._entries((*_OPERATORS, scheme, identifier, "history"), query, known)
 
     def history_of_number(
         self, member: str, number: str, *, known: When | None = None
     ) -> Iterator[HistoryEntry]:
-        """The same of a number, for who does not know the operator's identifier."""
+        """Yields an authorization's history by its number alone, without the operator's identifier."""
         return self._entries((*_AEO, "numbers", member, number, "history"), {}, known)
 
     def versions(
@@ -164,12 +164,12 @@ class Aeo:
             start = answer["next"]
 
     def list(self, **question: Unpack[ListQuestion]) -> Iterator[StandingAuthorization]:
-        """Authorizations that meet every condition, as of one time whatever is recorded meanwhile."""
+        """Yields the authorizations that match all filters, as of one time despite concurrent changes."""
         for page in self.pages(**question):
             yield from page.authorizations
 
     def pages(self, **question: Unpack[ListQuestion]) -> Iterator[Page]:
-        """The same by pages. Who is interrupted goes on with the `next` of the last page handled."""
+        """Yields the results of `list` in pages. To resume, pass the last page's `next` as `cursor`."""
         query: dict[str, str | int | None] = {"limit": MAX_PAGE, **to_form(question)}
         while True:
             page = read(Page, self._transport.get(*_AUTHORIZATIONS, query=query))
@@ -181,14 +181,14 @@ class Aeo:
 
     @marks_outage
     def frame(self, **question: Unpack[ListQuestion]) -> pd.DataFrame:
-        """The list as a data frame, one row per authorization (needs `precinto[pandas]`)."""
+        """Returns `list` as a data frame, one row per authorization (needs `precinto[pandas]`)."""
         from precinto.frames import authorizations_frame  # noqa: PLC0415, pandas is optional
 
         return authorizations_frame(self.list(**question))
 
     @marks_outage
     def history_frame(self, member: str, number: str, *, known: When | None = None) -> pd.DataFrame:
-        """The history of a number as a data frame, one row per transition."""
+        """Returns `history_of_number` as a data frame, one row per transition."""
         from precinto.frames import history_frame  # noqa: PLC0415, pandas is optional
 
         return history_frame(self.history_of_number(member, number, known=known))
@@ -207,7 +207,7 @@ class Aeo:
         member: str | None = None,
         consistency: Consistency = Consistency.LOCAL,
     ) -> Benefit:
-        """Whether `member` (the node's own if left out) owes a benefit to an operator of `partner`."""
+        """Checks whether `member` (default: the node's) owes a benefit to an operator of `partner`."""
         query: dict[str, str | int | None] = {
             "mra": mra,
             "partner": partner,
@@ -223,12 +223,12 @@ class Aeo:
         return read(Benefit, self._transport.get(*_AEO, "benefit", query=query))
 
     def aliases(self, scheme: str, identifier: str) -> Sequence[Alias]:
-        """The declarations about an operator, also retired ones."""
+        """Returns the aliases of an operator, including retired ones."""
         answer = self._transport.get(*_OPERATORS, scheme, identifier, "aliases")
         return [read(Alias, it) for it in answer["aliases"]]
 
     def pending(self) -> Iterator[PendingAction]:
-        """What waits for a second person of the node's member."""
+        """Yields the revocations and annulments of the node's member that await four-eyes approval."""
         query: dict[str, str | int | None] = {}
         while True:
             answer = self._transport.get(*_AEO, "pending", query=query)
@@ -239,7 +239,7 @@ class Aeo:
             query = {"cursor": answer["next"]}
 
     def mras(self) -> Iterator[Mra]:
-        """All arrangements by id."""
+        """Yields all mutual recognition arrangements, ordered by id."""
         query: dict[str, str | int | None] = {}
         while True:
             answer = self._transport.get(*_MRAS, query=query)
@@ -250,7 +250,7 @@ class Aeo:
             query = {"cursor": answer["next"]}
 
     def mra(self, id: str) -> Mra:
-        """An arrangement; `unknown-mra` if there is none."""
+        """Returns an arrangement; raises `unknown-mra` if there is none."""
         return read(Mra, self._transport.get(*_MRAS, id)["mra"])
 
     # --- Commands ---------------------------------------------------------------------------------
@@ -260,7 +260,7 @@ class Aeo:
         return self._command(_AUTHORIZATIONS, form, wait)
 
     def amend(self, form: Amendment, *, wait: float | None = WAIT) -> Transaction:
-        """Gives an authorization other terms, renews it, or corrects its first day."""
+        """Changes an authorization's terms, renews it, or corrects its first day."""
         return self._command((*_AUTHORIZATIONS, "amend"), form, wait)
 
     def suspend(self, form: Change, *, wait: float | None = WAIT) -> Transaction:
@@ -288,7 +288,7 @@ class Aeo:
         return self._command((*_AUTHORIZATIONS, "annul"), form, wait)
 
     def approve(self, form: Decision, *, wait: float | None = WAIT) -> Transaction:
-        """Approves what another person of the member proposed (role `supervisor`)."""
+        """Approves a pending action that another person of the member proposed (role `supervisor`)."""
         return self._command((*_AUTHORIZATIONS, "approve"), form, wait)
 
     def decline(self, form: Decision, *, wait: float | None = WAIT) -> Transaction:
@@ -302,11 +302,11 @@ class Aeo:
         mode: BatchMode = BatchMode.STRICT,
         wait: float | None = WAIT,
     ) -> Iterator[ItemResult | None]:
-        """Grants and changes any number of authorizations: a result per row, in order.
+        """Grants and changes any number of authorizations, and yields one result per row, in order.
 
-        A row's result is its transaction, the error for which it was refused, or `None` for a good
-        row that was not to be submitted. `BatchMode.STRICT` holds for each request of its own; to
-        submit nothing unless all rows are good, check them all first.
+        A result is the row's transaction, its error, or `None` for a valid row that was not submitted.
+        `BatchMode.STRICT` applies to each request of up to 1000 rows separately. To submit nothing unless
+        all rows are valid, run `BatchMode.CHECK` first.
         """
         send = self._transport.check if mode is BatchMode.CHECK else self._transport.write
         remaining = iter(rows)
@@ -336,15 +336,15 @@ class Aeo:
     def retire_alias(
         self, alias: tuple[str, str], operator: tuple[str, str], *, wait: float | None = WAIT
     ) -> Transaction:
-        """Takes a declaration back."""
+        """Retires an alias."""
         return self._command((*_AEO, "aliases", "retire"), _pair(alias, operator), wait)
 
     def propose_mra(self, terms: MraTerms, *, wait: float | None = WAIT) -> Transaction:
-        """Proposes an arrangement, to which the own member is a party (role `supervisor`)."""
+        """Proposes an arrangement to which the node's member is a party (role `supervisor`)."""
         return self._command(_MRAS, terms, wait)
 
     def accept_mra(self, id: str, *, wait: float | None = WAIT) -> Transaction:
-        """Accepts an arrangement for the own member."""
+        """Accepts an arrangement for the node's member."""
         return self._command((*_MRAS, id, "accept"), None, wait)
 
     def leave_mra(
@@ -354,7 +354,7 @@ class Aeo:
         effective: When | None = None,
         wait: float | None = WAIT,
     ) -> Transaction:
-        """Leaves an arrangement for ever; from `effective` on, now if left out."""
+        """Leaves an arrangement permanently, from the time `effective` (default: now)."""
         return self._command((*_MRAS, id, "leave"), to_form({"effective": effective}), wait)
 
     def _command(self, path: tuple[str, ...], form: object, wait: float | None) -> Transaction:

@@ -1,4 +1,4 @@
-"""What officers ask for: forms of the commands about authorizations."""
+"""Request bodies and query filters for authorizations."""
 
 from __future__ import annotations
 
@@ -12,42 +12,41 @@ from typing import Any, TypedDict
 from precinto.decode import to_ms
 
 When = datetime | date
-"""A time, or a day: a change "on" a day takes effect with its first moment (UTC), a question about
-a day is about its last."""
+"""A time or a day (UTC). For a change, a day means its first moment; for a query, its last moment."""
 
 
 class ListQuestion(TypedDict, total=False):
-    """Which authorizations are listed (those that meet every condition present), and as of when."""
+    """The filters and times of a list of authorizations. An authorization must match all filters."""
 
     member: str
-    """Granted by this member."""
+    """Only authorizations that this member granted."""
     standing: str
     type: str
     role: str
     mra: str
-    """Of a kind that this arrangement recognizes."""
+    """Only authorizations of a kind that this arrangement recognizes."""
     ends_within_days: int
-    """Its last day (UTC) comes within so many days."""
+    """Only authorizations whose last day (UTC) is within this number of days."""
     ends_by: date
-    """Its last day (UTC) comes by this day."""
+    """Only authorizations whose last day (UTC) is no later than this day."""
     effective: When
     known: When
     cursor: str
-    """Where to go on: `Page.next`."""
+    """The cursor from which to resume: `Page.next`."""
     limit: int
     """Size of a page, 1 to 100."""
     consistency: str
 
 
 class BatchMode(StrEnum):
-    """What to do about bad rows of a batch."""
+    """The handling of invalid rows in a batch."""
 
     CHECK = "check"
-    """Submit nothing, only report bad rows."""
+    """Submit nothing, and only report invalid rows."""
     STRICT = "strict"
-    """Submit nothing unless every row is good."""
+    """Submit nothing unless every row is valid."""
     SKIP_BAD = "skip-bad"
-    """Submit the good rows."""
+    """Submit the valid rows."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -77,7 +76,7 @@ class Certification:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Amendment:
-    """Other terms of an authorization: all of them, as they are to be."""
+    """The new terms of an authorization. Specify all terms, including unchanged ones."""
 
     scheme: str
     identifier: str
@@ -89,7 +88,7 @@ class Amendment:
     publish: bool = False
     record: str | None = None
     effective: When | None = None
-    """Now if absent."""
+    """Effective time of the change; now by default."""
     follows: int | None = None
     """The version that the authorization must have (`Aeo.versions`); otherwise `not-newest`."""
     overwrite: Sequence[str] | None = None
@@ -97,7 +96,7 @@ class Amendment:
     renew_from: date | None = None
     """First day (UTC) of a new period under the same number. Earlier days keep their status."""
     correct_from: date | None = None
-    """The right first day (UTC), in place of a mistyped one."""
+    """The correct first day (UTC), which replaces a mistyped one."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -108,26 +107,26 @@ class Change:
     identifier: str
     number: str
     reason: str = field(metadata={"json": "class"})
-    """A `ReasonClass`."""
+    """The reason for the change: a `ReasonClass`."""
     reference: str | None = None
     """The member's own reference of its decision; no personal data."""
     effective: When | None = None
-    """Now if absent."""
+    """Effective time of the change; now by default."""
     follows: int | None = None
     """The version that the authorization must have (`Aeo.versions`); otherwise `not-newest`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Decision:
-    """Approval or refusal of a pending action: of exactly the one that was seen."""
+    """The approval or refusal of a pending action. It applies only to the proposal that it names."""
 
     number: str
     proposal: str
-    """`PendingAction.proposal`."""
+    """The value of `PendingAction.proposal`."""
 
 
 def to_form(value: Any) -> Any:
-    """The JSON of a form; what is absent is left out."""
+    """Converts a request body to JSON values, and omits the fields that are `None`."""
     if dataclasses.is_dataclass(value):
         named = (
             (it.metadata.get("json", it.name), getattr(value, it.name)) for it in dataclasses.fields(value)
@@ -145,5 +144,5 @@ def to_form(value: Any) -> Any:
 
 
 def to_parameter(when: When | None) -> str | None:
-    """A time in a query string."""
+    """Formats a time or a day as a query parameter."""
     return None if when is None else str(to_form(when))

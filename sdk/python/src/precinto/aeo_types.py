@@ -1,4 +1,4 @@
-"""Authorized Economic Operators: the words of the domain, and what a node answers about them.
+"""Enumerations and response types for Authorized Economic Operators.
 
 Enumerations are in the order in which the ledger numbers their values.
 """
@@ -35,7 +35,7 @@ class Scheme(StrEnum):
 
 
 class AeoType(StrEnum):
-    """What an authorization is for; an operator may hold both."""
+    """The type of an authorization. An operator may hold both types."""
 
     AEOC = "AEOC"
     """Customs simplifications."""
@@ -44,7 +44,7 @@ class AeoType(StrEnum):
 
 
 class Role(StrEnum):
-    """What the operator does in the supply chain."""
+    """An operator's role in the supply chain."""
 
     MANUFACTURER = "manufacturer"
     IMPORTER = "importer"
@@ -64,7 +64,7 @@ class Role(StrEnum):
 
 
 class AeoStatus(StrEnum):
-    """Status of an authorization as recorded; that it expired is not recorded (see `Standing`)."""
+    """The recorded status of an authorization. Expiry is not recorded: see `Standing`."""
 
     VALID = "valid"
     SUSPENDED = "suspended"
@@ -74,7 +74,7 @@ class AeoStatus(StrEnum):
 
 
 class Standing(StrEnum):
-    """How an authorization stood at a time."""
+    """The status of an authorization at a specific time."""
 
     NOT_YET_VALID = "not-yet-valid"
     VALID = "valid"
@@ -91,7 +91,7 @@ class Standing(StrEnum):
 
 
 class Action(StrEnum):
-    """What happened to an authorization."""
+    """The kind of change to an authorization."""
 
     CERTIFY = "certify"
     AMEND = "amend"
@@ -103,7 +103,7 @@ class Action(StrEnum):
 
 
 class ReasonClass(StrEnum):
-    """Why a status changed, in classes that partners can act on."""
+    """The reason for a status change, as a class that partners can act on."""
 
     HOLDER_REQUEST = "holder-request"
     CRITERIA = "criteria"
@@ -118,10 +118,10 @@ class ReasonClass(StrEnum):
 
 
 class AliasMode(StrEnum):
-    """How two administrations come to speak of one operator."""
+    """The method by which two administrations identify the same operator."""
 
     RECEIVER = "receiver"
-    """The receiving member translates: leads that member alone."""
+    """The receiving member maps the identifier. The alias applies only to that member's lookups."""
     SENDER = "sender"
     ADOPTED = "adopted"
     COMMON = "common"
@@ -133,7 +133,7 @@ class Identifier:
 
     scheme: str
     value: str
-    """Normalized."""
+    """The normalized identifier."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -143,38 +143,38 @@ class Authorization:
     operator: str
     """The operator's lookup tag."""
     member: str
-    """The member that granted it."""
+    """The member that granted the authorization."""
     number: str
-    """The member's authorization number, used once."""
+    """The authorization number, which the member never reuses."""
     types: tuple[AeoType, ...]
     roles: tuple[Role, ...]
     valid_from: date
     valid_until: date | None
-    """Last day (UTC); without one it is valid until it is ended."""
+    """Last day (UTC) of validity; `None` if the authorization is valid until it is ended."""
     consent: bool
     """Whether the holder consents to benefits abroad."""
     status: AeoStatus
     identifier: Identifier | None
-    """Where the member's law publishes it."""
+    """The operator's identifier, if the member's law publishes it."""
     record: str | None
     """Commitment of the private record, if there is one."""
     recorded: datetime
-    """Ledger time of its last transition."""
+    """Ledger time of the authorization's last transition."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class StandingAuthorization(Authorization):
-    """An authorization as it stood."""
+    """An authorization with its status at the effective time."""
 
     standing: Standing
     in_force: bool
-    """Whether that is `valid`."""
+    """Whether `standing` is `valid`."""
     since: datetime
-    """Since when it stood so."""
+    """The time at which this `standing` began."""
     terms_since: datetime
-    """Since when its terms were what they were."""
+    """The time at which these terms took effect."""
     issuer_left: datetime | None = None
-    """When the issuer was removed from the network."""
+    """The time at which the issuer was removed from the network."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -200,17 +200,17 @@ class AuthorizationVersion:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AsOf(Answer):
-    """An answer about one time, as it was known at another."""
+    """A result for one effective time, based on the data recorded by one recorded time."""
 
     effective: datetime
-    """The time asked about."""
+    """The effective time of the query."""
     known: datetime
-    """Only what was recorded by then counts."""
+    """The recorded time of the query. Data that was recorded later is ignored."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Via:
-    """A declaration that led from an identifier to an operator."""
+    """An alias through which an identifier resolved to an operator."""
 
     member: str
     mode: AliasMode
@@ -221,27 +221,27 @@ class FoundOperator:
     """An operator and its authorizations."""
 
     operator: str
-    """Its lookup tag."""
+    """The operator's lookup tag."""
     via: tuple[Via, ...]
-    """None where the identifier is its own."""
+    """The aliases that led to the operator; empty if the identifier is the operator's own."""
     authorizations: tuple[StandingAuthorization, ...]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Found(AsOf):
-    """What an identifier leads to, directly and by aliases."""
+    """The operators that an identifier resolves to, directly and through aliases."""
 
     scheme: str
     identifier: str
-    """Normalized."""
+    """The normalized identifier."""
     tag: str
     """Lookup tag of the identifier."""
     operators: tuple[FoundOperator, ...]
-    """Empty: definitely nobody's, as of the height."""
+    """The matching operators. If empty, the identifier belongs to no operator at this height."""
 
     @property
     def authorizations(self) -> list[StandingAuthorization]:
-        """Of all operators it leads to."""
+        """The authorizations of all matching operators."""
         return [it for operator in self.operators for it in operator.authorizations]
 
 
@@ -256,30 +256,30 @@ class Page(AsOf):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Person:
-    """Who acted, as the ledger sees it."""
+    """The author of an action, as the ledger records them."""
 
     key_id: str
     pseudonym: str | None
-    """Of the officer for whom a node signed."""
+    """Pseudonym of the officer for whom a node signed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Transition:
-    """What happened to an authorization, as its member asserted it."""
+    """A change to an authorization, as its member asserted it."""
 
     action: Action
     effective: datetime
-    """When it takes effect."""
+    """The time at which the change takes effect."""
     reason: ReasonClass | None = field(metadata={"json": "class"})
-    """Absent for `certify` and `amend`."""
+    """The reason for the change; `None` for `certify` and `amend`."""
     reference: str
     """The member's own reference of its decision."""
     proposed_by: Person | None
-    """Who proposed what a second person approved."""
+    """The proposer, if the change needed four-eyes approval."""
     by: Person
-    """Who did it, or approved it."""
+    """The person who made or approved the change."""
     authorization: Authorization
-    """As recorded with it."""
+    """The authorization as recorded with this transition."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -287,11 +287,11 @@ class HistoryEntry(Transition):
     """A transition, and when and where it was recorded."""
 
     index: int
-    """Place in the authorization's history, from 0."""
+    """Position in the authorization's history, from 0."""
     recorded: datetime
     """Ledger time."""
     recorded_height: int
-    """Height of the block that recorded it."""
+    """Height of the block that recorded the transition."""
     member: str
     transaction: str
 
@@ -304,15 +304,15 @@ class Benefit(AsOf):
     reason: str
     """`due`, or the named reason why not (`suspended`, `role-not-recognized`)."""
     explanation: str
-    """The same in a sentence."""
+    """The reason as a sentence."""
     since: datetime | None
-    """Since when that has been so, where that is known."""
+    """The time since which this result has applied, if known."""
     authorization: StandingAuthorization | None
-    """The one that decided, if any."""
+    """The deciding authorization, if any."""
     issuer_left: datetime | None = None
-    """When the issuer was removed from the network."""
+    """The time at which the issuer was removed from the network."""
     party_left: datetime | None = None
-    """When the member that would grant the benefit was removed."""
+    """The time at which the member that would grant the benefit was removed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -324,23 +324,23 @@ class PendingAction:
     number: str
     action: Action
     effective: datetime | None
-    """When it is approved, if absent."""
+    """Effective time of the action; `None` means the time of approval."""
     reason: ReasonClass = field(metadata={"json": "class"})
     reference: str
     proposed_by: Person
-    """May decline it, but not approve it."""
+    """The proposer, who may decline the action but not approve it."""
     proposal: str
-    """The proposing transaction, by which it is approved or declined."""
+    """Id of the proposing transaction, which identifies the action in a `Decision`."""
     proposed: datetime
     expires: datetime
-    """Last ledger time at which it can be approved."""
+    """Last ledger time at which the action can be approved."""
     expired: bool
-    """Whether that has passed."""
+    """Whether `expires` has passed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Period:
-    """From when to when, exclusive, a declaration was in force."""
+    """A period in which an alias was in force. The end is exclusive."""
 
     start: datetime = field(metadata={"json": "from_ms"})
     end: datetime | None = field(metadata={"json": "until_ms"})
@@ -356,16 +356,16 @@ class Alias:
     operator: str
     member: str
     mode: AliasMode
-    """As last declared."""
+    """The mode of the latest declaration."""
     identifier: Identifier | None
     periods: tuple[Period, ...]
-    """In ledger time, oldest first."""
+    """The periods in force, in ledger time, oldest first."""
     in_force: bool
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PairActivation:
-    """From when an arrangement is applied between two of its parties."""
+    """The day from which an arrangement applies between two of its parties."""
 
     a: str
     b: str
@@ -374,7 +374,7 @@ class PairActivation:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MraTerms:
-    """What an arrangement's parties agree."""
+    """The terms of a mutual recognition arrangement."""
 
     id: str
     """1 to 32 lower-case letters, digits and hyphens."""
@@ -387,7 +387,7 @@ class MraTerms:
     valid_from: date
     valid_until: date | None = None
     activations: tuple[PairActivation, ...] = ()
-    """Pairs that start later than the whole."""
+    """Pairs of parties that start later than the arrangement itself."""
     text: str | None = None
     """SHA-256 of the legal text."""
 
@@ -419,10 +419,10 @@ class FormerParty:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Mra(MraTerms):
-    """A mutual recognition arrangement with all that happened to it."""
+    """A mutual recognition arrangement with its acceptances and departures."""
 
     proposed_by: str
-    """Who proposed it, and by that accepted it."""
+    """The member that proposed the arrangement, and thereby accepted it."""
     acceptances: tuple[Acceptance, ...]
     departures: tuple[Departure, ...]
     former_parties: tuple[FormerParty, ...] = ()

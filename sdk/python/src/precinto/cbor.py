@@ -1,7 +1,7 @@
-"""Deterministic CBOR (RFC 8949, section 4.2.1), as docs/assurance/FORMATS.md of Precinto demands it.
+"""Deterministic CBOR (RFC 8949, section 4.2.1), as docs/assurance/FORMATS.md specifies it.
 
-Structures are lists in the order of their fields, enumerations their numbers, absent trailing
-fields are left out.
+A structure is an array of its fields in order, without absent trailing fields. An enumeration value is its
+number.
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from precinto.decode import unexpected
 
 
 def encode(value: object) -> bytes:
-    """The one encoding of `value`."""
+    """Returns the deterministic encoding of `value`."""
     return cbor2.dumps(value, canonical=True)
 
 
 def decode(encoded: bytes) -> Any:
-    """What was encoded; a result in another than the one encoding is refused."""
+    """Decodes a value; raises `unexpected-answer` if the encoding is invalid or not deterministic."""
     try:
         value = cbor2.loads(encoded)
         # cbor2 5 decodes a stray break code to a marker, which only the encoder refuses.

@@ -40,19 +40,19 @@ from precinto.types import (
 from precinto.waiting import LONGEST_WAIT, wait_query
 
 EXPIRES_AFTER = timedelta(minutes=5)
-"""Half of how far ahead of ledger time a channel commonly lets a transaction expire."""
+"""Lifetime of a signed statement: half of the usual maximum that a channel allows."""
 
 
 class Client:
     """A client of the node at `base_url`, as the account of `token`.
 
-    Reads, and submissions of signed transactions, are repeated with growing pauses where that can
-    help; an officer's commands only if they surely had no effect. Safe to use from several threads.
-    Close it, or use it in a `with` statement.
+    Reads and submissions of signed transactions are retried with backoff where that can help. An officer's
+    command is retried only if it cannot take effect twice. The client is thread-safe. Close it, or use it
+    in a `with` statement.
 
     `ca_file` (default: `PRECINTO_CA_FILE`) is a PEM file of the only certificate authorities to trust.
 
-    A node that is cut off from its quorum keeps answering, and its results raise a `CutOffWarning`. With
+    A node that is cut off from its quorum keeps responding, and its results raise a `CutOffWarning`. With
     `max_age`, reads of records fail with `cut-off` once the outage has lasted that long.
     """
 
@@ -74,9 +74,9 @@ class Client:
         self.register = Register(self._transport)
         """List checks, the sorted register, status changes and the account's watch list."""
         self.control_results = ControlResults(self._transport)
-        """What the own administration's controls found."""
+        """Control results: the records of customs inspections and their findings."""
         self.reference_data = Records(self._transport, "reference-data", ReferenceData)
-        """Its images and spectra to learn from."""
+        """Reference data: images and spectra for training."""
         self.library = Library(self._transport)
         """The X-ray images of the member and its partners, with their review."""
         self.documents = Documents(self._transport)
@@ -97,12 +97,12 @@ class Client:
         ca_file: str | Path | None = None,
         max_age: timedelta | None = None,
     ) -> Client:
-        """A client with the token in a file (`nodes/<id>/tokens/<account>` of a network's directory)."""
+        """Creates a client from a token file (`nodes/<id>/tokens/<account>` in a network's directory)."""
         token = Path(token_file).read_text(encoding="ascii").strip()
         return cls(base_url, token, ca_file=ca_file, max_age=max_age)
 
     def close(self) -> None:
-        """Closes its connections."""
+        """Closes the client's connections."""
         self._transport.close()
 
     def __enter__(self) -> Self:
@@ -119,19 +119,19 @@ class Client:
     # --- The node and its channel -----------------------------------------------------------------
 
     def status(self) -> NodeStatus:
-        """The node now."""
+        """Returns the node's current status."""
         return read(NodeStatus, self._transport.get("v1", "status"))
 
     def readiness(self) -> Readiness:
-        """Whether the node can serve; a `PrecintoError` if it does not answer at all."""
+        """Returns whether the node can serve requests; raises `PrecintoError` if it does not respond."""
         return read(Readiness, self._transport.get_whatever("readyz"))
 
     def members(self) -> Members:
-        """The channel's members."""
+        """Returns the channel's members."""
         return read(Members, self._transport.get("v1", "members"))
 
     def contracts(self) -> Contracts:
-        """The active contracts."""
+        """Returns the active contracts."""
         return read(Contracts, self._transport.get("v1", "contracts"))
 
     def search(self, text: str, *, limit: int = 20) -> SearchResult:
@@ -139,7 +139,7 @@ class Client:
         return read(SearchResult, self._transport.get("v1", "search", query={"q": text, "limit": limit}))
 
     def trust_file(self) -> bytes:
-        """The current trust file, for `precinto.verify.Trust.from_json`."""
+        """Returns the current trust file, for `precinto.verify.Trust.from_json`."""
         return self._transport.get_bytes("v1", "trust", query={"seals": "true"})
 
     # --- Queries and transactions -------------------------------------------------------------------
@@ -152,7 +152,7 @@ class Client:
         *,
         consistency: Consistency = Consistency.LOCAL,
     ) -> Evaluation:
-        """Runs a query of any contract; `args` is what its arguments encode."""
+        """Runs a query of any contract. `args` is encoded as CBOR."""
         form = {
             "contract": contract,
             "method": query,
@@ -163,9 +163,9 @@ class Client:
         return read(Evaluation, answer)
 
     def sign(self, signer: Signer, contract: str, method: str, args: Any) -> Statement:
-        """A statement of a call, by a key of one's own; `args` is what its arguments encode.
+        """Signs a contract call with the caller's own key. `args` is encoded as CBOR.
 
-        It expects the contract's active version, and expires five minutes after ledger time.
+        The statement expects the contract's active version, and expires five minutes after ledger time.
         """
         contracts = self.contracts()
         call = Call(
@@ -178,9 +178,9 @@ class Client:
         return signer.sign(call)
 
     def submit(self, statement: Statement, *, wait: float | None = None) -> Transaction:
-        """Submits a signed statement; with `wait` seconds, answers once its status is final.
+        """Submits a signed statement, and waits up to `wait` seconds for its final status.
 
-        A rejection by the contract is a status here, no error. Sending a statement again is safe.
+        A rejection by the contract is returned as a status, not raised. Sending a statement again is safe.
         """
         answer = self._transport.request(
             "POST",
@@ -206,19 +206,19 @@ class Client:
         return [item_result(item) for item in answer["results"]]
 
     def transaction(self, id: str) -> Transaction:
-        """What the node knows of a transaction; one it has never seen has the status `unknown`."""
+        """Returns a transaction's status, which is `unknown` if the node has never seen the transaction."""
         return read(Transaction, self._transport.get("v1", "transactions", id))
 
     def prove(self, id: str, *, short: bool = False) -> bytes:
-        """A proof bundle of what became of a transaction: see `precinto.verify`.
+        """Returns a proof bundle of a transaction's outcome: see `precinto.verify`.
 
-        `not-attested` if too few members have signed a history with it yet: `wait` for that.
+        Raises `not-attested` until enough members have attested it: use `wait(id, attested=True)`.
         A `short` proof omits the seals, so its verifier needs the current trust file.
         """
         return fetch_proof(self._transport, "v1", "transactions", id, query={}, short=short)
 
     def wait(self, id: str, timeout: float = LONGEST_WAIT, *, attested: bool = False) -> Transaction:
-        """The same, once its status is final (and it is `attested`) or `timeout` seconds have passed."""
+        """Returns a transaction once it is final (and `attested`, if set), or after `timeout` seconds."""
         asked = "attested" if attested else "committed"
         until = time.monotonic() + timeout
         while True:
@@ -260,16 +260,16 @@ class Client:
         topic: str | None = None,
         reconnect_for: float | None = None,
     ) -> Iterator[events.Event]:
-        """Follows the ledger's events in order, for ever.
+        """Streams the ledger's events in order, without end.
 
-        Begins behind the event whose cursor is `after`, or with the block of height `since` (0 for
-        everything), otherwise with the next block. Reconnects and resumes by itself; raises
-        `PrecintoError` if the node refuses or stays away. Who keeps the cursor of the last event
-        handled, in one transaction with what it did about it, handles every event exactly once.
+        The stream starts after the cursor `after`, or at the block of height `since` (0 for all events), or
+        else at the next block. It reconnects and resumes automatically, and raises `PrecintoError` if the
+        node refuses or stays unreachable. To handle each event exactly once, store its cursor in the same
+        database transaction as its effects.
 
         After a failure, the stream makes all attempts of the client's `Retries`, and continues until
-        `reconnect_for` seconds have passed (`math.inf`: without a limit). The default is 300 seconds, or
-        0 for a client that was created with its own `retries`.
+        `reconnect_for` seconds have passed (`math.inf`: without a limit). The default is 300 seconds, or 0
+        for a client that was created with its own `retries`.
         """
         if after is not None and since is not None:
             message = "pass `after` or `since`, not both"

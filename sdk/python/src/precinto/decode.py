@@ -1,9 +1,9 @@
-"""From a node's JSON to the data classes of this package, and back.
+"""Converts between a node's JSON and the data classes of this package.
 
 A field's type decides how it is read: a `datetime` named `since` reads the milliseconds in
 `since_ms`, a `timedelta` likewise, `bytes` reads hex, `date` reads `YYYY-MM-DD`, a `PrecintoError` a
 problem document. Fields that this package does not know are ignored; an enumeration's unknown name is
-refused, because a standing that nobody understands must not pass for a known one.
+refused, because an unknown status must not be mistaken for a known one.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ _OUTCOME_OPEN = frozenset({"request-timeout", "outcome-unknown"})
 
 
 def from_ms(milliseconds: int) -> datetime:
-    """The time that is so many milliseconds after 1970, exactly."""
+    """Converts Unix time in milliseconds to a UTC `datetime`, exactly."""
     return EPOCH + milliseconds * _MILLISECOND
 
 
 def to_ms(time: datetime) -> int:
-    """Milliseconds since 1970; a time without a zone is refused, not guessed."""
+    """Returns Unix time in milliseconds; raises `ValueError` for a time without a zone."""
     if time.tzinfo is None:
         message = f"{time!r} has no time zone: use datetime(..., tzinfo=UTC)"
         raise ValueError(message)
@@ -56,7 +56,7 @@ def read(shape: type[T], data: object) -> T:
 
 
 def write(value: Any) -> Any:
-    """The JSON from which `read` makes the same value."""
+    """Converts a value to JSON values: the inverse of `read`."""
     if dataclasses.is_dataclass(value):
         return {name: write(getattr(value, field.name)) for field, _, name in _fields(value.__class__)}
     if isinstance(value, Mapping):
@@ -71,7 +71,7 @@ def write(value: Any) -> Any:
 
 
 def unexpected(reason: str, status: int | None = None) -> PrecintoError:
-    """The error of an answer that no node of this version gives."""
+    """Returns the error `unexpected-answer`, for a response that no node of this version sends."""
     hint = "Check that the URL points to a Precinto node, and that this package is not older than the node."
     return PrecintoError("unexpected-answer", reason, hint, status=status)
 
@@ -82,7 +82,7 @@ def problem_error(
     status: int | None = None,
     retry_after: float | None = None,
 ) -> PrecintoError:
-    """The error of a problem document (RFC 9457)."""
+    """Converts a problem document (RFC 9457) to an error."""
     try:
         code, detail, hint = problem["code"], problem["detail"], problem["hint"]
     except (KeyError, TypeError) as error:

@@ -1,4 +1,4 @@
-"""CSV files of all countries, whose spreadsheets put different things between the cells."""
+"""Detects the separator of a CSV file, which differs between the locales of spreadsheets."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections import Counter
 
 
 def separator_of(text: str) -> str:
-    """Comma, semicolon or tab, whichever the first line has most of."""
+    """Returns the most frequent of comma, semicolon and tab in the first line; a comma by default."""
     first, _, _ = text.lstrip().partition("\n")
     found = Counter(it for it in first if it in ",;\t").most_common(1)
     return found[0][0] if found else ","

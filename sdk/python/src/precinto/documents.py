@@ -1,4 +1,4 @@
-"""Documents that are shown at a border: whether they are genuine, in force, and whose they are."""
+"""Documents that are shown at a border: their authenticity, status and holder."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ from precinto.types import Transaction
 from precinto.waiting import wait_query
 
 MAX_PAGE = 100
-"""Documents a node gives at once."""
+"""Maximum number of documents in one page."""
 WAIT = 10.0
-"""Seconds a command waits to be committed."""
+"""Default time, in seconds, that a command waits for its commit."""
 
 _DOCUMENTS = ("v1", "documents")
 
 
 class DocumentKind(StrEnum):
-    """What a document is."""
+    """The kind of a document."""
 
     CERTIFICATE_OF_ORIGIN = "certificate-of-origin"
     ATA_CARNET = "ata-carnet"
@@ -39,7 +39,7 @@ class DocumentKind(StrEnum):
 
 
 class DocumentStanding(StrEnum):
-    """How a document stands at a time."""
+    """The status of a document at a specific time."""
 
     VALID = "valid"
     NOT_YET_VALID = "not-yet-valid"
@@ -47,19 +47,19 @@ class DocumentStanding(StrEnum):
     REVOKED = "revoked"
     REPLACED = "replaced"
     SURRENDERED = "surrendered"
-    """Its holder gave the title up to the issuer, as when goods are delivered."""
+    """The holder surrendered the title to the issuer, for example on delivery of the goods."""
     ISSUER_LEFT = "issuer-left"
     """Not in force, because the issuer was removed from the network."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Title:
-    """Whose a document is."""
+    """The title to a document, which identifies its holder."""
 
     holder: str | None
-    """Ed25519 public key; `None` once the title was given up to the issuer."""
+    """The holder's Ed25519 public key; `None` once the title was surrendered to the issuer."""
     number: int
-    """Of the hand-over that made it theirs."""
+    """Number of the transfer that gave the title to this holder."""
     since: datetime
 
 
@@ -68,9 +68,9 @@ class Goods:
     """Goods of an ATA carnet in one place."""
 
     place: str | None
-    """The member whose country it is; `None` for goods on their way between two."""
+    """The member in whose country the goods are; `None` for goods between two countries."""
     pieces: tuple[int, ...]
-    """Of item 1, of item 2 and so on."""
+    """Number of pieces of item 1, item 2 and so on."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -103,56 +103,56 @@ class Movement:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Document:
-    """What the ledger knows of a file."""
+    """The ledger's entry for a document's file."""
 
     document: str
-    """SHA-256 of the file: the file that has it is unchanged."""
+    """SHA-256 of the file. A file with this digest is unaltered."""
     kind: DocumentKind
     standing: DocumentStanding
     issuer: str
-    """The member that issued it."""
+    """The member that issued the document."""
     issued: datetime
     transaction: str
-    """The one that issued it."""
+    """Id of the transaction that issued the document."""
     valid_from: date
     valid_until: date | None
     reason: str | None
-    """Why it was revoked."""
+    """The reason for the revocation, if the document was revoked."""
     replaces: str | None
     replaced_by: str | None
     title: Title | None
-    """Whose it is, if it can be handed over."""
+    """The title, if the document is transferable."""
     goods: tuple[Goods, ...] = ()
-    """Where those of an ATA carnet are now."""
+    """The current locations of an ATA carnet's goods."""
     movements: tuple[Movement, ...] = ()
     """All movements under an ATA carnet; only `Documents.verify` returns them."""
     later_status: DocumentStanding | None = None
     """Revoked, replaced or surrendered, if that happened after the requested time."""
     issuer_left: datetime | None = None
-    """When the issuer was removed from the network."""
+    """The time at which the issuer was removed from the network."""
 
     @property
     def in_force(self) -> bool:
-        """Whether others may rely on it."""
+        """Whether the document is valid, so that others may rely on it."""
         return self.standing is DocumentStanding.VALID
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DocumentRecord(Record):
-    """What a document says, as far as the node was given it."""
+    """A record of a document's content, with the fields that the node has received."""
 
     kind: DocumentKind
 
 
 class DocumentQuestion(TypedDict, total=False):
-    """Which documents are looked for: those that meet every condition present."""
+    """Filters of a document search. A document must match all of them."""
 
     issuer: str
-    """A member; without it, `holder` and `text`, the node's own."""
+    """The issuing member. Without `issuer`, `holder` and `text`, the node's own member is used."""
     holder: str
-    """Public key of who holds the title."""
+    """Public key of the title's holder."""
     text: str
-    """Words of what they say, or their number, as far as the node has records of that."""
+    """Words of the content, or the document's number. Only records that the node has are searched."""
     kind: str
     standing: str
     since: When
@@ -162,7 +162,7 @@ class DocumentQuestion(TypedDict, total=False):
 
 
 def digest_of(document: Path | bytes | str) -> str:
-    """What a document is known by: the SHA-256 of its file, or content, or the one that is given."""
+    """Returns the SHA-256 that identifies a document, from its path or content. A string is the digest."""
     if isinstance(document, str):
         return document
     content = document.read_bytes() if isinstance(document, Path) else document
@@ -172,17 +172,17 @@ def digest_of(document: Path | bytes | str) -> str:
 class Documents:
     """Documents of all members (`Client.documents`). A document's file never leaves this machine.
 
-    Each is named by its file (a `Path`), its content, or its SHA-256. Commands take the role `officer`.
-    Titles are handed over with `precinto document transfer`, where their holders' keys are.
+    Specify a document by its file (a `Path`), its content, or its SHA-256. Commands need the role
+    `officer`. To transfer a title, run `precinto document transfer` on the machine with the holder's key.
     """
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self.records = Records(transport, "document", DocumentRecord)
-        """What documents say: private records, shared under agreements."""
+        """The documents' contents: private records that are shared under agreements."""
 
     def verify(self, document: Path | bytes | str, *, at: When | None = None) -> Document | None:
-        """How a document stands, or stood `at` a time; `None` if nobody has issued this very file."""
+        """Returns a document's status now or `at` a time; `None` if nobody has issued this exact file."""
         path = (*_DOCUMENTS, digest_of(document))
         try:
             return read(Document, self._transport.get(*path, query={"at": to_parameter(at)}))
@@ -192,7 +192,7 @@ class Documents:
             raise
 
     def find(self, **question: Unpack[DocumentQuestion]) -> Iterator[Document]:
-        """Documents that meet every condition, in order of issue."""
+        """Yields the documents that match all filters, in order of issue."""
         query = {"limit": MAX_PAGE, **to_form(question)}
         if "since" in query:
             query["from"] = query.pop("since")
@@ -205,7 +205,7 @@ class Documents:
             query["cursor"] = page["next"]
 
     def prove(self, document: Path | bytes | str, *, short: bool = False, at: When | None = None) -> bytes:
-        """A proof of a document's whole history, which stores the question: see `precinto.verify`."""
+        """Returns a proof of a document's whole history, including the query: see `precinto.verify`."""
         path = (*_DOCUMENTS, digest_of(document))
         return fetch_proof(self._transport, *path, query={"at": to_parameter(at)}, short=short)
 
@@ -222,8 +222,8 @@ class Documents:
     ) -> Transaction:
         """Issues a document in the name of the node's member.
 
-        `items` are pieces of item 1, of item 2 and so on of an ATA carnet; `replaces` is the document whose
-        place it takes.
+        `items` has the number of pieces of item 1, item 2 and so on of an ATA carnet. `replaces` is the
+        document that this one replaces.
         """
         form = {
             "document": digest_of(document),
@@ -239,7 +239,7 @@ class Documents:
     def revoke(
         self, document: Path | bytes | str, reason: str, *, wait: float | None = WAIT
     ) -> Transaction:
-        """Ends a document of the node's member for ever.
+        """Revokes a document of the node's member permanently.
 
         `reason` is `error`, `request`, `fraud`, `lost` or `order`.
         """

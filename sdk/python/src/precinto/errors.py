@@ -1,4 +1,4 @@
-"""Why a request failed, and whether trying again can help."""
+"""Errors of requests, with advice on retrying."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ class CutOffWarning(UserWarning):
 
 
 class Retry(StrEnum):
-    """What can be expected of the same request, sent again unchanged."""
+    """Whether a request can succeed if it is sent again unchanged."""
 
     NEVER = "never"
-    """It will be refused again."""
+    """The request will be refused again."""
     LATER = "later"
-    """It may succeed later: the node or the network is busy, electing or away."""
+    """The request may succeed later: the node or the network is busy, electing a leader, or unreachable."""
     AFTER = "after"
-    """The same, and the node said after how many seconds (`PrecintoError.retry_after`)."""
+    """The request may succeed after the delay that the node specified (`PrecintoError.retry_after`)."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Remedy:
-    """The option that settles an error of an import."""
+    """The option that resolves an error of an import."""
 
     option: str
     """Key of the option in the mapping, such as `days`."""
@@ -33,7 +33,7 @@ class Remedy:
     all: bool
 
     def flags(self) -> str:
-        """Returns the option as flags of `python -m precinto.records import`."""
+        """Returns the option as flags of the Parquet import, `python -m precinto.records import`."""
         if self.option == "fields":
             return "--mapping FILE"
         flag = "--ignore-column" if self.option == "ignore" else "--" + self.option.replace("_", "-")
@@ -43,9 +43,9 @@ class Remedy:
 
 
 class PrecintoError(Exception):
-    """A request that failed: refused by the node, or without an answer of it.
+    """A failed request: the node refused it, or did not respond.
 
-    `code` is stable and kebab-case. The node's own are listed in its table of codes; this client
+    `code` is stable and kebab-case. The node's codes are in its table of error codes; this client
     adds `unreachable` (nothing was sent), `connection-broken`, `unexpected-answer`, `not-a-network` (a file
     or directory is not what it should be), `bad-certificate-file` (the CA file cannot be loaded),
     `records-missing` (partners' records have not arrived), `indexing` (the node's library is not ready) and
@@ -68,19 +68,19 @@ class PrecintoError(Exception):
         super().__init__(f"{detail} [{code}] {hint}")
         self.code = code
         self.detail = detail
-        """What went wrong here."""
+        """A description of this failure."""
         self.hint = hint
-        """What to do about it."""
+        """The suggested fix."""
         self.retry = retry
         """Whether the same request can succeed later."""
         self.retry_after = retry_after
-        """Seconds to wait first, where the node said so."""
+        """Seconds to wait before a retry, if the node specified a delay."""
         self.status = status
-        """HTTP status, if there was an answer."""
+        """HTTP status, if there was a response."""
         self.transaction = transaction
         """The transaction that was executed and refused, or expired."""
         self.maybe_done = maybe_done
-        """Whether the request may have taken effect all the same: look before repeating a command."""
+        """Whether the request may have taken effect despite the error. Check before repeating a command."""
         self.remedy = remedy
         """With `bad-file`: the reading option to which `hint` refers."""
 

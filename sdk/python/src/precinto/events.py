@@ -1,4 +1,4 @@
-"""Following the ledger's events, across broken connections and restarts of the node."""
+"""Streams the ledger's events, and resumes after broken connections and restarts of the node."""
 
 from __future__ import annotations
 
@@ -27,26 +27,26 @@ class Event:
     time: datetime
     """Ledger time of the block."""
     transaction: str
-    """The transaction that emitted it."""
+    """Id of the transaction that emitted the event."""
     member: str
     """The author's member."""
     contract: str
     topic: str
-    """What kind of event (`aeo.suspended`)."""
+    """The kind of event, such as `aeo.suspended`."""
     payload: bytes
     """CBOR, defined by contract and topic."""
     transition: Transition | None
-    """What happened to an authorization, if that is what the event tells; the same of the others."""
+    """The change to an authorization. Like the fields below, it is `None` for other kinds of events."""
     pending: PendingAction | None
     """A revocation or annulment that was proposed or declined."""
     alias: Alias | None
-    """A declaration that was made or retired."""
+    """An alias that was declared or retired."""
     mra: Mra | None
     """An arrangement that was proposed, accepted or left."""
 
     @property
     def cursor(self) -> str:
-        """Its place: with `after=event.cursor` a stream goes on behind it."""
+        """The event's position. With `after=event.cursor`, a stream resumes after this event."""
         return f"{self.height}-{self.index}"
 
     @property
@@ -64,7 +64,7 @@ def follow(
     topic: str | None,
     reconnect_for: float | None = None,
 ) -> Iterator[Event]:
-    """Events in order, until the node refuses or stays away (`PrecintoError`)."""
+    """Yields events in order; raises `PrecintoError` if the node refuses or stays unreachable."""
     follower = _Follower(after=after, since=since)
     patience = transport.reconnect_for if reconnect_for is None else reconnect_for
     failures, give_up_at = 0, 0.0
@@ -92,18 +92,18 @@ def follow(
 
 
 class _Follower:
-    """Where a stream is."""
+    """The position of a stream."""
 
     def __init__(self, after: str | None, since: int | None) -> None:
         self.last = after
-        """Id of the last message; goes before `begin`."""
+        """Id of the last message, which takes precedence over `begin`."""
         self.begin = None if since is None else str(since)
 
     def headers(self) -> dict[str, str]:
         return {"last-event-id": self.last} if self.last else {}
 
     def take(self, message: Message) -> Event | None:
-        """The event of a message; `None` where it only says where to go on."""
+        """Returns a message's event; `None` if the message has only a position from which to resume."""
         data = "\n".join(message.data)
         try:
             if message.kind == "closed":

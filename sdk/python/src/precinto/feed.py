@@ -1,4 +1,4 @@
-"""The feed of current state (`Client.feed`), from which a consumer keeps a copy of a node's answers.
+"""The feed of current state (`Client.feed`), from which a consumer keeps a copy of a node's results.
 
 A consumer stores each item by its `key`, and deletes the key of a `Gone`. After a `Reset` the feed lists
 everything, and at `Synced` the consumer deletes what was not listed. Items are idempotent.

@@ -1,8 +1,8 @@
 """Data frames for analysts (extra `precinto[pandas]`).
 
-Times are `datetime64[ms, UTC]`, calendar dates `datetime64[s]` without a zone, words with few values
-categories that list all of them, so that frames of different days fit together. Decimals of records
-are text, exactly as written.
+Times are `datetime64[ms, UTC]`, and dates are `datetime64[s]` without a zone. Enumerations are categories
+that list all values, so that frames of different days can be combined. Decimals of records are text,
+exactly as written.
 """
 
 from __future__ import annotations
@@ -115,7 +115,7 @@ def checked_frame(checked: CheckedList) -> pd.DataFrame:
 
 
 def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.DataFrame:
-    """One row per authorization; types and roles are a column of truth values each."""
+    """Returns one row per authorization, with a boolean column for each type and each role."""
     rows = [
         (
             *_values(it),
@@ -131,7 +131,7 @@ def authorizations_frame(authorizations: Iterable[StandingAuthorization]) -> pd.
 
 
 def history_frame(entries: Iterable[HistoryEntry]) -> pd.DataFrame:
-    """One row per transition, with the authorization as recorded with it."""
+    """Returns one row per transition, with the authorization as that transition recorded it."""
     rows = [
         (
             it.index,
@@ -164,7 +164,7 @@ def control_results_frame(results: Iterable[ControlResult], *, lines: bool = Fal
 
 
 def _values(it: Authorization) -> tuple[object, ...]:
-    """In the order of `_AUTHORIZATION`."""
+    """Returns an authorization's cells in the order of `_AUTHORIZATION`."""
     return (
         it.member,
         it.number,
@@ -181,6 +181,6 @@ def _values(it: Authorization) -> tuple[object, ...]:
 
 
 def _frame(rows: list[tuple[object, ...]], columns: dict[str, Any]) -> pd.DataFrame:
-    """Also of no rows, with the same types."""
+    """Builds a frame with these column types, even without rows."""
     frame = pd.DataFrame(rows, columns=list(columns), dtype="object")
     return frame.astype(columns)

@@ -1,4 +1,4 @@
-"""One item's result in the answer to a request of many."""
+"""The result of one item in a batch response."""
 
 from __future__ import annotations
 
@@ -9,5 +9,5 @@ from precinto.types import ItemResult, Transaction
 
 
 def item_result(item: Any) -> ItemResult:
-    """Its transaction, or why there is none (not raised: the other items have results too)."""
+    """Returns an item's transaction or error. The error is not raised, because other items have results."""
     return problem_error(item["error"]) if "error" in item else read(Transaction, item)

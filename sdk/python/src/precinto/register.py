@@ -1,4 +1,4 @@
-"""Questions about many operators: list checks, the sorted register, status changes and watch lists."""
+"""Queries about many operators: list checks, the sorted register, status changes and watch lists."""
 
 from __future__ import annotations
 

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class CheckQuestion(TypedDict, total=False):
-    """The question about each entry of a list."""
+    """The query options that apply to each entry of a list."""
 
     scheme: str
     """Read every entry as an identifier of this scheme only."""
@@ -56,12 +56,12 @@ class RegisterQuestion(TypedDict, total=False):
 
 
 class Match(StrEnum):
-    """How an entry names an operator. Only the first four can be eligible."""
+    """The way in which an entry matches an operator. Only the first four can be eligible."""
 
     IDENTIFIER = "identifier"
     NUMBER = "number"
     OTHER_IDENTIFIER = "other-identifier"
-    """By an identifier that only the issuer's private record lists."""
+    """A match on an identifier that only the issuer's private record lists."""
     NAME = "name"
     SIMILAR = "similar"
     AMBIGUOUS = "ambiguous"
@@ -227,7 +227,7 @@ class StatusChanges(Answer):
     """The changes that the account has not dismissed."""
 
     changes: tuple[StatusChange, ...]
-    """Those of watched operators first, then the newest."""
+    """The changes: those of watched operators first, then the newest."""
     total: int
     """Number of changes, including those beyond the limit."""
     watched: int

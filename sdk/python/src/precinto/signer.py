@@ -1,4 +1,4 @@
-"""Signing transactions with a key of one's own, as docs/assurance/FORMATS.md of Precinto says."""
+"""Signs transactions with the caller's own key, as docs/assurance/FORMATS.md specifies."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from precinto.cbor import encode
 
 MAX_STATEMENT_BYTES = 61_440
-"""No node takes a larger one."""
+"""Maximum size of a statement that a node accepts, in bytes."""
 
 _SEED_BYTES = 32
 _NONCE_BYTES = 16
@@ -28,14 +28,14 @@ class Call:
 
     contract: str
     contract_version: int
-    """Its active version (`Client.contracts`)."""
+    """The contract's active version (`Client.contracts`)."""
     method: str
     args: bytes
     """Encoded arguments (`precinto.cbor.encode`)."""
     expires_ms: int
-    """Ledger time after which it must not be executed, at most ten minutes ahead; since 1970."""
+    """Expiry of the call as Unix time in milliseconds, at most ten minutes ahead of ledger time."""
     nonce: bytes = field(default_factory=lambda: os.urandom(_NONCE_BYTES))
-    """Makes two otherwise equal calls different transactions; keep it to sign the same again."""
+    """Random bytes that distinguish equal calls. Reuse them to sign the same transaction again."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,10 +44,10 @@ class Statement:
 
     encoded: bytes
     id: str
-    """Id of its transaction: a statement that is sent again is the same transaction."""
+    """Id of the transaction. A statement that is sent again is the same transaction."""
 
     def transaction(self) -> bytes:
-        """The encoded transaction without endorsements."""
+        """Returns the encoded transaction, without endorsements."""
         return encode([self.encoded, []])
 
 
@@ -55,7 +55,7 @@ class Signer:
     """An Ed25519 key and the channel it signs for."""
 
     def __init__(self, seed: bytes, channel: str) -> None:
-        """Signs with the key of a 32-byte seed, for the channel of this genesis hash."""
+        """Creates a signer from a 32-byte seed. `channel` is the channel's genesis hash."""
         self._key = Ed25519PrivateKey.from_private_bytes(seed)
         self._channel = bytes.fromhex(channel)
         self.public_key: bytes = self._key.public_key().public_bytes_raw()
@@ -63,16 +63,16 @@ class Signer:
 
     @classmethod
     def from_file(cls, path: str | Path, channel: str) -> Signer:
-        """Signs with the key of a file of 64 hexadecimal characters, which only its owner may read."""
+        """Creates a signer from a key file of 64 hexadecimal characters that only its owner may read."""
         return cls(read_secret(path), channel)
 
     def possession(self, member: str) -> bytes:
-        """Shows that whoever enrols this key for a member holds it (argument of `enrol`)."""
+        """Returns the proof of possession of this key for a member (an argument of `enrol`)."""
         content = self._channel + self.public_key + member.encode("ascii")
         return self._key.sign(tagged("precinto/key-possession", content))
 
     def sign(self, call: Call) -> Statement:
-        """The signed statement of a call."""
+        """Signs a call, and returns the statement."""
         protected = protected_header(self.key_id, call.contract)
         payload = encode(
             [
@@ -95,24 +95,24 @@ class Signer:
 
 
 def protected_header(key_id: bytes, contract: str) -> bytes:
-    """The part of a statement that says whose key signs it, how, and about what."""
+    """Returns a statement's protected COSE header: algorithm, content type, key id and contract."""
     claims = {1: key_id.hex(), 2: contract}
     return encode({1: _EDDSA, 3: _CONTENT_TYPE, 4: key_id, 15: claims})
 
 
 def signed_structure(protected: bytes, payload: bytes) -> bytes:
-    """What a statement's signature is over."""
+    """Returns the bytes that a statement's signature covers (the COSE `Sig_structure`)."""
     return encode(["Signature1", protected, b"", payload])
 
 
 def tagged(tag: str, content: bytes) -> bytes:
-    """SHA-256 of content in a domain of its own."""
+    """Returns the SHA-256 of `content`, domain-separated by `tag`."""
     name = tag.encode("ascii")
     return hashlib.sha256(bytes([len(name)]) + name + content).digest()
 
 
 def lookup_tag(lookup_key: bytes, scheme: str, identifier: str) -> str:
-    """The tag under which a channel's ledger knows an operator.
+    """Computes the lookup tag under which a channel's ledger lists an operator's identifier.
 
     `identifier` must be normalized: `client.aeo.find` does so, and gives the tag without the key.
     """
@@ -122,7 +122,7 @@ def lookup_tag(lookup_key: bytes, scheme: str, identifier: str) -> str:
 
 
 def read_secret(path: str | Path) -> bytes:
-    """The 32 bytes of a secret file, which only its owner may read."""
+    """Reads the 32-byte secret from a file of hexadecimal text that only its owner may read."""
     file = Path(path)
     if file.stat().st_mode & 0o077:
         message = f"{file} is accessible to other users: run `chmod 600 {file}`"

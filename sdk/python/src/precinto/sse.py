@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from precinto.decode import unexpected
 
 MAX_MESSAGE_BYTES = 1 << 20
-"""No event of a ledger is near it: a message that is larger comes from something else."""
+"""Maximum size of a message, in bytes. Ledger events are far smaller, so no node sends a larger one."""
 
 
 @dataclass(slots=True)
@@ -20,7 +20,7 @@ class Message:
 
 
 class Parser:
-    """Makes messages of bytes, however these are cut.
+    """An incremental parser of server-sent events. The input can be split at any byte.
 
     Lines end with a line feed alone: JSON may contain every other character that Python counts as
     the end of a line.
@@ -32,7 +32,7 @@ class Parser:
         self._size = 0
 
     def push(self, piece: bytes) -> list[Message]:
-        """The messages that `piece` completes."""
+        """Adds bytes to the input, and returns the messages that they complete."""
         *lines, self._rest = (self._rest + piece).split(b"\n")
         messages = []
         for raw in lines:

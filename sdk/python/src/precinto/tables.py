@@ -1,4 +1,4 @@
-"""Reference tables: which version was in force on a day, its rows, and what codes became."""
+"""Reference tables: their versions by day, their rows, and the correlation of codes between editions."""
 
 from __future__ import annotations
 
@@ -34,9 +34,9 @@ if TYPE_CHECKING:
     import pandas as pd
 
 CHUNK_BYTES = 262_144
-"""Files come and go in chunks of this size; the last one of a file is what is left."""
+"""Size of a chunk in uploads and downloads, in bytes. A file's last chunk holds the remainder."""
 WAIT = 10.0
-"""Seconds a command waits to be committed."""
+"""Default time, in seconds, that a command waits for its commit."""
 COMMON = "common"
 """The owner of tables that all members share."""
 
@@ -50,7 +50,7 @@ _log = logging.getLogger(__name__)
 
 
 class TableKind(StrEnum):
-    """What a table is for."""
+    """The kind of a reference table."""
 
     CODES = "codes"
     NOMENCLATURE = "nomenclature"
@@ -64,10 +64,10 @@ class TableKind(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Table:
-    """A table, whatever its version."""
+    """A reference table, independent of its versions."""
 
     owner: str
-    """The member that publishes it, or `common`."""
+    """The member that publishes the table, or `common`."""
     name: str
     kind: TableKind
     changed: datetime
@@ -79,22 +79,22 @@ class TableVersion:
 
     number: int
     label: str
-    """What its keeper calls it."""
+    """The publisher's name for this version."""
     effective: date
-    """First day on which it is in force."""
+    """First day on which this version is in force."""
     digest: str
-    """SHA-256 of its file."""
+    """SHA-256 of this version's file."""
     rows: int
     source: str
     """Source and licence, followed by the file's layout if it has one."""
     published: datetime
     withdrawn: str | None
-    """Why it no longer counts."""
+    """The reason for the withdrawal; `None` if the version is not withdrawn."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class TableRecord(Record):
-    """What a version of a table is, and its file: a record that is shared under agreements."""
+    """The description and file of a table version: a record that is shared under agreements."""
 
     kind: TableKind
 
@@ -105,7 +105,7 @@ class TableReceivers:
 
     members: tuple[str, ...]
     obstacle: str | None
-    """The reason why no member does, such as `no-agreement` or `awaits-approval`."""
+    """The reason why no member receives the file, such as `no-agreement` or `awaits-approval`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -127,30 +127,30 @@ class Tables:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
         self.records = Records(transport, "reference-table", TableRecord)
-        """What tables are, and their files, for partners: records that are shared under agreements."""
+        """The descriptions and files of tables: records that are shared with partners under agreements."""
 
     def find(self) -> Iterator[Table]:
-        """Every table, the common ones first."""
+        """Yields every table, the common ones first."""
         for answer in self._pages(_TABLES, "tables"):
             yield read(Table, answer)
 
     def versions(self, owner: str, name: str) -> Iterator[TableVersion]:
-        """Every version of a table, the latest first day first."""
+        """Yields every version of a table, ordered by `effective`, the latest first."""
         for answer in self._pages((*_TABLES, owner, name, "versions"), "versions"):
             yield read(TableVersion, answer)
 
     def in_force(
         self, owner: str, name: str, *, day: date | None = None, known: When | None = None
     ) -> TableVersion:
-        """The version that counts on a `day` (today), as it was `known` at a time (now).
+        """Returns the version in force on `day` (default: today), as recorded by `known` (default: now).
 
-        `unknown-table` if there is none.
+        Raises `unknown-table` if there is none.
         """
         query = {"day": to_parameter(day), "known": to_parameter(known)}
         return read(TableVersion, self._transport.get(*_TABLES, owner, name, query=query))
 
     def read(self, owner: str, name: str, *, day: date | None = None, known: When | None = None) -> bytes:
-        """The file of that version, as it was published; `file-not-here` if it is out of reach."""
+        """Returns the published file of the version `in_force`; raises `file-not-here` if unavailable."""
         return self.read_version(owner, name, self.in_force(owner, name, day=day, known=known))
 
     def read_version(self, owner: str, name: str, version: TableVersion) -> bytes:
@@ -194,7 +194,7 @@ class Tables:
         known: When | None = None,
         encoding: str = "utf-8",
     ) -> pd.DataFrame:
-        """Returns that version's `rows` as a data frame. All columns are text: codes have leading zeros.
+        """Returns the version `in_force` as a data frame. All columns are text, to keep leading zeros.
 
         Another `encoding` applies to a CSV file that was published without a layout. Raises `bad-file` for
         an unreadable file, and `bad-rows` for rows with more cells than headings.
@@ -215,11 +215,11 @@ class Tables:
     def correlate(
         self, codes: Iterable[str], *, since: int, to: int, table: tuple[str, str] | None = None
     ) -> dict[str, tuple[str, ...]]:
-        """What codes of one edition of the Harmonized System are in another, such as 2017 and 2022.
+        """Maps codes from one edition of the Harmonized System to another, such as 2017 to 2022.
 
-        The `table` (`common/hs-2017-2022` if absent) lists every code that changed; others stay as they
-        are. A code that ended became none. A code is never returned as unchanged if the code (`bad-code`)
-        or a line of the table (`bad-codes`) was not understood.
+        The `table` (by default, such as `common/hs-2017-2022`) lists every code that changed; others map to
+        themselves. A discontinued code maps to an empty tuple. A code is never returned as unchanged if the
+        code (`bad-code`) or a line of the table (`bad-codes`) was not understood.
         """
         older, newer = sorted((since, to))
         owner, name = table or (COMMON, f"hs-{older}-{newer}")
@@ -242,7 +242,7 @@ class Tables:
         return dict(zip(wanted, found, strict=True))
 
     def prove(self, owner: str, name: str, *, day: date | None = None, known: When | None = None) -> bytes:
-        """A proof of a table's whole history, which stores the question: see `precinto.verify`."""
+        """Returns a proof of a table's whole history, including the query: see `precinto.verify`."""
         query = {"day": to_parameter(day), "known": to_parameter(known)}
         return fetch_proof(self._transport, *_TABLES, owner, name, query=query)
 
@@ -266,10 +266,10 @@ class Tables:
     ) -> Transaction:
         """Publishes a file as a version of a table, and shares it with its `receivers`.
 
-        Of the node's member (role `officer`), or `common` to all (role `supervisor`, and another member
-        agrees). The node first checks a file of up to 32 MiB as `precinto table publish` does (`bad-file`,
-        `bad-rows`, `bad-codes`). A larger file, or any file at a node of release 0.1, is not checked
-        and must be UTF-8 CSV.
+        The table belongs to the node's member (role `officer`), or is `common` to all (role `supervisor`,
+        and another member agrees). The node first checks a file of up to 32 MiB as `precinto table publish`
+        does (`bad-file`, `bad-rows`, `bad-codes`). A larger file, or any file at a node of release 0.1, is
+        not checked and must be UTF-8 CSV.
 
         The node detects the file's layout, and records it for partners. `columns` (the headings of the
         codes) and the arguments after it override the detection. `accept_rows` are the lines of bad rows
@@ -316,7 +316,7 @@ class Tables:
     def withdraw(
         self, name: str, number: int, reason: str, *, common: bool = False, wait: float | None = WAIT
     ) -> Transaction:
-        """Withdraws a version that was published by mistake: the one before it counts again."""
+        """Withdraws a version that was published by mistake, so that the previous version applies again."""
         form = {"name": name, "number": number, "reason": reason, "common": common}
         answer = self._transport.write(*_TABLES, "withdraw", form=form, query=wait_query(wait))
         return read(Transaction, answer)

@@ -1,4 +1,4 @@
-"""HTTP to one node: authentication, errors, and trying again where that is safe."""
+"""HTTP transport to one node: authentication, errors, and safe retries."""
 
 from __future__ import annotations
 
@@ -26,9 +26,9 @@ from precinto.errors import CutOffWarning, PrecintoError, Retry
 Query = Mapping[str, str | int | None]
 
 CONNECT_SECONDS = 5.0
-"""A node is near or away."""
+"""Connection timeout, in seconds. It is short because a node is either nearby or unreachable."""
 READ_SECONDS = 50.0
-"""Longer than a node's own deadline (45 s) and three keep-alives of an event stream (15 s each)."""
+"""Read timeout, in seconds: longer than a node's deadline (45 s) and three keep-alives (15 s each)."""
 RECONNECT_SECONDS = 300.0
 """Default time for which an event stream reconnects: enough to restart a node, or its machine."""
 
@@ -38,17 +38,17 @@ _REFUSED_UNREAD = frozenset({"overloaded", "queue-full", "no-leader", "budget-ex
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Retries:
-    """How often, and how patiently, a request that may be repeated is repeated."""
+    """The retry policy for requests that are safe to repeat: exponential backoff with jitter."""
 
     attempts: int = 6
-    """In all; with the pauses between them, several elections long."""
+    """Total number of attempts. With the default pauses, they span several leader elections."""
     first_pause: float = 0.1
-    """Seconds; doubled each time. A random part of it is waited, so that clients do not march in step."""
+    """First pause in seconds, doubled for each retry. Jitter keeps clients from retrying together."""
     longest_pause: float = 5.0
-    """Seconds."""
+    """Upper limit of the backoff, in seconds."""
 
     def pause(self, failures: int, error: PrecintoError) -> float:
-        """Seconds to wait after so many failures (from 1)."""
+        """Returns the seconds to wait after this number of failures (from 1)."""
         bound = min(self.longest_pause, self.first_pause * 2 ** min(failures - 1, 64))
         # Jitter against marching in step, no secret.
         return (error.retry_after or 0.0) + random.uniform(bound / 2, bound)  # noqa: S311
@@ -97,7 +97,7 @@ class Transport:
         self._http.close()
 
     def get(self, *path: str, query: Query | None = None) -> Any:
-        """A read, repeated where that can help."""
+        """Sends a GET request, with retries, and returns the JSON response."""
         return self.request("GET", path, query=query, repeatable=True)
 
     def get_bytes(self, *path: str, query: Query | None = None, repeatable: bool = True) -> bytes:
@@ -105,11 +105,11 @@ class Transport:
         return self._send("GET", path, query=query, repeatable=repeatable).content
 
     def ask_bytes(self, *path: str, form: object, query: Query | None = None) -> bytes:
-        """A question whose answer is a file, repeated where that can help."""
+        """Posts a query, with retries, and returns the response as bytes."""
         return self._send("POST", path, query=query, form=form, repeatable=True).content
 
     def get_whatever(self, *path: str) -> Any:
-        """The JSON of an answer whose HTTP status is part of what it says. Not repeated."""
+        """Sends a GET request once, and returns the JSON response whatever its HTTP status."""
         with _transport_errors(self._route):
             response = self._http.get(_url(path))
         return _json(response)
@@ -121,7 +121,7 @@ class Transport:
         query: Query | None = None,
         repeatable: bool = False,
     ) -> Any:
-        """A command, or what can be `repeatable`."""
+        """Sends a POST request, and returns the JSON response. Set `repeatable` if a retry is safe."""
         return self.request("POST", path, query=query, form=form, repeatable=repeatable)
 
     def check(
@@ -198,7 +198,7 @@ class Transport:
         body: tuple[str, bytes] | None = None,
         repeatable: bool,
     ) -> Any:
-        """Sends a request with a JSON `form` or a `body` of a content type; its JSON answer.
+        """Sends a JSON `form`, or a `body` with its content type, and returns the JSON response.
 
         A request that is not `repeatable` is sent again only if it surely had no effect.
 
@@ -270,7 +270,7 @@ class Transport:
     def stream(
         self, *path: str, query: Query | None = None, headers: Mapping[str, str] | None = None
     ) -> Iterator[Iterator[bytes]]:
-        """An answer's bytes as they come."""
+        """Opens an event stream, and yields an iterator over its bytes as they arrive."""
         # Compressed by a proxy, they would come late and unreadable.
         asked = {"accept": "text/event-stream", "accept-encoding": "identity", **(headers or {})}
         with (
@@ -357,7 +357,7 @@ def _json(response: httpx.Response) -> Any:
 
 
 def _refusal(response: httpx.Response) -> PrecintoError:
-    """The error of an answer that is no success."""
+    """Converts an unsuccessful response to an error."""
     status = response.status_code
     try:
         problem = response.json()

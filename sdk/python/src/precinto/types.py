@@ -1,4 +1,4 @@
-"""What a node answers about the ledger. Times have a zone (UTC), keys and hashes are lower-case hex."""
+"""Response types of the ledger API. Times are in UTC; keys and hashes are lower-case hex."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from precinto.errors import PrecintoError
 
 
 class Consistency(StrEnum):
-    """How fresh an answer must be."""
+    """The consistency level of a read."""
 
     LOCAL = "local"
     """The node's applied state, however old."""
@@ -24,7 +24,7 @@ class Status(StrEnum):
     """Status of a transaction as one node knows it."""
 
     UNKNOWN = "unknown"
-    """The node has never seen it."""
+    """The node has never seen the transaction."""
     PENDING = "pending"
     """Accepted, not yet final."""
     COMMITTED = "committed"
@@ -32,11 +32,11 @@ class Status(StrEnum):
     REJECTED = "rejected"
     """Executed and refused, with a code."""
     EXPIRED = "expired"
-    """Ledger time passed its expiry without it being executed."""
+    """The transaction expired, by ledger time, before it was executed."""
 
     @property
     def is_final(self) -> bool:
-        """Whether it can no longer change."""
+        """Whether the status can no longer change."""
         return self in (Status.COMMITTED, Status.REJECTED, Status.EXPIRED)
 
 
@@ -54,38 +54,38 @@ class CutOff:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Answer:
-    """An answer about the ledger, and when it was true."""
+    """A query result, with the height and time of the state that was read."""
 
     height: int
     """Height of the state that was read."""
     time: datetime
     """Ledger time of that height."""
     age: timedelta
-    """How long ago that was by the node's clock."""
+    """Time elapsed since `time`, by the node's clock."""
     cut_off: CutOff | None = None
-    """Present if the node is cut off. The answer may then lack later changes."""
+    """Present if the node is cut off. The result may then lack later changes."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Transaction:
-    """What a node knows of a transaction."""
+    """The status and outcome of a transaction, as one node knows them."""
 
     id: str
     status: Status
     attested: bool | None
-    """Whether as many members signed a history with it as the channel asks for, once it was executed."""
+    """Whether as many members as the channel requires have attested the executed transaction."""
     code: str | None
-    """Why it was rejected."""
+    """The error code, if the transaction was rejected."""
     message: str | None
-    """What the contract said about it."""
+    """The contract's message about the rejection."""
     height: int | None
-    """Height of its block."""
+    """Height of the transaction's block."""
     index: int | None
-    """Index in its block."""
+    """Index of the transaction in its block."""
     time: datetime | None
-    """Ledger time of its block."""
+    """Ledger time of the transaction's block."""
     leaf: int | None
-    """Index of its outcome leaf in the log."""
+    """Index of the transaction's outcome leaf in the log."""
     result: bytes | None
     """The contract's result (CBOR)."""
     author: str | None
@@ -95,7 +95,7 @@ class Transaction:
 
 
 ItemResult = Transaction | PrecintoError
-"""What became of one item of a request: its transaction, or why there is none."""
+"""The result of one item of a batch: its transaction, or the error that prevented one."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -118,12 +118,12 @@ class PendingSeal:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NodeStatus(Answer):
-    """A node now."""
+    """The current status of a node."""
 
     network: str
     """Name of network and channel."""
     channel: str
-    """Genesis hash of the channel: what transactions are signed for."""
+    """Genesis hash of the channel, for which transactions are signed."""
     epoch: int
     """Quorum-loss recoveries so far."""
     node: int
@@ -141,7 +141,7 @@ class NodeStatus(Answer):
     state_root: str
     protocol_version: int
     halted: str | None
-    """Why the node no longer executes."""
+    """The reason why the node stopped executing, if it has halted."""
     seal: PendingSeal | None = None
     """Present while a change of signers is pending."""
 
@@ -151,7 +151,7 @@ class Readiness:
     """Whether a node can serve."""
 
     ready: bool
-    """A settled leader is known, execution keeps up, nothing is halted, disk and clock are in order."""
+    """Whether a settled leader is known, execution keeps up, nothing is halted, and disk and clock work."""
     leader_known: bool
     leader_settled: bool
     """Whether the leader has committed in its term; until then linearizable reads wait."""
@@ -159,9 +159,9 @@ class Readiness:
     """Committed Raft entries not executed yet."""
     halted: str | None
     disk_full: bool
-    """The disk is full: the node answers, and takes no writes."""
+    """Whether the disk is full. The node then serves reads and refuses writes."""
     clock_off: bool
-    """The node's clock is wrong, by the clocks of a majority of the voters."""
+    """Whether the node's clock disagrees with the clocks of a majority of the voters."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -208,13 +208,13 @@ class Contracts(Answer):
     contracts: tuple[Contract, ...]
 
     def version_of(self, contract: str) -> int:
-        """The version that a call of `contract` must expect; `KeyError` if there is none."""
+        """Returns the version that a call of `contract` must expect; raises `KeyError` if there is none."""
         return {it.name: it.version for it in self.contracts}[contract]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Evaluation(Answer):
-    """What a query gave."""
+    """The result of a contract query."""
 
     result: bytes
     """CBOR, defined by the query."""

@@ -1,13 +1,13 @@
-"""How long a request waits for its transaction to be final."""
+"""Options that make a request wait for its transaction's final status."""
 
 from __future__ import annotations
 
 LONGEST_WAIT = 30.0
-"""Seconds a node lets a request wait; `Client.wait` asks again."""
+"""Maximum time, in seconds, that a node lets a request wait. `Client.wait` repeats the request."""
 
 
 def wait_query(wait: float | None, until: str = "committed") -> dict[str, str | int | None]:
-    """Parameters of a request that waits up to `wait` seconds; `None` for not at all."""
+    """Returns the query parameters for waiting up to `wait` seconds; `None` does not wait."""
     if wait is None:
         return {}
     return {"wait": until, "timeout_ms": int(min(wait, LONGEST_WAIT) * 1000)}

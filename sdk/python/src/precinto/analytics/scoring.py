@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     import pandas as pd
 
 MAX_BATCH = 1000
-"""Most declarations in one request."""
+"""Maximum number of declarations in one request."""
 MAX_BODY_BYTES = 4 << 20
 """Largest request body that a node reads."""
 

@@ -17,7 +17,7 @@ class ScoreOptions(TypedDict, total=False):
     model: str
     """Name of a registered model of any status; default: the active model."""
     reasons: int
-    """Most reasons for each score: 0 to 20, default 3. Scoring without reasons is much faster."""
+    """Maximum reasons per score: 0 to 20, default 3. Scoring without reasons is much faster."""
     random_share: float
     """Share of the declarations to draw for a random control: 0 to 1, default 0.05."""
 
@@ -88,7 +88,7 @@ class ModelStanding:
     verdict: str
     """`works`, `too-few-cases`, `not-better-than-random`, `worse-than-card`, `pending` or `unknown`."""
     summary: str
-    """The verdict and its figures in English."""
+    """The verdict and its metrics in English."""
     auc: str | None = None
     """The AUC on the newest controls, as a decimal number; `None` with too few cases."""
 
@@ -213,7 +213,7 @@ class Model(Record):
 
     @property
     def card(self) -> dict[str, Any]:
-        """The model card (schemas/records/model); figures are decimal strings.
+        """The model card (schemas/records/model); metrics are decimal strings.
 
         The card of an image classifier has `classifier` instead of `parameters`, `data` and `evaluation`.
         """

@@ -1,12 +1,11 @@
 """Annotations of X-ray images: conversion, and agreement between annotators.
 
-Mental model: an `AnnotationSet` has images and what is drawn on them, as records on reference data have
-it. Every other format (COCO, Pascal VOC, YOLO) is converted from and to it, so that a shape comes back
-exactly. What is wrong with a file is one `AnnotationError` with all its problems, each with its place.
-`compare` tells how far annotators agree and proposes what most of them say; where they disagree, somebody
-decides (`adjudicate`). `python -m precinto.annotations
---help` is the same as a command. The logger `precinto.annotations` gets a warning for everything that a
-conversion changes or omits.
+An `AnnotationSet` holds images and their annotations in the format of reference data records. COCO, Pascal
+VOC and YOLO files are converted to and from it, and a round trip preserves each shape exactly. An invalid
+file raises one `AnnotationError` that lists all problems with their locations. `compare` measures agreement
+between annotators and proposes the majority's labels; `adjudicate` records a decision where they disagree.
+For the command line, see `python -m precinto.annotations --help`. The logger `precinto.annotations` gets a
+warning for everything that a conversion changes or omits.
 """
 
 from precinto.annotations.adjudication import Adjudicator, adjudicate, standing

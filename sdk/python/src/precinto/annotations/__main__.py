@@ -1,7 +1,6 @@
 """Converts annotations of images, and compares those of several annotators.
 
-Exit status 0 if it is done, 1 if a file cannot be used, with all that is wrong with it, 2 for a wrong
-question.
+The exit status is 0 on success, 1 if a file is invalid (its problems are listed), and 2 for a usage error.
 """
 
 from __future__ import annotations
@@ -50,7 +49,7 @@ from precinto.annotations.report import omitted, report
 from precinto.annotations.yolo import CLASSES
 
 MAX_SHOWN = 50
-"""Problems of a file that are shown: more are of the same kinds."""
+"""Maximum number of problems that are printed. Further problems are usually of the same kinds."""
 
 
 def main(arguments: list[str]) -> int:

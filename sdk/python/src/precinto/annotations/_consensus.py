@@ -29,7 +29,7 @@ class ScanObject:
         return len(self.members) >= self.annotators and len({it.label for it in self.members}) == 1
 
     def holding(self, stated: Collection[str] | None) -> list[Annotation] | None:
-        """Returns the annotations that hold, one for each label; `None` if the object is open.
+        """Returns the consensus annotations, one for each label; `None` if the object is undecided.
 
         The consensus that the record has `stated` comes first, then the reviews, then the majority.
         """

@@ -1,4 +1,4 @@
-"""Decisions where annotators disagree: what one person says about the places that the others contest."""
+"""Adjudication: one person decides on the objects about which annotators disagree."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from precinto.annotations.reading import LOG, AnnotationError, read_json
 from precinto.annotations.records import AnnotationSet, Review, from_json
 
 ROLES = ("annotator", "inspector", "officer", "supervisor")
-"""In which one may decide."""
+"""The roles that an adjudicator may have."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Adjudicator:
-    """Who decides, and when: it stands in the record."""
+    """The author, time and reason of a decision, which are stored in the record."""
 
     pseudonym: str
     role: str
@@ -34,10 +34,10 @@ def adjudicate(
     nothing: Collection[str] = (),
     least: Fraction = HALF,
 ) -> str:
-    """The record (JSON) with a consensus in which every contested place is decided.
+    """Returns the record (JSON) with a consensus that decides every contested object.
 
-    `holds` has the ids of annotations that hold; where one of `nothing` is, there is nothing. What all
-    agree on stays as it is. `AnnotationError` names each place that is left, with the ids that stand there.
+    `holds` has the ids of annotations to accept, and `nothing` those that mark no real object. Unanimous
+    objects stay accepted. `AnnotationError` lists each undecided object with its annotation ids.
     """
     root, drawn = read_json(record), from_json(record)
     findings = objects_of(root, drawn, least)
@@ -75,12 +75,12 @@ def adjudicate(
 
 
 def standing(text: str | bytes) -> AnnotationSet:
-    """What a model should learn of a record (JSON), or of a file of annotations.
+    """Returns the annotations of a record (JSON), or of an annotation file, that a model should train on.
 
     The node's rule decides: the listed consensus, or else the accepted annotations, or else the label of
     more than half of all annotators. Omitted objects are logged, unless a reviewer rejected them. The
     unreviewed work of a single annotator is returned too, although the node does not count it yet.
-    `AnnotationError` names all that is wrong.
+    `AnnotationError` lists all problems.
     """
     root, drawn = read_json(text), from_json(text)
     consensus = root["consensus"].value
@@ -124,6 +124,6 @@ def _unknown(drawn: AnnotationSet, ids: Iterable[str]) -> list[str]:
 
 
 def _own(contested: Iterable[ScanObject], pseudonym: str) -> list[str]:
-    """Nobody is judge in his own case."""
+    """Returns an error for each contested annotation that the adjudicator drew."""
     own = [it.id for finding in contested for it in finding.members if it.author == pseudonym]
     return [f"{it}: is the adjudicator's own annotation: another person must decide" for it in own]

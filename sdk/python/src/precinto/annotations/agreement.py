@@ -1,8 +1,8 @@
-"""How far annotators agree, and what most of them say.
+"""Inter-annotator agreement, and the majority's labels.
 
-Mental model: what several annotators drew at one place of an image is one `Finding`. A label is proposed
-for it if more than half of all annotators gave it; whatever is not unanimous is contested, proposed or not,
-and is for people to settle.
+A `Finding` groups the shapes that several annotators drew for one object. A label is proposed if more than
+half of all annotators chose it. A finding that is not unanimous is contested, even if it has a proposed
+label, and a person must decide it.
 """
 
 from __future__ import annotations
@@ -20,11 +20,11 @@ from precinto.annotations.records import Annotation, AnnotationSet
 from precinto.annotations.shapes import Image
 
 HALF = Fraction(1, 2)
-"""The overlap from which two shapes are taken for the same object, as detection benchmarks do."""
+"""The minimum overlap (IoU) at which two shapes count as one object, as in detection benchmarks."""
 
 
 def cohen_kappa(first: Sequence[str], second: Sequence[str]) -> Fraction | None:
-    """Agreement of two annotators, each of whom gave every image one label, beyond that by chance.
+    """Returns Cohen's kappa: the agreement beyond chance of two annotators, with one label per image.
 
     (p - e) / (1 - e), where p is the share of images with equal labels, and e the sum over all labels of
     the product of both annotators' shares of it. 1 is full agreement, 0 that of chance. `None` without
@@ -40,7 +40,7 @@ def cohen_kappa(first: Sequence[str], second: Sequence[str]) -> Fraction | None:
 
 
 def fleiss_kappa(images: Sequence[Sequence[str]]) -> Fraction | None:
-    """The same for any number of annotators (at least two); `images` has all labels of each image.
+    """Returns Fleiss' kappa for two or more annotators. `images` has all labels of each image.
 
     (p - e) / (1 - e), where p is the mean over the images of the share of pairs of annotators that gave the
     same label, and e the sum of the squares of all labels' shares.
@@ -63,17 +63,17 @@ def _beyond(equal: Fraction, by_chance: Fraction) -> Fraction | None:
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """What annotators say about one place of an image."""
+    """The annotations of one object in an image."""
 
     image: int
-    """Which of the compared images."""
+    """Index of the image in `Comparison.images`."""
     said: tuple[Annotation | None, ...]
-    """By annotator; `None` of one who drew nothing there."""
+    """Each annotator's annotation; `None` for an annotator who drew nothing there."""
     overlap: Fraction
-    """How far the shapes of any two annotators overlap (IoU), on average; with one who drew nothing, 0."""
+    """Mean overlap (IoU) over all pairs of annotators. A pair in which one drew nothing counts as 0."""
     proposed: Annotation | None
-    """The label of more than half of all annotators, on that of their shapes which overlaps the others'
-    best: always a shape that somebody drew. `None` if there is no such label."""
+    """The annotation with the label of more than half of all annotators that overlaps the others best. Its
+    shape is never an average. `None` if no label has such a majority."""
 
     @property
     def is_contested(self) -> bool:
@@ -83,12 +83,12 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """Several annotators' work on the images that all of them had."""
+    """A comparison of several annotators on the images that they have in common."""
 
     images: tuple[Image, ...]
     findings: tuple[Finding, ...]
     kappas: dict[str, Fraction | None]
-    """By label: agreement on which images show it at all (Cohen's kappa for two, Fleiss' for more)."""
+    """Agreement on which images show each label (Cohen's kappa for two annotators, Fleiss' for more)."""
 
     @property
     def overlap(self) -> Fraction | None:
@@ -97,7 +97,7 @@ class Comparison:
         return sum(found, Fraction(0)) / len(found) if found else None
 
     def consensus(self) -> AnnotationSet:
-        """What is proposed, numbered anew."""
+        """Returns the proposed annotations, renumbered from 1."""
         proposed = [(it.image, it.proposed) for it in self.findings if it.proposed]
         return AnnotationSet(
             self.images,
@@ -129,8 +129,8 @@ def aligned(sets: Sequence[AnnotationSet]) -> list[AnnotationSet]:
 def compare(sets: Sequence[AnnotationSet], least: Fraction = HALF) -> Comparison:
     """Compares the sets of two or more annotators; images match by size and by name (see `aligned`).
 
-    Shapes that overlap by `least` or more, whatever their labels, are one finding: the best overlaps first,
-    at most one shape of each annotator, and any two of them overlapping so.
+    Shapes that overlap by at least `least` form one finding, whatever their labels. The best overlaps are
+    matched first. A finding has at most one shape per annotator, and each pair of them reaches `least`.
     """
     work = [dict(zip(it.images, it.by_image(), strict=True)) for it in aligned(sets)]
     images = tuple(it for it in work[0] if all(it in other for other in work))

@@ -59,7 +59,7 @@ def coco_head(images: Sequence[Image], classes: Mapping[str, int]) -> dict[str, 
 def coco_annotation(
     id: int, it: Annotation, classes: Mapping[str, int], *, outline: bool
 ) -> dict[str, Any]:
-    """In a file with outlines a box gets one too, because pycocotools fails on an empty outline."""
+    """Returns a COCO annotation. With `outline`, a box gets one too: pycocotools fails on an empty one."""
     bounds = it.shape.bounds
     corners = [_json(number) for point in it.shape.points for number in (point.x, point.y)]
     return {
@@ -75,7 +75,7 @@ def coco_annotation(
 
 
 def area(shape: Shape) -> Decimal:
-    """Square pixels within the line through the points (Gauss's formula), if it does not cross itself."""
+    """Returns the area in square pixels (shoelace formula). The outline must not cross itself."""
     points = shape.points
     pairs = zip(points, points[1:] + points[:1], strict=True)
     return abs(sum((a.x * b.y - b.x * a.y for a, b in pairs), Decimal(0))) / 2
@@ -148,7 +148,7 @@ def _annotation_ids(sources: list[Value]) -> list[str]:
 
 
 def _index(sources: list[Value]) -> dict[str, int]:
-    """Where each id stands."""
+    """Returns the position of each id, and reports duplicates."""
     places: dict[str, int] = {}
     for place, source in enumerate(sources):
         key = source["id"].key()

@@ -1,4 +1,4 @@
-"""What annotations need to know of the image files: their sizes, and their digests."""
+"""Reads the sizes, orientations and digests of image files."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def measure_image(path: Path) -> Image | None:
 
 
 def read_digests(folder: Path) -> dict[str, str]:
-    """The SHA-256 of each file of a folder, by which records know their images."""
+    """Returns the SHA-256 of each file in a directory, by name. Records identify images by this digest."""
     digests = {}
     for path in folder.iterdir():
         if path.is_file():

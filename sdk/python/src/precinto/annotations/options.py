@@ -1,4 +1,4 @@
-"""What the command `python -m precinto.annotations` can be asked."""
+"""The options of `python -m precinto.annotations`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from precinto.annotations.yolo import COLUMNS
 
 
 def parse(arguments: Sequence[str]) -> argparse.Namespace:
-    """What is asked: `command` is its name. A wrong question ends the program with a hint."""
+    """Parses the arguments; `command` is the subcommand's name. Exits with a hint on a usage error."""
     parser = argparse.ArgumentParser(
         prog="python -m precinto.annotations",
         description="Convert annotations of X-ray images, and compare the work of several annotators.",

@@ -1,4 +1,4 @@
-"""How much of two shapes is common, exactly."""
+"""Exact intersection over union (IoU) of two shapes."""
 
 from __future__ import annotations
 
@@ -17,17 +17,17 @@ class _Edge(NamedTuple):
     top: int
     bottom: int
     run: int
-    """How far right it goes on its way down."""
+    """Horizontal distance from the top end to the bottom end."""
     shape: int
 
 
 def iou(first: Shape, second: Shape) -> Fraction:
     """Intersection over union: the common area divided by the area that either covers, from 0 to 1.
 
-    Both are cut into level strips at each corner and each crossing of two sides. Within a strip no sides
-    cross, so what lies between two of them has the strip's height and their distance half-way down.
-    Polygons may be hollow or cross themselves: as in drawing programs, what a line encloses twice is
-    outside. The time grows with the square of the number of corners: about 0.2 s for two outlines of 100.
+    Both shapes are cut into horizontal strips at each corner and each crossing of two edges. No edges cross
+    within a strip, so the area between two edges is the strip's height times their distance at half height.
+    Polygons may be concave or cross themselves: an area that is enclosed twice is outside (even-odd rule).
+    The time is quadratic in the number of corners: about 0.2 s for two outlines of 100.
     """
     if not _bounds_meet(first, second):
         return Fraction(0)

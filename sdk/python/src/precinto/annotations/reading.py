@@ -1,4 +1,4 @@
-"""Reading of files that anybody may have made: one pass finds all that is wrong, each with its place."""
+"""Parsing of untrusted files. One pass collects all problems, each with its location."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ LOG = logging.getLogger("precinto.annotations")
 T = TypeVar("T")
 
 MAX_TEXT = 255
-"""Characters of a name or label: file systems take no longer names."""
+"""Maximum number of characters in a name or label. File systems accept no longer names."""
 
 _NUMBER = re.compile(r"[+-]?(\d{1,30}(\.\d{0,60})?|\.\d{1,60})([eE][+-]?\d{1,3})?", re.ASCII)
 
 
 class AnnotationError(Exception):
-    """Why annotations cannot be used: all `problems`, each a line that begins with its place."""
+    """Invalid annotations. `problems` has one line for each problem, which begins with its location."""
 
     def __init__(self, problems: Sequence[str]) -> None:
         super().__init__("\n".join(problems))
@@ -31,7 +31,7 @@ class AnnotationError(Exception):
 
 
 class Value:
-    """A value of such a file. What is wrong is noted in `problems`, and the answer is `None`."""
+    """A value in an untrusted file. If it is invalid, the methods add to `problems` and return `None`."""
 
     def __init__(self, value: Any, place: str, problems: list[str]) -> None:
         self.value = value
@@ -39,16 +39,16 @@ class Value:
         self.problems = problems
 
     def refuse(self, reason: str) -> None:
-        """Notes what is wrong with it."""
+        """Records a problem at this value's location."""
         self.problems.append(f"{self.place}: {reason}" if self.place else reason)
 
     def __getitem__(self, name: str) -> Value:
-        """A field of an object; its value is `None` if there is none."""
+        """Returns a field of an object. The `value` of a missing field is `None`."""
         found = self.value.get(name) if isinstance(self.value, dict) else None
         return Value(found, f"{self.place}.{name}" if self.place else name, self.problems)
 
     def items(self) -> list[Value]:
-        """What a list holds. Some data sets (DvXray) write the text "None" for an empty one."""
+        """Returns the items of a list. Some data sets (DvXray) write the text "None" for an empty list."""
         if self.value == "None":
             return []
         if not isinstance(self.value, list):
@@ -57,7 +57,7 @@ class Value:
         return [Value(it, f"{self.place}[{index}]", self.problems) for index, it in enumerate(self.value)]
 
     def text(self) -> str | None:
-        """A text of printable characters."""
+        """Reads a non-empty string of printable characters."""
         if self.value is None:
             self.refuse("is missing")
         elif not isinstance(self.value, str) or not self.value.strip():
@@ -69,7 +69,7 @@ class Value:
         return None
 
     def key(self) -> str | None:
-        """An identifier: a text, or a whole number."""
+        """Reads an identifier, which is a string or an integer."""
         if isinstance(self.value, int) and not isinstance(self.value, bool):
             return str(self.value)
         # Data frames write the id 1 as 1.0.
@@ -78,7 +78,7 @@ class Value:
         return self.text()
 
     def number(self) -> Decimal | None:
-        """A number, also one written as text, with all its digits."""
+        """Reads a number with all its digits, even if it is written as a string."""
         if self.value is None:
             self.refuse("is missing")
         elif not _NUMBER.fullmatch(str(self.value).strip()):
@@ -88,7 +88,7 @@ class Value:
         return None
 
     def whole(self, least: int, most: int) -> int | None:
-        """A whole number within these bounds."""
+        """Reads an integer from `least` to `most`."""
         number = self.number()
         if number is None:
             return None
@@ -99,7 +99,7 @@ class Value:
 
 
 def numbers(values: Iterable[Value]) -> list[Decimal] | None:
-    """All of these numbers; `None` if any is none."""
+    """Reads all values as numbers; returns `None` if any value is not a number."""
     read = [it.number() for it in values]
     found = [it for it in read if it is not None]
     return found if len(found) == len(read) else None
@@ -125,7 +125,7 @@ def decode(data: bytes, encoding: str = "UTF-8") -> str:
 
 
 def read_file(path: Path, read: Callable[[str], T]) -> T:
-    """Returns what `read` makes of a file's text; each problem starts with the file's name."""
+    """Applies `read` to a file's text, and prefixes each problem with the file's name."""
     try:
         return read(decode(path.read_bytes()))
     except AnnotationError as error:
@@ -133,7 +133,7 @@ def read_file(path: Path, read: Callable[[str], T]) -> T:
 
 
 def read_json(text: str | bytes) -> Value:
-    """A JSON document with its numbers as written."""
+    """Parses a JSON document, and preserves the digits of its numbers."""
     try:
         return Value(json.loads(text, parse_float=Decimal), "", [])
     except json.JSONDecodeError as error:

@@ -1,4 +1,4 @@
-"""Puts annotators' work into a record on reference data."""
+"""Adds annotators' work to a reference data record."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ _AGREEMENT_STEP = Decimal("0.0001")
 def annotate(
     record: str | bytes, sets: Sequence[AnnotationSet], digests: Mapping[str, str], *, partial: bool = False
 ) -> str:
-    """The record (JSON) with these annotations, a set of each annotator, instead of those that it had.
+    """Returns the record (JSON) with its annotations replaced by `sets`, one set for each annotator.
 
-    Its images are found by `digests` (SHA-256 by file name); without one, an image's name is its digest.
+    Images are found by `digests` (SHA-256 by file name); without one, an image's name is its digest.
     Names match regardless of directories, case and Unicode form. Annotations on other images are left out
     and logged; if an image of the record is unmatched too, that is an error unless `partial` is set.
     Several annotators' agreement (mean overlap) and consensus are computed again. `AnnotationError` names
-    all that a record cannot have.
+    everything that is invalid in a record.
     """
     root = read_json(record)
     if root["taxonomy"].value is None:
@@ -67,7 +67,7 @@ def _place(
     *,
     partial: bool,
 ) -> AnnotationSet:
-    """What is drawn on the record's images, on these."""
+    """Returns the annotations that are on the record's images, mapped to those images."""
     by_digest = {PureWindowsPath(it.name).stem: it for it in images}
     found: dict[Image, int] = {}
     files, file_digests = NameIndex(digests), list(digests.values())
@@ -125,7 +125,7 @@ def _report_unmatched(
 
 
 def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:
-    """A record tells annotators apart by their pseudonyms alone."""
+    """Returns an error for each pseudonym in several sets: a record identifies annotators by it."""
     times = Counter(
         author for drawn in sets for author in {it.author for it in drawn.annotations} if author
     )
@@ -137,7 +137,7 @@ def _counted_twice(sets: Sequence[AnnotationSet]) -> list[str]:
 
 
 def _agreement(sets: Sequence[AnnotationSet]) -> dict[str, Any]:
-    """What the record tells of several annotators."""
+    """Returns the record's fields `agreement` and `consensus`."""
     comparison = compare(sets)
     if comparison.overlap is None:
         return {}

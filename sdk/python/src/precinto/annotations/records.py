@@ -1,4 +1,4 @@
-"""Annotations as records have them, which every other format is converted from and to."""
+"""Annotations in the format of records, to and from which every other format is converted."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from precinto.annotations.shapes import (
 
 
 class Review(StrEnum):
-    """Whether a second person agreed."""
+    """The result of a second person's review of an annotation."""
 
     PROPOSED = "proposed"
     ACCEPTED = "accepted"
@@ -33,38 +33,38 @@ class Review(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Annotation:
-    """What a person, or a program, sees at a place of an image."""
+    """A labelled shape on an image, drawn by a person or a tool."""
 
     id: str
     image: int
-    """Which of the images, from 0."""
+    """Index of the image in the set, from 0."""
     label: str
     shape: Shape
     author: str | None = None
-    """Pseudonym of who drew or checked it; records demand one."""
+    """Pseudonym of the person who drew or checked the annotation. A record requires one."""
     tool: str | None = None
-    """Name and version of the program that proposed it; `None` if a person did."""
+    """Name and version of the tool that proposed the annotation; `None` if a person drew it."""
     review: Review = Review.PROPOSED
     confidence: Decimal | None = None
-    """From 0 to 1."""
+    """Confidence in the annotation, from 0 to 1."""
 
 
 @dataclass(frozen=True, slots=True)
 class AnnotationSet:
-    """Images, each of another name, and what is annotated on them."""
+    """Images with distinct names, and their annotations."""
 
     images: tuple[Image, ...]
     annotations: tuple[Annotation, ...]
 
     def by_image(self) -> list[list[Annotation]]:
-        """The annotations of each image."""
+        """Returns the annotations of each image."""
         found: list[list[Annotation]] = [[] for _ in self.images]
         for it in self.annotations:
             found[it.image].append(it)
         return found
 
     def by_author(self) -> list[AnnotationSet]:
-        """What each author drew. Who drew nothing at all is in no record, and so not here."""
+        """Returns one set for each author. An annotator who drew nothing has no set."""
         authors = sorted({it.author or "" for it in self.annotations}) or [""]
         return [
             replace(self, annotations=tuple(it for it in self.annotations if (it.author or "") == author))
@@ -72,7 +72,7 @@ class AnnotationSet:
         ]
 
     def boxes(self) -> AnnotationSet:
-        """The same with each polygon as the smallest box that holds it, for formats without polygons."""
+        """Returns a copy with each polygon replaced by its bounding box, for formats without polygons."""
         return replace(
             self, annotations=tuple(replace(it, shape=it.shape.bounds) for it in self.annotations)
         )
@@ -86,7 +86,7 @@ class AnnotationSet:
         return classes
 
     def stems(self) -> list[str]:
-        """The images' names without folder and ending, as formats with a file per image name those."""
+        """Returns the images' names without directory and suffix, for formats with one file per image."""
         stems = [PureWindowsPath(it.name).stem for it in self.images]
         twice = [stem for stem, times in Counter(stems).items() if times > 1]
         if twice:
@@ -97,7 +97,7 @@ class AnnotationSet:
 
 
 def to_json(annotations: AnnotationSet, *, consensus: bool = False) -> str:
-    """As a file of its own: images by name, and annotations as a record has them.
+    """Returns a standalone JSON file: images by name, and annotations in the format of records.
 
     `consensus` marks all annotations as agreed, so that an export does not compare their authors again.
     """
@@ -116,12 +116,12 @@ def _image_json(it: Image) -> dict[str, Any]:
 
 
 def annotation_json(it: Annotation) -> dict[str, Any]:
-    """An annotation as a record has it, with decimals as text."""
+    """Returns an annotation in the format of records, with decimals as strings."""
     return {"image": it.image, "label": it.label, "shape": _shape_json(it.shape), **told_json(it)}
 
 
 def told_json(it: Annotation) -> dict[str, Any]:
-    """What is told of an annotation besides what is where."""
+    """Returns an annotation's metadata: all fields except image, label and shape."""
     fields = {
         "id": it.id,
         "author": it.author,
@@ -140,9 +140,9 @@ def _shape_json(shape: Shape) -> dict[str, Any]:
 
 
 def from_json(text: str | bytes) -> AnnotationSet:
-    """Reads what `to_json` writes, or a record on reference data, whose images are called by their digests.
+    """Reads the output of `to_json`, or a reference data record, whose images are named by their digests.
 
-    `AnnotationError` names all that is wrong.
+    `AnnotationError` lists all problems.
     """
     root = read_json(text)
     images = read_images(root)
@@ -158,7 +158,7 @@ def from_json(text: str | bytes) -> AnnotationSet:
 
 
 def read_images(root: Value) -> list[Image | None]:
-    """The images of a file of annotations, or of a record."""
+    """Reads the images of an annotation file or a record."""
     images = []
     for it in root["images"].items():
         digest = it["sha256"].value
@@ -183,7 +183,7 @@ def _read_shape(source: Value, image: Image) -> Shape | None:
 
 
 def read_image(source: Value, name: Value) -> Image | None:
-    """An image whose size stands in `source`."""
+    """Reads an image's name, and its size from `source`."""
     found = name.text(), source["width"].whole(1, MAX_SIDE), source["height"].whole(1, MAX_SIDE)
     text, width, height = found
     return None if text is None or width is None or height is None else Image(text, width, height)
@@ -192,7 +192,7 @@ def read_image(source: Value, name: Value) -> Image | None:
 def read_annotation(
     told: Value, id: str | None, image: int | None, label: str | None, shape: Shape | None
 ) -> Annotation | None:
-    """An annotation of these parts, with what `told_json` tells besides, as far as it is there."""
+    """Builds an annotation from these parts and the optional metadata in `told` (see `told_json`)."""
     author = None if told["author"].value is None else told["author"].text()
     tool = told["tool"].text() if told["method"].value == "tool" else None
     review = told["review"].value or Review.PROPOSED
@@ -212,7 +212,7 @@ def read_annotation(
 def finish(
     source: Value, images: Iterable[Image | None], annotations: Iterable[Annotation | None]
 ) -> AnnotationSet:
-    """What was read, if nothing was wrong with it; otherwise `AnnotationError`."""
+    """Returns the set that was read; raises `AnnotationError` if there were problems."""
     valid = {place: it for place, it in enumerate(images) if it}
     places = {place: number for number, place in enumerate(valid)}
     kept = (replace(it, image=places[it.image]) for it in annotations if it and it.image in places)

@@ -1,4 +1,4 @@
-"""A comparison of annotators in words."""
+"""Formats a comparison of annotators as text."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from precinto.annotations.shapes import Image
 
 
 def report(comparison: Comparison, annotators: Mapping[str, AnnotationSet]) -> str:
-    """How far they agree, and every contested place with what each says."""
+    """Returns a report of the agreement, and of each contested object with each annotator's label."""
     left_out = len(omitted(comparison, annotators))
     contested = [it for it in comparison.findings if it.is_contested]
     proposed = sum(it.proposed is not None for it in comparison.findings)

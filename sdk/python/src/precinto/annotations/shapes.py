@@ -1,7 +1,7 @@
 """Shapes on an image, in pixels from its top left edge.
 
-Coordinates are decimals of at most six places, a millionth of a pixel: finer digits in a file are noise of
-floating point. So every conversion to another format and back gives exactly the same shape.
+Coordinates are decimals with at most six places; further digits in a file are floating-point noise. A round
+trip through another format therefore preserves each shape exactly.
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ from precinto.annotations.reading import LOG, Value
 MICROPIXEL = Decimal("0.000001")
 """The finest step of a coordinate."""
 MAX_SIDE = 1_000_000
-"""Pixels of an image's side: scans of whole trains have some 100,000."""
+"""Maximum width or height of an image, in pixels. Scans of whole trains have about 100,000."""
 MAX_POINTS = 1_000
-"""Corners of a polygon: outlines drawn by hand have some tens, traced ones some hundreds."""
+"""Maximum number of a polygon's corners. Drawn outlines have tens, and traced outlines hundreds."""
 SLACK = 1
-"""Pixels by which a shape may stick out of its image, for other tools round; they are cut off."""
+"""Pixels by which a shape may exceed its image, because other tools round. The excess is clipped."""
 
 _CORNERS = 3
 _MAX_DEGREES = 3600
@@ -36,7 +36,7 @@ class Point:
 
 @dataclass(frozen=True, slots=True)
 class Box:
-    """An upright rectangle; `x` and `y` are of its top left corner."""
+    """An axis-aligned rectangle; `x` and `y` are its top left corner."""
 
     x: Decimal
     y: Decimal
@@ -45,13 +45,13 @@ class Box:
 
     @property
     def points(self) -> tuple[Point, ...]:
-        """Its corners, clockwise from the top left one."""
+        """The corners, clockwise from the top left."""
         right, bottom = self.x + self.width, self.y + self.height
         return Point(self.x, self.y), Point(right, self.y), Point(right, bottom), Point(self.x, bottom)
 
     @property
     def bounds(self) -> Box:
-        """Itself."""
+        """The bounding box, which is the box itself."""
         return self
 
 
@@ -63,7 +63,7 @@ class Polygon:
 
     @property
     def bounds(self) -> Box:
-        """The smallest box that holds it."""
+        """The polygon's bounding box."""
         across, down = [it.x for it in self.points], [it.y for it in self.points]
         left, top = min(across), min(down)
         return Box(left, top, max(across) - left, max(down) - top)
@@ -78,7 +78,7 @@ def whole_image(width: int, height: int) -> Box:
 
 
 def plain(number: Decimal) -> str:
-    """The shortest text of a decimal, without an exponent."""
+    """Formats a decimal in its shortest form, without an exponent."""
     return f"{number.normalize():f}"
 
 
@@ -94,7 +94,7 @@ class Image:
 
 
 def read_box(source: Value, image: Image, corners: Sequence[Decimal], *, clip: bool = False) -> Box | None:
-    """The box from left, top to right, bottom; noted at `source` if there is none on this image."""
+    """Reads a box from left, top, right, bottom. Reports a problem at `source` if the box is invalid."""
     if clip and _sticks_out(image, corners):
         sides = (image.width, image.height) * 2
         cut = [min(max(it, Decimal(0)), Decimal(side)) for it, side in zip(corners, sides, strict=True)]
@@ -114,7 +114,7 @@ def read_box(source: Value, image: Image, corners: Sequence[Decimal], *, clip: b
 def read_polygon(
     source: Value, image: Image, coordinates: Sequence[Decimal], *, clip: bool = False
 ) -> Polygon | None:
-    """The polygon through x, y, x, y, ...; noted at `source` if there is none on this image."""
+    """Reads a polygon from x, y, x, y, ... Reports a problem at `source` if the polygon is invalid."""
     if len(coordinates) % 2 or not _CORNERS <= len(coordinates) // 2 <= MAX_POINTS:
         source.refuse(
             f"{len(coordinates)} numbers are not a valid polygon:"

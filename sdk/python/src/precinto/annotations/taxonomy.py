@@ -1,8 +1,8 @@
-"""One spelling for one thing: labels of a data set against a list of labels that is agreed.
+"""Maps the labels of a data set to an agreed list of labels.
 
-A taxonomy is a CSV file with a line per label: the label, then other spellings that stand for it. Or it is
-the file of a published table of labels, which has them in its column `code`. Nothing is guessed: what the
-list does not have is an error, with the nearest label as a hint.
+A taxonomy is a CSV file with one line per label: the label, then its other spellings. It can also be a
+published table with the labels in its column `code`. Nothing is guessed: a label that is not listed is an
+error, with the nearest label as a hint.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from precinto.annotations.records import AnnotationSet
 from precinto.delimited import separator_of
 
 Taxonomy = Mapping[str, str]
-"""The agreed label of each spelling, in the form that `read_taxonomy` gives spellings."""
+"""The agreed label for each spelling. The keys are normalized by `label_form`."""
 
 _COLUMN = "code"
 """Heading of the labels in a published table."""
@@ -54,12 +54,12 @@ def labels_of(taxonomy: Taxonomy) -> list[str]:
 
 
 def label_form(spelling: str) -> str:
-    """Without what never tells labels apart: capitals, and whether words are joined by blank, _ or -."""
+    """Normalizes a label: ignores case, and treats spaces, `_` and `-` alike."""
     return " ".join(folded(spelling).replace("_", " ").replace("-", " ").split())
 
 
 def with_labels_of(taxonomy: Taxonomy, annotations: AnnotationSet) -> AnnotationSet:
-    """The same with agreed labels; `AnnotationError` names each label that the taxonomy does not have."""
+    """Returns a copy with the agreed labels; `AnnotationError` lists the labels that the taxonomy lacks."""
     problems = []
     for label, times in sorted(Counter(it.label for it in annotations.annotations).items()):
         if label_form(label) not in taxonomy:

@@ -1,8 +1,8 @@
 """Pascal VOC: an XML file per image, with boxes only.
 
-The original counts pixels from 1 and names the first and the last one inside the box: the box of the top
-left pixel is 1, 1, 1, 1. Many tools write distances from the edge instead (0, 0, 1, 1), which nothing in
-the file tells: `edges` says so.
+The original format counts pixels from 1 and names the first and last pixel inside the box: the box of the
+top left pixel is 1, 1, 1, 1. Many tools write distances from the edge instead (0, 0, 1, 1). The file does
+not show which convention it uses, so pass `edges` for the second.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _DROPPED = {
 
 
 def to_voc(annotations: AnnotationSet, *, edges: bool = False) -> dict[str, str]:
-    """Files by name. Labels and boxes alone are kept; `AnnotationError` names polygons."""
+    """Returns the files by name, with labels and boxes only. Raises `AnnotationError` for polygons."""
     polygons = [it for it in annotations.annotations if isinstance(it.shape, Polygon)]
     if polygons:
         raise AnnotationError(

@@ -27,7 +27,7 @@ COLUMNS = ("box", "box,confidence", "confidence,box", "polygon", "polygon,confid
 """Layouts of the columns after the class. Further columns after a box are ignored."""
 
 _STEP = Decimal(1).scaleb(-14)
-"""So fine that on the widest image a coordinate comes back to its millionth of a pixel."""
+"""Precision of the fractions: enough to restore a millionth of a pixel on the widest image."""
 _BOX_NUMBERS = 4
 _TRIANGLE_NUMBERS = 6
 _NO_FRACTION = 2

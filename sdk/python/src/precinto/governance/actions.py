@@ -72,7 +72,7 @@ class InstallContract:
     id: int
     """The id in the contract's manifest."""
     code_hash: str
-    """From `Governance.upload_module`."""
+    """The module's hash, from `Governance.upload_module`."""
     policies: Mapping[str, str]
     """The policy of each method."""
 

@@ -89,7 +89,7 @@ class Governance:
         return _proposal(self._transport.write("v1", "proposals", str(id), "ballot", form=form))
 
     def withdraw(self, id: int) -> Proposal:
-        """Withdraws an open proposal of the own member."""
+        """Withdraws an open proposal of the node's member."""
         return _proposal(self._transport.write("v1", "proposals", str(id), "withdraw", form=None))
 
     def upload_module(self, module: bytes) -> Module:

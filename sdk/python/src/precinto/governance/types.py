@@ -1,4 +1,4 @@
-"""What a node answers about governance."""
+"""Response types of the governance API."""
 
 from __future__ import annotations
 
@@ -218,7 +218,7 @@ class Proposal:
     ballots: tuple[Ballot, ...]
     installs: Installs | None
     waiting: str | None
-    """What an accepted proposal waits for: `installs`, `time`, `height` or `node-change`."""
+    """The condition that an accepted proposal awaits: `installs`, `time`, `height` or `node-change`."""
     warnings: tuple[ProposalWarning, ...]
     cautions: tuple[ProposalWarning, ...] = ()
     """Consequences that do not block the change, such as `no-fault-tolerance`."""
@@ -234,7 +234,7 @@ class ProposalPage(Answer):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ProposalPreview(Answer):
-    """What a proposal would change, and who would vote on it."""
+    """The changes that a proposal would make, and the members that would vote on it."""
 
     changes: tuple[Difference, ...]
     electorate: tuple[str, ...]

@@ -24,7 +24,7 @@ class LabelTable:
 
     @property
     def path(self) -> str:
-        """`OWNER/NAME`."""
+        """The table's full name, `OWNER/NAME`."""
         return f"{self.owner}/{self.name}"
 
     def citation(self) -> dict[str, str]:

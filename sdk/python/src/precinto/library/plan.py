@@ -68,7 +68,7 @@ class View:
     is_unlocated: bool = False
     """Whether a label has the whole image as its box."""
     bit_depth: int | None = None
-    """As in the record; `None` if the owner withholds it."""
+    """The bit depth in the record; `None` if the owner withholds it."""
     is_deep: bool = False
     """Whether the original file has more than 8 bits in a sample."""
     copy: str | None = None

@@ -52,7 +52,7 @@ class Summary:
     splits: Counter[str] = field(default_factory=Counter)
     members: Counter[str] = field(default_factory=Counter)
     classes: Counter[tuple[str, str]] = field(default_factory=Counter)
-    """By label and split."""
+    """Number of images by label and split."""
     negatives: int = 0
     converted: int = 0
     downloaded: int = 0

@@ -11,7 +11,7 @@ from precinto.records.types import Licence, Nature, ReferenceData
 
 
 class ReviewState(StrEnum):
-    """How far the annotations of a scan have been reviewed."""
+    """The review state of a scan's annotations."""
 
     NONE = "none"
     """The scan has no annotations."""
@@ -75,7 +75,7 @@ class ScanObject:
     settled: bool
     """Whether a majority or an adjudicator decided what is there."""
     consensus: str | None
-    """Id of the annotation that holds; `None` if nothing is there, or the object is not settled."""
+    """Id of the consensus annotation; `None` if nothing is there, or the object is not settled."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -87,7 +87,7 @@ class ScanReview:
     overlap: float | None
     """Mean overlap of all objects; `None` with fewer than two annotators."""
     consensus: tuple[str, ...]
-    """Ids of the annotations that hold."""
+    """Ids of the consensus annotations."""
     objects: tuple[ScanObject, ...]
     truncated: bool
     """Whether the scan has too many overlapping shapes to compare."""

@@ -1,7 +1,7 @@
-"""Tables whose rows are records, to and from an administration's node.
+"""Exports and verifies tables of control results, and imports Parquet files as records.
 
-Exit status 0 if it is done, 1 if a row or the request is refused or an export is incomplete, with what is
-wrong, 2 for a wrong question, 130 if it was interrupted.
+The exit status is 0 on success, 1 if a row or the request is refused or an export is incomplete, 2 for a
+usage error, and 130 after an interruption.
 """
 
 from __future__ import annotations

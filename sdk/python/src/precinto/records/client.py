@@ -1,4 +1,4 @@
-"""The records that a node has: filed, found, shown and withdrawn."""
+"""Files, finds, shows and withdraws the records at a node."""
 
 from __future__ import annotations
 
@@ -43,17 +43,17 @@ if TYPE_CHECKING:
     import pandas as pd
 
 MAX_PAGE = 100
-"""Records a node gives at once."""
+"""Maximum number of records in one page."""
 MAX_OUTLINE = 1000
-"""Records without their documents that a node gives, and proves, at once."""
+"""Maximum number of outlines (records without documents) in one page, and of records in one proof."""
 MAX_BATCH = 250
-"""Documents of one request: the node takes more, and would be silent for longer."""
+"""Maximum number of documents in one request. The node accepts more, but would respond later."""
 REQUESTS = 4
-"""Under way at once: while documents are ordered, the next ones are checked."""
+"""Number of concurrent requests, so that one batch is validated while another is being ordered."""
 MAX_BATCH_BYTES = 3 << 20
-"""A node reads requests of 4 MiB, and a document has at most one of them."""
+"""Maximum size of a batch in bytes. A node accepts requests of 4 MiB, and a document has at most 1 MiB."""
 WAIT = 30.0
-"""Seconds a request waits until what it files is committed."""
+"""Default time, in seconds, that a request waits for the commit of its records."""
 
 R = TypeVar("R", bound=Record)
 
@@ -62,7 +62,7 @@ class Records(Generic[R]):
     """Records of one type (`Client.control_results`, `Client.documents.records` and others).
 
     The documents stay at the node; the ledger has commitments to them, and facts that identify
-    nobody. Filing takes the role `inspector` (`annotator` for reference data) or `officer`.
+    nobody. Filing needs the role `inspector` (`annotator` for reference data) or `officer`.
     """
 
     def __init__(self, transport: Transport, record_type: str, shape: type[R]) -> None:
@@ -73,16 +73,16 @@ class Records(Generic[R]):
     def find(
         self, *, outline: bool = False, withdrawn: bool | None = None, **question: Unpack[RecordQuestion]
     ) -> Iterator[R]:
-        """Records that meet every condition, the newest first.
+        """Yields the records that match all filters, the newest first.
 
-        With `outline`, they come without their documents: enough to see which are new. Their owners are
-        told of every document that somebody reads.
+        With `outline`, records come without their documents, which is enough to see which are new. Each
+        read of a document is reported to its owner.
 
         `withdrawn` includes or omits withdrawn records. By default, the node omits them only from a search
         by `finding`, `irregularity`, `category` or `purpose`.
 
-        This returns what the node has now; `collect` waits for records that are still to come. With
-        `changed_since`, the order is arbitrary and a record can come twice.
+        This returns what the node has now; `collect` waits for records that are still to come. With the
+        deprecated `changed_since` (use the feed), the order is arbitrary and a record can come twice.
         """
         for page in self._pages(question, outline=outline, withdrawn=withdrawn):
             yield from map(self._read, page["records"])
@@ -100,7 +100,7 @@ class Records(Generic[R]):
         The call waits up to `wait` seconds (60 by default, 0 with `allow_incomplete`) for the missing
         records of `member`, or of all members. A listing of several pages waits once more at its end, for
         records that were corrected meanwhile. Withdrawn records are left out, unless `withdrawn` or
-        `changed_since` is set.
+        the deprecated `changed_since` is set.
 
         Raises:
             IncompleteError: records are still missing, and `allow_incomplete` is not set.
@@ -168,10 +168,10 @@ class Records(Generic[R]):
     def show(
         self, id: str, *, member: str | None = None, version: int | None = None, purpose: str | None = None
     ) -> R:
-        """A version of a record of `member`, of the node's own if absent; the newest if none is named.
+        """Returns a version (default: the newest) of a record of `member` (default: the node's own).
 
-        `unknown-record` if there is none. With `purpose`, the document has only the fields that are shared
-        for that purpose, and a record that may not be used for it is unknown.
+        Raises `unknown-record` if there is none. With `purpose`, the document has only the fields that are
+        shared for that purpose, and a record that may not be used for it is unknown.
         """
         query = {"member": member, "version": version, "purpose": purpose}
         return self._read(self._transport.get(*self._path, id, query=query))
@@ -187,7 +187,7 @@ class Records(Generic[R]):
         return shown.document if shown.version == outline.version else None
 
     def history(self, id: str, *, member: str | None = None) -> Iterator[Version]:
-        """All versions of a record, the oldest first: who judged, and what changed."""
+        """Yields all versions of a record, the oldest first, with their authors and changes."""
         query = {"member": member, "from": None}
         while True:
             page = self._transport.get(*self._path, id, "versions", query=query)
@@ -197,19 +197,19 @@ class Records(Generic[R]):
             query["from"] = page["next"]
 
     def prove(self, id: str, *fields: str, version: int | None = None) -> bytes:
-        """A proof bundle of all versions of a record: see `precinto.verify`.
+        """Returns a proof bundle of all versions of a record: see `precinto.verify`.
 
-        Of the document itself it shows the `fields` alone: JSON pointers, such as `/result` or
-        `/lines/0`, which stands for all within. The fields are those of `version`, by default the newest.
+        The bundle discloses only the document's `fields`: JSON pointers such as `/result` or `/lines/0`,
+        each including all nested fields. The fields are those of `version`, by default the newest.
         """
         query = {"fields": ",".join(fields) or None, "version": version}
         return fetch_proof(self._transport, *self._path, id, query=query)
 
     def prove_all(self, records: Iterable[tuple[str, str]]) -> Iterator[bytes]:
-        """Proof bundles of what the ledger has of records, each named by its member and id.
+        """Yields proof bundles of the ledger entries of records, each specified by its member and id.
 
-        Each bundle has all versions of up to 1000 of them: see `precinto.verify`. It is of the newest state
-        that members have signed, which may lack what was just filed.
+        Each bundle has all versions of up to 1000 records: see `precinto.verify`. It proves the newest
+        state that members have signed, which may lack a record that was just filed.
         """
         named = ({"member": member, "id": own} for member, own in dict.fromkeys(records))
         while some := list(islice(named, MAX_OUTLINE)):
@@ -231,12 +231,12 @@ class Records(Generic[R]):
         wait: float | None = WAIT,
         follows: Iterable[int | None] | None = None,
     ) -> list[Filing]:
-        """Files any number of documents, or only checks them: what became of each, in order.
+        """Files or only validates any number of documents, and returns the result of each, in order.
 
-        One whose `reference` is known becomes a new version of that record, and the same document
-        again changes nothing: who was interrupted files all of them again. Different documents
-        with the same one are all refused. `BatchMode.STRICT` holds for each request of its own, of up to
-        250 documents; to file nothing unless all are good, check them all first.
+        A document with a known `reference` becomes a new version of that record. Filing the same document
+        again changes nothing, so file all documents again after an interruption. Different documents with
+        one reference are all refused. `BatchMode.STRICT` applies to each request of up to 250 documents
+        separately. To file nothing unless all are valid, run `BatchMode.CHECK` first.
 
         `follows` has, for each document, the version on which it is based: 0 if the record must be new,
         `None` for any version. The node refuses a document with `not-newest` if the record has changed, and
@@ -253,7 +253,7 @@ class Records(Generic[R]):
         complete: bool = False,
         follows: Iterable[int | None] | None = None,
     ) -> Iterator[Filing]:
-        """The same, as the answers come.
+        """Files documents like `file`, and yields the results as the responses arrive.
 
         With `complete`, the node fills in `entered` and `author.pseudonym` where a control result omits
         them. Pass a list: in an iterator, the first of two different documents with one reference is sent
@@ -292,7 +292,7 @@ class Records(Generic[R]):
     def withdraw(
         self, id: str, reason: str, *, wait: float | None = WAIT, follows: int | None = None
     ) -> Filing:
-        """Declares for ever that a record no longer counts (role `supervisor`); it stays visible.
+        """Withdraws a record permanently (role `supervisor`). It stays visible, but no longer counts.
 
         `reason` is a `WithdrawalReason`. Raises `not-newest` if `follows` is not the newest version.
         """
@@ -301,7 +301,7 @@ class Records(Generic[R]):
         return read(Filing, answer)
 
     def pending(self) -> Iterator[Pending]:
-        """What waits for a second person, where the node asks for one (its setting `records.approval`)."""
+        """Yields the proposals that await four-eyes approval (the node's setting `records.approval`)."""
         query: dict[str, Any] = {"limit": MAX_PAGE}
         while True:
             page = self._transport.get(*self._path, "pending", query=query)
@@ -311,7 +311,7 @@ class Records(Generic[R]):
             query["cursor"] = page["next"]
 
     def approve(self, proposals: Iterable[Pending], *, wait: float | None = WAIT) -> list[Filing]:
-        """Approves up to 1000 things that others have proposed (role `supervisor`)."""
+        """Approves up to 1000 proposals of other people (role `supervisor`)."""
         form = {"proposals": [{"id": it.id, "proposal": it.proposal} for it in proposals]}
         answer = self._transport.write(*self._path, "approve", form=form, query=wait_query(wait))
         return [read(Filing, it) for it in answer["results"]]
@@ -345,7 +345,7 @@ def read_record(shape: type[R], answer: Any) -> R:
 
 
 class ControlResults(Records[ControlResult]):
-    """What controls found."""
+    """Control results: the records of customs inspections and their findings."""
 
     def __init__(self, transport: Transport) -> None:
         super().__init__(transport, "control-result", ControlResult)
@@ -362,8 +362,8 @@ class ControlResults(Records[ControlResult]):
     ) -> pd.DataFrame:
         """Returns the results of `collect` as a data frame: see `precinto.frames.control_results_frame`.
 
-        The frame's `attrs` have `resume`, `excluded`, `withdrawn` and `missing` of the `Listing`. An
-        incomplete frame (`allow_incomplete`) comes with a warning.
+        The frame's `attrs` have `excluded`, `withdrawn`, `missing` and the deprecated `resume` of the
+        `Listing`. An incomplete frame (`allow_incomplete`) comes with a warning.
         """
         from precinto.frames import control_results_frame  # noqa: PLC0415, pandas is optional
 

@@ -273,7 +273,7 @@ AMOUNTS = ("score", "recovered", "quantity", "net_mass", "value", "net_mass_foun
 TERMS = ("partial", "usable", "agreements", "purposes", "keep_until")
 """Columns that describe the exporting node's copy of the record."""
 CAUSE = "cause"
-"""The column that an incremental export appends: why a row is not usable."""
+"""The column that an incremental export appends: the reason why a row is not usable."""
 
 
 def kinds(*, lines: bool) -> dict[str, Kind]:

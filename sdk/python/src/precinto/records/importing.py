@@ -1,4 +1,4 @@
-"""The command `import`: the node reads and validates a table, and the valid records are filed."""
+"""The command `import`, for Parquet files: the node validates the rows, and valid records are filed."""
 
 from __future__ import annotations
 

@@ -22,7 +22,7 @@ TYPES: dict[str, Callable[[Client], Records[Any]]] = {
     "reference-table": lambda client: client.tables.records,
     "aeo": lambda client: client.aeo.records,
 }
-"""What the rows of an import can be, and where a client has such records."""
+"""The record types of an import, each with a function that returns a client's `Records` of that type."""
 READING = (
     "encoding",
     "separator",
@@ -56,7 +56,7 @@ FILTERS = (
 
 
 def parse(arguments: Sequence[str]) -> argparse.Namespace:
-    """What is asked: `command` is its name. A wrong question ends the program with a hint."""
+    """Parses the arguments; `command` is the subcommand's name. Exits with a hint on a usage error."""
     parser = argparse.ArgumentParser(
         prog="python -m precinto.records",
         description="Export control results as tables, and import Parquet files.",

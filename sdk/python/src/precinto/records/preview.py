@@ -22,7 +22,7 @@ MAX_FILE_BYTES = 32 << 20
 PROBE_ABOVE = 16 << 10
 """Size of a file, in bytes, above which an empty request precedes the upload."""
 PREVIEW_SECONDS = 930.0
-"""Longer than the deadline of a preview at the node (900 s) and at its proxy."""
+"""Timeout of a preview, in seconds: longer than the deadline at the node (900 s) and at its proxy."""
 
 
 def place(line: int, position: int | None) -> str:

@@ -1,4 +1,4 @@
-"""How far a long command has come, on a terminal."""
+"""Shows the progress of a long command on a terminal."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from typing import TypeVar
 
 REFRESH = 0.1
-"""Seconds after which the line is written anew: as often as one can read it."""
+"""Minimum interval between updates of the progress line, in seconds, so that it stays readable."""
 
 T = TypeVar("T")
 MAX_SHOWN = 50
@@ -17,7 +17,7 @@ MAX_SHOWN = 50
 
 
 def shown(what: str, items: Iterable[T], total: int) -> Iterator[T]:
-    """The items, with a line on standard error that counts them; none where that is no terminal."""
+    """Yields the items, and shows a progress line if standard error is a terminal."""
     if not sys.stderr.isatty():
         yield from items
         return
@@ -50,7 +50,7 @@ def status_line(line: str) -> Iterator[None]:
 
 
 def _write(line: str) -> None:
-    """In the place of the last line, which was perhaps longer."""
+    """Overwrites the previous line, which may have been longer."""
     sys.stderr.write(f"\r\x1b[K{line}")
     sys.stderr.flush()
 

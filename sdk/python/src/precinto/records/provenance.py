@@ -39,13 +39,13 @@ __all__ = [
 ]
 
 SIGNED_WITHIN = 60.0
-"""Seconds that members may take to sign the newest row: a large import leaves their nodes behind."""
+"""Maximum wait, in seconds, for members to sign the newest row. Nodes lag after a large import."""
 PAUSE = 0.2
-"""Seconds before a proof is asked for again."""
+"""Seconds between two requests for a proof."""
 
 
 def wait_until_signed(records: Records[Any], named: tuple[str, str], recorded: datetime) -> None:
-    """Waits until proofs have what was `recorded` of a record, and so all that came before.
+    """Waits until proofs cover a record's version of the time `recorded`, and thus all earlier data.
 
     Raises:
         PrecintoError: `not-attested`, after `SIGNED_WITHIN` seconds.

@@ -40,7 +40,7 @@ class PullState:
     scope: dict[str, str]
     """Channel, node and filters. The position is valid for these only."""
     resume: str
-    """`Listing.resume` of the pull."""
+    """The node's cursor after the last pull, from which the next pull resumes."""
     agreements: tuple[str, ...] = ()
     """Only earlier releases use this field."""
     delivered: dict[str, str] | None = None
@@ -80,7 +80,7 @@ class Pull:
 
     listing: Listing[ControlResult]
     causes: dict[str, str]
-    """Why a result of the listing is not usable, by `member/id`."""
+    """The reason why a result of the listing is not usable, by `member/id`."""
     delivered: dict[str, str]
     """The next `PullState.delivered`."""
 

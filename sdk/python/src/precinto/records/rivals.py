@@ -1,4 +1,4 @@
-"""Different documents of one call that have the same reference. The node sees only those of one request."""
+"""Detects rivals: different documents with one reference in one call. A node sees only one request."""
 
 from __future__ import annotations
 

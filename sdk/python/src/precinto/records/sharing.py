@@ -35,7 +35,7 @@ class Source:
 
     member: str
     agreement: str | None
-    """`None` for the records of the node's own member."""
+    """The agreement's id; `None` for the records of the node's own member."""
     held: int
     """Number of records that the node has."""
     missing: int
@@ -100,7 +100,7 @@ class Holder:
     destroyed: datetime | None
     """Time at which the partner declared its copy erased."""
     readers: tuple[NotarizedReads, ...]
-    """The newest first."""
+    """The reads that the partner reported, the newest first."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

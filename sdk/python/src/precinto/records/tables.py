@@ -1,8 +1,8 @@
-"""Tables whose rows are records: a column for each field, named by its place in the document.
+"""Tables whose rows are records, with one column for each field, named by its path in the document.
 
-The names are JSON pointers without the first slash: `reference`, `lines/0/hs`, `lines/1/hs`. What is
-wrong with a value is for the node to say; here only a table is refused that cannot be read as one, or
-that the node would accept with another meaning.
+The names are JSON pointers without the first slash: `reference`, `lines/0/hs`, `lines/1/hs`. The node
+validates the values. This module refuses only a table that it cannot parse, or that the node would accept
+with another meaning.
 """
 
 from __future__ import annotations
@@ -44,13 +44,13 @@ _REFERENCES = ("reference", "file/sha256", "number")
 """The first of these columns that a table has identifies its records."""
 
 _MAX_NAMES = 16
-"""Twice as deep as fields of records lie."""
+"""Maximum depth of a column's path: twice that of the deepest field of a record."""
 _MAX_DECIMALS = 9
-"""Of numbers in records."""
+"""Maximum number of decimal places in a record."""
 EXPORT_COLUMN = "precinto_export"
 """The column that marks an export of whole records (docs/using/EXPORT.md)."""
 _MAX_DIGITS = 16
-"""Of integers that JSON carries without loss."""
+"""Maximum number of digits of an integer: that of 2^53 - 1, the limit of exact integers in JSON."""
 
 _CELL_START = r"(?:^|(?<=[,;\t\r\n]))"
 """A position where a spreadsheet can begin a cell, whichever separator it splits the file at."""
@@ -64,11 +64,11 @@ _MAX_CELL = 1 << 21
 """Characters of a CSV cell: more than a whole record has."""
 
 Tree = dict[str, Any]
-"""Nested fields by name; those of a list by their number in the columns' names."""
+"""Nested fields by name. The keys of a list's entries are the numbers in the column names."""
 
 
 class TableError(ValueError):
-    """A file that is no table of records, and why."""
+    """A file that is not a valid table of records. The message gives the reason."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,16 +76,16 @@ class Row:
     """A row that is a record."""
 
     number: int
-    """As spreadsheets count: the first below the names is 2."""
+    """The row's number as in a spreadsheet: the first row below the headings is 2."""
     fields: Tree
 
     @property
     def document(self) -> dict[str, Any]:
-        """The record. Of a list, entries whose cells are all empty are left out."""
+        """The record's document. List entries whose cells are all empty are omitted."""
         return {name: _value(it) for name, it in self.fields.items()}
 
     def column(self, pointer: str) -> str:
-        """The column from which the document has what is at a JSON pointer."""
+        """Returns the name of the column that supplies the document's value at a JSON pointer."""
         at: Any = self.fields
         names = []
         for name in pointer.split("/")[1:]:
@@ -97,14 +97,14 @@ class Row:
 
 
 def read_table(path: Path) -> Iterator[Row]:
-    """The rows of a CSV file, or of a Parquet file (needs `precinto[parquet]`).
+    """Yields the rows of a CSV file, or of a Parquet file (needs `precinto[parquet]`).
 
     CSV is in UTF-8, with commas, semicolons or tabs between its cells. An empty cell is a field that
-    the record does not have; empty rows, and empty columns without a name at the end, are passed over.
+    the record does not have; empty rows, and empty columns without a name at the end, are skipped.
     The apostrophes that `harmless` adds to CSV cells are removed. `Records.preview` reads more formats.
 
     Raises:
-        TableError: it is no such file, its columns do not go together, two rows have the same reference,
+        TableError: the file is not such a table, its columns conflict, two rows have the same reference,
             or a file with semicolons or tabs has an ambiguous number such as `24.000`.
 
     """
@@ -276,7 +276,7 @@ def _check_columns(columns: Sequence[str]) -> None:
 
 
 def _written(column: str, value: object) -> str | int | None:
-    """A cell as records write it; `None` if it is empty."""
+    """Returns a cell's value in the format of records; `None` if the cell is empty."""
     # A float that is no number differs from itself.
     if value is None or value == "" or value != value:  # noqa: PLR0124
         return None
@@ -298,7 +298,7 @@ def _written(column: str, value: object) -> str | int | None:
 
 
 def _entries(fields: object) -> list[str] | None:
-    """The numbers of a list's entries, in order; `None` if it is none."""
+    """Returns the numbers of a list's entries, in order; `None` if `fields` is not a list."""
     if not isinstance(fields, Mapping) or not all(it.isdecimal() for it in fields):
         return None
     return sorted(fields, key=int)

@@ -1,4 +1,4 @@
-"""Records that an administration keeps at its node: the words for them, and what a node answers.
+"""Enumerations, query filters and response types for records.
 
 Enumerations are in the order in which the ledger numbers their values.
 """
@@ -17,20 +17,20 @@ from precinto.types import Transaction
 
 
 class Finding(StrEnum):
-    """What a control found, as far as one can learn from it."""
+    """The outcome of a control, as a label for training."""
 
     CONFORMING = "conforming"
-    """The goods were looked at and were as declared."""
+    """The goods were inspected and were as declared."""
     MINOR = "minor"
     """Minor discrepancies, without consequences."""
     DISCREPANCY = "discrepancy"
     """Not as declared, or not allowed."""
     NOT_VERIFIED = "not-verified"
-    """Released without a look at the goods: nothing is known, which must not count as conforming."""
+    """The goods were released uninspected. Nothing is known, so this must not count as conforming."""
 
 
 class Category(StrEnum):
-    """What kind of thing was irregular."""
+    """The category of an irregularity."""
 
     VALUATION = "valuation"
     CLASSIFICATION = "classification"
@@ -53,14 +53,14 @@ class Category(StrEnum):
 
 
 class Modality(StrEnum):
-    """How the goods were looked into."""
+    """The technique with which the goods were examined."""
 
     X_RAY = "x-ray"
     SPECTRUM = "spectrum"
 
 
 class Nature(StrEnum):
-    """Where reference data comes from: each kind has its own bias."""
+    """The origin of reference data. Each kind has its own bias."""
 
     REAL = "real"
     SYNTHETIC = "synthetic"
@@ -68,7 +68,7 @@ class Nature(StrEnum):
 
 
 class AnnotationState(StrEnum):
-    """How far one can rely on annotations."""
+    """The review state of a record's annotations, which indicates their reliability."""
 
     NONE = "none"
     PROPOSED = "proposed"
@@ -77,7 +77,7 @@ class AnnotationState(StrEnum):
 
 
 class Licence(StrEnum):
-    """What reference data may be used for."""
+    """The permitted use of reference data."""
 
     OPEN = "open"
     RESEARCH = "research"
@@ -86,7 +86,7 @@ class Licence(StrEnum):
 
 
 class WithdrawalReason(StrEnum):
-    """Why a record no longer counts."""
+    """The reason for a record's withdrawal."""
 
     MISTAKE = "mistake"
     DUPLICATE = "duplicate"
@@ -115,19 +115,19 @@ class CopyState(StrEnum):
 
 
 class RecordQuestion(TypedDict, total=False):
-    """Which records are looked for: those that meet every condition present."""
+    """Filters of a record search. A record must match all of them."""
 
     member: str
-    """That owns them; all that the node has if absent, also what others gave under agreements."""
+    """The owner. By default, all records at the node, including those that partners share."""
     reference: str
-    """The administration's own."""
+    """The administration's own reference."""
     identifier: tuple[str, str]
     """Scheme and number of a consignment (`container`, `mrn`, `ucr`, `parcel`) or an operator (`eori`)."""
     hs: str
-    """2, 4 or 6 digits."""
+    """A Harmonized System (HS) code of 2, 4 or 6 digits."""
     finding: str
     irregularity: str
-    """Code of its type, such as `drugs`."""
+    """Code of an irregularity's type, such as `drugs`."""
     category: str
     text: str
     """Words of descriptions and remarks."""
@@ -138,19 +138,19 @@ class RecordQuestion(TypedDict, total=False):
     purpose: str
     """Only own records, and partners' records that an agreement in force shares for this `Purpose`."""
     changed_since: When | str
-    """Only records that were filed, corrected, withdrawn or received since a time, a day in UTC, or an
-    earlier `Listing.resume` of the same node. A record without a document was erased, or a correction
-    made it stop matching or being shared: drop your copy."""
+    """Deprecated: use the feed. Only records that were filed, corrected, withdrawn or received since a
+    time, a day in UTC, or an earlier `Listing.resume` of the same node. A record without a document was
+    erased, or a correction made it stop matching or being shared: delete your copy."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Delay:
-    """How late a version of a record is."""
+    """The delays with which a version of a record was entered and recorded."""
 
     entry: timedelta
-    """From the control, or the image, until it was entered in the administration's own system."""
+    """Time from the control, or the image, to its entry in the administration's own system."""
     recording: timedelta
-    """From then until it was on the ledger."""
+    """Time from that entry to the recording on the ledger."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -158,33 +158,33 @@ class Record:
     """A version of a record."""
 
     member: str
-    """That owns it."""
+    """The member that owns the record."""
     id: str
     version: int
     transaction: str
-    """The one that put it on the ledger."""
+    """Id of the transaction that recorded this version."""
     recorded: datetime
-    """Ledger time of that."""
+    """Ledger time at which this version was recorded."""
     withdrawn: WithdrawalReason | None
-    """Why it no longer counts."""
+    """The reason for the withdrawal; `None` if the record is not withdrawn."""
     commitment: str
-    """Of the document."""
+    """The commitment (salted hash) of the document."""
     schema: str
-    """SHA-256 of the JSON Schema under which it is valid."""
+    """SHA-256 of the JSON Schema under which the document is valid."""
     tags: tuple[str, ...]
     """Lookup tags of the consignment's identifiers."""
     endorsed_by: tuple[str, ...]
-    """Other members whose people signed it."""
+    """The other members that endorsed this version."""
     document: dict[str, Any] | None = field(metadata={"json": "record"})
-    """As its author wrote it (docs/using/RECORDS.md), decimals as text; `None` if the node lacks it."""
+    """The document as filed (docs/using/RECORDS.md), with decimals as text; `None` if the node lacks it."""
     partial: bool = False
     """Whether the document has only the fields that its owner shares."""
     lost: bool = False
     """Whether the owner has lost the document."""
     delay: Delay | None = None
-    """`None` if the document that the node has does not tell."""
+    """The delays of this version; `None` if the node's copy of the document lacks the times."""
     approved_by: str | None = None
-    """Pseudonym of the second person of its owner, if one had to approve it."""
+    """Pseudonym of the approver, if the version needed four-eyes approval."""
     sharing: Sharing | None = None
     """Terms of use of a partner's document; `None` for own records and erased ones."""
     state: CopyState | None = None
@@ -200,7 +200,7 @@ class Listing(Generic[_R]):
 
     records: tuple[_R, ...]
     resume: str
-    """The value to pass as `changed_since` to the same node for all later changes."""
+    """Deprecated: use the feed. The value of `changed_since` that lists this node's later changes."""
     excluded: int
     """Number of matching records that are not shared for the query's `purpose`."""
     withdrawn: int
@@ -213,79 +213,79 @@ class Listing(Generic[_R]):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ControlResult(Record):
-    """What a control found, with the facts that all members may know."""
+    """A control result, with the public facts that all members may know."""
 
     month: str
-    """Of the control, `YYYY-MM`."""
+    """Month of the control, as `YYYY-MM`."""
     finding: Finding
     chapter: int
     """HS chapter of the goods; 0 for none or several."""
     categories: tuple[Category, ...]
-    """Of what was irregular."""
+    """The categories of the irregularities."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ReferenceData(Record):
-    """Images or spectra to learn from, with the facts that all members may know."""
+    """Images or spectra for training, with the public facts that all members may know."""
 
     modality: Modality
     nature: Nature
     images: int
-    """How many images or spectra."""
+    """Number of images or spectra."""
     categories: tuple[Category, ...]
-    """Of irregular goods that they show."""
+    """The categories of the irregular goods that the images or spectra show."""
     annotation: AnnotationState
     licence: Licence
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class OperatorRecord(Record):
-    """Who an Authorized Economic Operator is, as far as the node was given it."""
+    """The details of an Authorized Economic Operator, with the fields that the node has received."""
 
     number: str
-    """Of the authorization."""
+    """Number of the authorization."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Fault:
-    """Something wrong at one place of a document."""
+    """A validation error in a document."""
 
     pointer: str
-    """Where: a JSON pointer, such as `/lines/0/hs`."""
+    """Location of the error: a JSON pointer, such as `/lines/0/hs`."""
     code: str
-    """What, for programs."""
+    """The machine-readable error code."""
     hint: str
-    """What to do about it, for people."""
+    """The suggested fix, for people to read."""
 
 
 class Outcome(StrEnum):
-    """What became of a document."""
+    """The outcome of filing a document."""
 
     GOOD = "good"
-    """Nothing is wrong with it; it was only checked."""
+    """The document is valid. It was only checked, not filed."""
     UNCHANGED = "unchanged"
-    """The ledger has the same already."""
+    """The ledger already has this document."""
     FILED = "filed"
     PROPOSED = "proposed"
-    """A second person must approve it."""
+    """The document awaits four-eyes approval."""
     REFUSED = "refused"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Filing:
-    """What became of a document, and of which record it is a version."""
+    """The result of filing a document, with the id and version of its record."""
 
     outcome: Outcome
     id: str | None
     version: int | None
     transaction: Transaction | None
-    """What puts it on the ledger."""
+    """The transaction that records the version on the ledger."""
     proposal: str | None
-    """By what the second person names it."""
+    """Id of the proposal, which the approver specifies."""
     faults: tuple[Fault, ...] = ()
-    """Everything that is wrong with it."""
+    """All validation errors of the document."""
     error: PrecintoError | None
-    """Why it was refused although it may be good."""
+    """The reason for a refusal other than a validation error."""
     comparison: Comparison | None = None
     """For `Outcome.GOOD`: the comparison with the record. Nodes of earlier releases return none."""
 
@@ -313,14 +313,14 @@ class Comparison:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Change:
-    """A place of a document that changed."""
+    """A changed field of a document."""
 
     pointer: str
     """A JSON pointer, such as `/lines/0/hs`."""
     before: Any = None
-    """`None` if nothing stood there."""
+    """The old value; `None` if the field was added."""
     after: Any = None
-    """`None` if nothing stands there now."""
+    """The new value; `None` if the field was removed."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -332,9 +332,9 @@ class Version:
     recorded: datetime
     withdrawn: WithdrawalReason | None
     author: Any = None
-    """Who judged, and how, as the document says."""
+    """The author and the method of the assessment, as the document states them."""
     changes: tuple[Change, ...] | None
-    """What is other than in the version before; `None` if the node does not have both documents."""
+    """The differences from the previous version; `None` if the node does not have both documents."""
     reason: str | None = None
     """The supervisor's reason, if this version activates an own model."""
     reason_unreadable: bool = False
@@ -345,14 +345,14 @@ class Version:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Pending:
-    """What one person of the administration proposed, and another one must approve."""
+    """A proposed filing, withdrawal or erasure that awaits four-eyes approval."""
 
     id: str
     proposal: str
     withdrawal: WithdrawalReason | ProposedErasure | None
-    """Why the record is to be withdrawn, or what is to be erased; `None` if the document is to be filed."""
+    """The reason for a withdrawal, or the kind of erasure; `None` if the document is to be filed."""
     proposed_by: str
-    """A pseudonym."""
+    """Pseudonym of the proposer."""
     role: str
     proposed: datetime
     document: dict[str, Any] | None = field(metadata={"json": "record"})

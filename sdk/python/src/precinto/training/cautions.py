@@ -69,7 +69,7 @@ def of_pooling(
 def of_data(
     found: TrainingSet, labels: Sequence[str], train: Sequence[Case], val: Sequence[Case]
 ) -> Cautions:
-    """Warns of what the images cannot teach or show, and of their terms."""
+    """Warns of gaps in the training and validation images, and of the set's terms of use."""
     yield from of_counts(labels, [tally(train), tally(val)])
     yield from of_natures(val, trained_on_real=any(it.scan.nature == "real" for it in train))
     if len(labels) < len(found.classes):

@@ -13,7 +13,7 @@ from precinto.training import TrainingError
 FORMAT = "precinto/training-set/1"
 NATURES = ("real", "staged", "synthetic")
 MAX_IMAGES = 50_000
-"""The feature vectors of all images are held in memory."""
+"""Maximum number of images in a set, because all feature vectors are held in memory."""
 REBUILD = "run `python -m precinto.library build` to complete or repair the set"
 
 T = TypeVar("T")
@@ -31,7 +31,7 @@ class Scan:
     nature: str
     is_validation: bool
     consignment: str | None = None
-    """The same for all scans of one cargo."""
+    """The consignment's name, which is equal for all scans of one cargo."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -43,7 +43,7 @@ class Case:
     sha256: str
     labels: frozenset[str]
     bit_depth: int = 0
-    """As in the record; 0 if the set does not state it."""
+    """The bit depth in the record; 0 if the set does not state it."""
 
     def check_digest(self) -> None:
         """Raises an error if the file is missing or differs from the record's."""

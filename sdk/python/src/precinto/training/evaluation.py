@@ -15,7 +15,7 @@ from precinto.training.images import Floats
 
 RESAMPLES = 1000
 MIN_SCANS = 5
-"""With fewer positive or negative scans, a bootstrap is too narrow to show that a method is better."""
+"""Minimum number of positive and of negative scans. With fewer, a bootstrap interval is too narrow."""
 
 Draws = NDArray[np.float64]
 """The observed value, followed by the value in each resample."""

@@ -33,7 +33,7 @@ class Decoded:
     depth: int | None = None
     """For grey of more than 8 bits: the bit depth whose top became white."""
     estimate: int | None = None
-    """For the same images: the bit depth that the values suggest."""
+    """For grey of more than 8 bits: the bit depth that the values suggest."""
 
     @property
     def is_dark(self) -> bool:

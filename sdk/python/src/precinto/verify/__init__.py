@@ -1,12 +1,12 @@
 """Offline verification of proof bundles (`.precinto` files), without a node and without a network.
 
-Mental model: a bundle shows what the ledger contains, with hashes that lead up to a checkpoint, and a
-majority of the administrations signed that checkpoint. `verify` needs nothing but the bundle and a
-`Trust`: which channel, and who signs for it. It gives a `Proof`, or it raises `ProofError`.
-`verify_list` does the same for the proof of a checked list.
+A bundle has ledger content, hashes that link it to a checkpoint, and the signatures of a majority of the
+administrations on that checkpoint. `verify` needs only the bundle and a `Trust`, which identifies the
+channel and its signers. It returns a `Proof` or raises `ProofError`. `verify_list` does the same for the
+proof of a checked list.
 
-This is written from docs/assurance/FORMATS.md alone and shares no code with the ledger, so that
-each finds the mistakes of the other. `python -m precinto.verify --help` is the same as a command.
+This package is written from docs/assurance/FORMATS.md alone and shares no code with the ledger, so that
+each finds the other's mistakes. For the command line, see `python -m precinto.verify --help`.
 """
 
 from precinto.verify.answers import answer

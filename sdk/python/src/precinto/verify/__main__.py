@@ -1,7 +1,7 @@
-"""Says what a proof bundle proves.
+"""Verifies a proof bundle, and prints what it proves.
 
-Exit status 0 if it is verified, 1 if it is refused, 2 if the question is wrong, 5 if --check finds that
-the answer is no or unproven, 6 if this verifier does not support the file or its check.
+The exit status is 0 if the bundle is verified, 1 if it is refused, 2 for a usage error, 5 if --check finds
+that the answer is no or unproven, and 6 if this verifier does not support the file or its check.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Authorizations from their proven histories: how each stood at any time."""
+"""Derives the status of authorizations at any time from their proven histories."""
 
 from __future__ import annotations
 
@@ -28,23 +28,23 @@ _FINAL = (AeoStatus.REVOKED, AeoStatus.WITHDRAWN, AeoStatus.ANNULLED)
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ProvenAuthorization:
-    """An authorization with all that its member ever recorded about it."""
+    """An authorization with its complete recorded history."""
 
     operator: str
     """The operator's lookup tag."""
     member: str
     number: str
     history: tuple[HistoryEntry, ...]
-    """Oldest first."""
+    """The transitions, oldest first."""
     issuer_left: datetime | None = None
-    """When the member was removed from the network."""
+    """The time at which the member was removed from the network."""
     issuer_unproven: bool = False
     """Whether the bundle fails to show that the member is still in the network."""
 
     def standing(self, effective: datetime, known: datetime | None = None) -> StandingAuthorization | None:
-        """How it stood at a time.
+        """Returns the authorization with its status at the time `effective`.
 
-        With `known`, only what was recorded by then counts; `None` if nothing was.
+        With `known`, only data recorded by then counts. Returns `None` if nothing was recorded yet.
         """
         left = None if known and self.issuer_left and known < self.issuer_left else self.issuer_left
         known = known or self.history[-1].recorded
@@ -75,7 +75,7 @@ class ProvenAuthorization:
 def _standing(
     effective: datetime, last: HistoryEntry, status: HistoryEntry, terms: Authorization
 ) -> tuple[Standing, datetime]:
-    """The standing, and since when."""
+    """Returns the status, and the time at which it began."""
     recorded, day = status.authorization.status, effective.astimezone(UTC).date()
     if recorded in _FINAL:
         return Standing(recorded), status.effective
@@ -94,7 +94,7 @@ def _start(day: date) -> datetime:
 
 
 def read_history(log: bytes | tuple[LogEntry, ...]) -> ProvenAuthorization:
-    """The authorization that has this record log of transitions."""
+    """Decodes an authorization from its record log of transitions."""
     if isinstance(log, bytes):
         raise ProofError("an authorization's history is not a valid record log")
     history = tuple(_read_transition(index, entry) for index, entry in enumerate(log))
@@ -137,7 +137,7 @@ def _read_person(reader: Reader) -> Person:
 
 
 def read_authorization(reader: Reader) -> Authorization:
-    """An authorization as the contract writes it."""
+    """Reads an authorization in the contract's encoding."""
     reader.array(9)
     operator, member, number, valid_from = _hex(reader), reader.text(), reader.text(), reader.day()
     terms = reader.array(4, 6)

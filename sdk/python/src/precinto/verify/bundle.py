@@ -1,4 +1,4 @@
-"""The whole bundle: seals, the head, and the claims that it proves."""
+"""Verifies a whole bundle: its seals, its head and its claims."""
 
 from __future__ import annotations
 
@@ -34,34 +34,34 @@ _TAGS = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Proof:
-    """What a bundle proves, and who answers for it. It says nothing of what came later."""
+    """The verified content of a bundle, and its signers. A proof says nothing about later changes."""
 
     channel: str
     """Genesis hash."""
     epoch: int
     """Number of recoveries. Transactions acknowledged just before a recovery may be missing."""
     height: int
-    """The newest block it knows."""
+    """Height of the newest block that the proof covers."""
     time: datetime
-    """Ledger time of that block: as of when the listings are true."""
+    """Ledger time of that block, as of which the listings are true."""
     signed_by: tuple[SignedBy, ...]
     """One signer of each member that signed."""
     size: int
-    """Leaves of the log."""
+    """Number of leaves in the log."""
     root: str
-    """Of the log."""
+    """Root hash of the log."""
     pin: Pin
-    """For the trust file: bundles that know less than this one are refused then."""
+    """A pin for the trust file, which makes the verifier refuse bundles older than this one."""
     transactions: tuple[ProvenTransaction, ...]
     listings: tuple[Listing, ...]
     disclosed: Disclosed | None
-    """Fields of a private record that a listing vouches for."""
+    """The disclosed fields of a private record whose commitment is in a listing."""
     signers_replaced: Replacement | None = None
     """Set if the trust file shows that the signers were replaced later: retired keys can backdate."""
     membership: Membership | None = None
     """The members that are proven to be present or removed. `verify` always sets this."""
     question: Question | None = None
-    """What the officer asked, if the file stores that. No member signed it."""
+    """The officer's question, if the file stores one. No member signed it."""
     answer: Answer | None = None
     """The answer to `question`; `None` without one, and for a document or a table."""
     holders: tuple[Holder, ...] = ()
@@ -69,10 +69,10 @@ class Proof:
 
 
 def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proof:
-    """What a bundle proves to who trusts this. The lookup key ties a question's identifier to its tag.
+    """Verifies a bundle against `trust`. The lookup key ties a question's identifier to its tag.
 
     Raises:
-        ProofError: it proves nothing, and why.
+        ProofError: the bundle proves nothing; the message gives the reason.
         UnsupportedError: a `ProofError` for a kind of file that this verifier does not check.
 
     """
@@ -86,10 +86,10 @@ def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proo
 
 
 def claimed_time(bundle: bytes) -> datetime:
-    """What `Proof.time` will be if the bundle holds. Nothing is verified: for who asked for it.
+    """Returns the `Proof.time` that a bundle claims, unverified. Use it only on a bundle you requested.
 
     Raises:
-        ProofError: it is no bundle.
+        ProofError: the file is not a bundle.
 
     """
     label, body = read_all(bundle, "bundle", _read_file)

@@ -1,4 +1,4 @@
-"""Commitments of records: whether a document, or some of its fields, are what the ledger vouches for."""
+"""Checks a document, or some of its fields, against a record's commitment on the ledger."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from precinto.verify.reader import MAX_U32, ProofError, Reader, Scalar, read_all
 
 
 class RecordType(StrEnum):
-    """What a record is about."""
+    """The type of a record."""
 
     AEO = "aeo"
     CONTROL_RESULT = "control-result"
@@ -29,26 +29,26 @@ class RecordType(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Disclosure:
-    """Some fields of a record, which are in its commitment."""
+    """Selected fields of a record, with the commitment that they belong to."""
 
     record_type: RecordType
     schema: str
-    """Hash of the JSON Schema under which its owner says it is valid."""
+    """Hash of the JSON Schema under which the owner claims that the record is valid."""
     most_fields: int
-    """The record has at most so many fields, and more than half as many."""
+    """Upper bound of the record's number of fields. The record has more than half as many."""
     fields: Mapping[str, Scalar]
-    """By JSON pointer."""
+    """The disclosed values, by JSON pointer."""
     commitment: str
-    """Of the record that has these fields."""
+    """Commitment of the record that has these fields."""
     indexes: tuple[int, ...] = ()
     """Position of each field among all fields of the record, which are sorted by pointer."""
 
 
 def commitment_of(document: str, secret: bytes, record_type: RecordType, schema: str) -> str:
-    """The commitment of a record: that of the ledger if the document is whole and unchanged.
+    """Computes a record's commitment, which equals the ledger's if the document is complete and unaltered.
 
     Raises:
-        RecordError: no record is like this.
+        RecordError: the document cannot be committed to.
 
     """
     fields = read_fields(document)
@@ -59,10 +59,10 @@ def commitment_of(document: str, secret: bytes, record_type: RecordType, schema:
 
 
 def verify_disclosure(disclosure: bytes, commitment: str) -> Disclosure:
-    """What a disclosure shows of the record with this commitment.
+    """Verifies a disclosure against a record's commitment, and returns the disclosed fields.
 
     Raises:
-        ProofError: it shows nothing of it, and why.
+        ProofError: the disclosure is invalid, or belongs to another record.
 
     """
     shown = read_all(disclosure, "disclosure", read_disclosure)
@@ -72,7 +72,7 @@ def verify_disclosure(disclosure: bytes, commitment: str) -> Disclosure:
 
 
 def read_disclosure(reader: Reader) -> Disclosure:
-    """A disclosure, with the commitment that follows from it."""
+    """Reads a disclosure, and computes the commitment that it implies."""
     reader.array(5)
     record_type, schema, size = reader.choice(RecordType), reader.hash(), reader.number(MAX_U32)
     if not 0 < size <= MAX_FIELDS or size & (size - 1):

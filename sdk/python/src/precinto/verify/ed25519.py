@@ -19,7 +19,7 @@ _D = -121665 * pow(121666, -1, _P) % _P
 
 
 def check_key(key: bytes) -> bytes:
-    """The public key; one that is not canonical, no point or of small order is refused."""
+    """Returns the key; raises `ProofError` if it is non-canonical, off the curve or of small order."""
     if len(key) != KEY_BYTES or not _is_sound(key):
         raise ProofError(f"{key.hex()} is not a valid public key")
     return key

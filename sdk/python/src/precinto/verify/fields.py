@@ -1,4 +1,4 @@
-"""Fields of records: what stands where in a JSON document, as docs/assurance/FORMATS.md defines it."""
+"""Splits a JSON document into the fields of a record, as docs/assurance/FORMATS.md defines them."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _MAX_DIGITS = len(str(MAX_INTEGER)) + 1
 
 
 class Unfit(Enum):
-    """Why a place in a document cannot be committed to: a stable code, and what to do."""
+    """The reason why part of a document cannot be committed to: a stable code and a hint."""
 
     NOT_JSON = "not-json", "this is no JSON document"
     HALF_CHARACTER = "half-character", "half of a surrogate pair: write the whole character"
@@ -42,16 +42,16 @@ class RecordError(Exception):
     """A document that cannot be committed to, with everything that is wrong in it."""
 
     def __init__(self, problems: list[tuple[str, Unfit]]) -> None:
-        """Takes JSON pointers with what is wrong there."""
+        """Takes pairs of a JSON pointer and the problem at that pointer."""
         self.problems = tuple(problems[:_MAX_PROBLEMS])
         super().__init__("\n".join(f"{pointer!a}: {unfit.value[1]}" for pointer, unfit in self.problems))
 
 
 def read_fields(document: str) -> dict[str, Scalar]:
-    """The fields of a JSON document: by JSON pointer, in the order in which they are committed to.
+    """Returns the fields of a JSON document by JSON pointer, in the order of the commitment.
 
     Raises:
-        RecordError: it cannot be committed to.
+        RecordError: the document cannot be committed to.
 
     """
     if len(document) > _MAX_BYTES:
@@ -81,7 +81,7 @@ def read_fields(document: str) -> dict[str, Scalar]:
 
 
 def unfit_field(pointer: str, value: object) -> Unfit | None:
-    """Why there can be no such field."""
+    """Returns the reason why a record cannot have this field; `None` if the field is allowed."""
     if len(pointer.encode()) > _MAX_POINTER_BYTES:
         return Unfit.LONG_POINTER
     if pointer.count("/") > _MAX_DEPTH:
@@ -92,7 +92,7 @@ def unfit_field(pointer: str, value: object) -> Unfit | None:
 
 
 class _Object(list[tuple[str, Any]]):
-    """An object with all of its names, also equal ones."""
+    """A JSON object that keeps duplicate names."""
 
 
 @dataclass
@@ -101,7 +101,7 @@ class _Found:
     problems: list[tuple[str, Unfit]] = field(default_factory=list)
 
     def add(self, pointer: str, value: Any) -> None:
-        """Adds what stands at a place and within it, unless there is too much already."""
+        """Adds the value at a pointer and its nested fields, unless a limit is already reached."""
         if len(self.fields) > MAX_FIELDS or len(self.problems) >= _MAX_PROBLEMS:
             return
         unfit = value if isinstance(value, Unfit) else _unfit(pointer, value)

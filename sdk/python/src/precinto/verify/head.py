@@ -1,4 +1,4 @@
-"""Where a bundle begins: the newest block of a log, and the checkpoint that members signed for it."""
+"""The head of a bundle: the newest block of a log, and the checkpoint that members signed for it."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _MAX_TIME_S = 2**63 - 1
 
 @dataclass(frozen=True, slots=True)
 class BlockLeaf:
-    """What the log says of a block."""
+    """A block's leaf in the log."""
 
     channel: bytes
     epoch: int
@@ -42,15 +42,15 @@ class SignedBy:
     """A node, or a member's root key, that signed the checkpoint."""
 
     node: int
-    """From 2**48 on, the number of a root key."""
+    """Id of the node. A number from 2**48 upwards identifies a root key."""
     member: str
     time: datetime
-    """When, by its own clock."""
+    """Time of the signature, by the signer's own clock."""
 
 
 @dataclass(frozen=True, slots=True)
 class Head:
-    """A log that ends with `block`, and who signed for it."""
+    """A log that ends with `block`, and the signers of its checkpoint."""
 
     size: int
     root: bytes
@@ -58,7 +58,7 @@ class Head:
     signed_by: tuple[SignedBy, ...]
 
     def read_leaf(self, reader: Reader, read: Callable[[Reader], T]) -> tuple[int, T]:
-        """A leaf of this log, with its index."""
+        """Reads a leaf, verifies its inclusion in this log, and returns its index and the leaf."""
         index, path = reader.number(), reader.items(Reader.hash)
         leaf, encoded = reader.encoding(read)
         if root_by_path(encoded, index, self.size, path) != self.root:
@@ -84,7 +84,7 @@ def read_head(reader: Reader, signers: SignerSet, trust: Trust) -> Head:
 
 
 def require_members(head: Head, required: int) -> None:
-    """Refuses a head that fewer members signed."""
+    """Raises `ProofError` if fewer than `required` members signed the head."""
     if len(head.signed_by) < required:
         raise ProofError(
             f"only {len(head.signed_by)} members signed block {head.block.height};"
@@ -100,7 +100,7 @@ def claimed_block(reader: Reader) -> BlockLeaf:
 
 
 def read_block_leaf(reader: Reader) -> BlockLeaf:
-    """A block's leaf of the log."""
+    """Reads a block's leaf of the log."""
     reader.array(16)
     reader.constant(b"\1\2")  # version and kind
     channel, epoch, height = reader.hash(), reader.number(), reader.number()
@@ -127,14 +127,14 @@ def _read_cosignature(reader: Reader) -> _Cosignature:
 
 
 def checkpoint_note(channel: bytes, epoch: int, size: int, root: bytes) -> str:
-    """The checkpoint as C2SP writes it."""
+    """Returns the text of a checkpoint in the C2SP format."""
     return f"precinto/{channel.hex()}/{epoch}\n{size}\n{b64encode(root).decode()}\n"
 
 
 def _check_cosignatures(
     cosignatures: Sequence[_Cosignature], signers: SignerSet, note: str
 ) -> tuple[SignedBy, ...]:
-    """Whose they are: all are valid, and each is another member's."""
+    """Verifies that all signatures are valid and from distinct members, and returns the signers."""
     # First, so that nobody is kept busy with a valid signature a thousand times.
     if any(a.node >= b.node for a, b in pairwise(cosignatures)):
         raise ProofError("the signatures are not sorted by node")

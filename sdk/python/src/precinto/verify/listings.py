@@ -1,4 +1,4 @@
-"""Claims of all that the state has under a prefix; that nothing else is there is proven, too."""
+"""Listings: claims of all state entries under a prefix, with proof that there are no others."""
 
 from __future__ import annotations
 
@@ -34,14 +34,14 @@ class Listing:
     """All records of a contract whose keys begin with certain components."""
 
     prefix: str
-    """The state key that stands for them."""
+    """The state key prefix that encodes the contract and the components, in hex."""
     contract: str | None
     """The contract's name, if the trust file names it."""
     components: tuple[bytes, ...]
     records: tuple[Record, ...]
-    """In the order of their keys. Empty: there are none."""
+    """The records in key order. An empty tuple proves that there are none."""
     membership: Membership | None = field(default=None, repr=False)
-    """That of the whole proof, on which the status of an authorization depends."""
+    """The membership of the whole proof, on which the status of an authorization depends."""
 
     @property
     def former_member(self) -> str | None:
@@ -52,10 +52,10 @@ class Listing:
 
     @cached_property
     def authorizations(self) -> tuple[ProvenAuthorization, ...] | None:
-        """All authorizations under this prefix; `None` if it says nothing about which there are.
+        """All authorizations under this prefix; `None` if the listing is not about authorizations.
 
         Raises:
-            ProofError: what the contract wrote is unknown to this version.
+            ProofError: this version cannot decode the contract's data.
 
         """
         if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
@@ -72,7 +72,7 @@ class Listing:
 
     @property
     def versions(self) -> tuple[RecordVersion, ...] | None:
-        """All versions of notarized records under this prefix; `None` if it says nothing about them."""
+        """All versions of notarized records under this prefix; `None` if it is not about records."""
         if self.contract not in FACTS or self.components[:1] not in ((_HISTORIES,), (_NEWEST,)):
             return None
         return tuple(version for record in self.records for version in versions(record, self.contract))
@@ -87,7 +87,7 @@ def membership_of(listings: Sequence[Listing], signers: SignerSet) -> Membership
 
 
 def read_listing(reader: Reader, head: Head, contracts: Mapping[str, int]) -> Listing:
-    """The claim of a listing, proven by the state after the head's block."""
+    """Reads a listing, and verifies it against the state after the head's block."""
     reader.array(2)
     prefix = read_key(reader)
     contract, components = split_key(prefix)

@@ -11,7 +11,7 @@ MAX_SIZE = 2**63 - 1
 
 
 def root_by_path(leaf: bytes, index: int, size: int, path: Sequence[bytes]) -> bytes:
-    """The root of the log of `size` leaves with this leaf at `index` (section 2.1.3.2)."""
+    """Computes the root of a log of `size` leaves from a leaf and its inclusion path (section 2.1.3.2)."""
     if not 0 <= index < size <= MAX_SIZE:
         raise ProofError(f"index {index} is out of range for a log of {size} leaves")
     root, last = leaf_hash(leaf), size - 1
@@ -30,7 +30,7 @@ def root_by_path(leaf: bytes, index: int, size: int, path: Sequence[bytes]) -> b
 
 
 def root_of(leaves: Iterable[bytes]) -> bytes:
-    """The root of the log of these leaves."""
+    """Computes the Merkle root of these leaves."""
     level = [leaf_hash(it) for it in leaves]
     if not level:
         return hashlib.sha256().digest()
@@ -41,10 +41,10 @@ def root_of(leaves: Iterable[bytes]) -> bytes:
 
 
 def leaf_hash(leaf: bytes) -> bytes:
-    """The lowest node over a leaf."""
+    """Returns the Merkle hash of a leaf."""
     return hashlib.sha256(b"\0" + leaf).digest()
 
 
 def node_hash(left: bytes, right: bytes) -> bytes:
-    """The node over two others."""
+    """Returns the Merkle hash of an inner node from the hashes of its children."""
     return hashlib.sha256(b"\1" + left + right).digest()

@@ -1,4 +1,4 @@
-"""Notarized records: what the ledger has of control results and reference data kept by their owners."""
+"""Notarized records: the ledger's entries for private records, such as control results."""
 
 from __future__ import annotations
 
@@ -33,37 +33,37 @@ class RecordVersion:
     """A version of a notarized record."""
 
     member: str
-    """The administration that has the record."""
+    """The member that owns the record."""
     id: str
     number: int
-    """1 for the first; a higher one supersedes it."""
+    """The version number, from 1. A higher number supersedes this version."""
     commitment: str
-    """Of the record itself, a private document."""
+    """Commitment of the private document."""
     schema: str
-    """Hash of the JSON Schema under which its owner says it is valid."""
+    """Hash of the JSON Schema under which the owner claims that the record is valid."""
     tags: tuple[str, ...]
     """Lookup tags."""
     facts: Facts
-    """What everybody may know; empty if the trust file does not name the contract."""
+    """The public facts; empty if the trust file does not name the contract."""
     endorsed_by: tuple[str, ...]
-    """Other members whose people signed it."""
+    """The other members that endorsed this version."""
     recorded: datetime
     withdrawn: str | None
-    """Why the record no longer counts."""
+    """The reason for the withdrawal; `None` if the record is not withdrawn."""
     approved_by: str | None
-    """Pseudonym of the second person, if the administration had one approve it."""
+    """Pseudonym of the approver, if the version needed four-eyes approval."""
 
 
 @dataclass(frozen=True, slots=True)
 class Disclosed:
-    """Fields of a private record, and the version of it that they are of."""
+    """Disclosed fields of a private record, and the version that they belong to."""
 
     version: RecordVersion
     disclosure: Disclosure
 
 
 def versions(record: Record, contract: str | None) -> Iterator[RecordVersion]:
-    """The versions that the state has under a key; none if there is something else."""
+    """Yields the record versions that are stored under a state key, and skips other values."""
     value = record.value
     for encoded in (value,) if isinstance(value, bytes) else (it.payload for it in value):
         try:
@@ -145,7 +145,7 @@ FACTS: Mapping[str, Callable[[Reader], Facts]] = {
     "table-details": _table_facts,
     "models": _model_facts,
 }
-"""How the contracts of notarized records write them."""
+"""The decoder of the public facts for each contract of notarized records."""
 
 
 def _categories(reader: Reader) -> tuple[str, ...]:

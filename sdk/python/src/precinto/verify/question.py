@@ -27,7 +27,7 @@ class Subject(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Question:
-    """What the officer asked. A part that the subject does not have is `None`."""
+    """The officer's question. A part that the subject does not have is `None`."""
 
     subject: Subject
     effective: datetime

@@ -1,7 +1,7 @@
-"""Strict reading of deterministic CBOR that anybody may have made.
+"""Strict parsing of deterministic CBOR from untrusted sources.
 
-The caller says what comes next. So input cannot nest deeper than the caller's own structures, and what
-is not in its one encoding is refused where it stands.
+The caller specifies each expected item, so input cannot nest deeper than the caller's own structures. An
+item that is not deterministically encoded is refused as soon as it is read.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 from precinto.decode import from_ms, to_ms
 
 Scalar = str | int | bool | None | list[Any] | dict[str, Any]
-"""A value without parts: a list or an object is empty."""
+"""A JSON value without nested values. A list or an object must be empty."""
 
 T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
@@ -23,7 +23,7 @@ MAX_U16 = 2**16 - 1
 MAX_U32 = 2**32 - 1
 MAX_U64 = 2**64 - 1
 MAX_INTEGER = 2**53 - 1
-"""Every program reads integers exactly as far as this."""
+"""The largest integer that every JSON implementation reads exactly."""
 
 _HASH_BYTES = 32
 _DAY_MS = 86_400_000
@@ -44,7 +44,7 @@ _FALSE, _TRUE, _NULL = b"\xf4", b"\xf5", b"\xf6"
 
 
 class ProofError(Exception):
-    """Why something is refused: it is damaged, forged, or another thing than it should be."""
+    """A refused file: it is damaged, forged, or not of the expected kind."""
 
 
 class OtherChannelError(ProofError):
@@ -52,36 +52,36 @@ class OtherChannelError(ProofError):
 
 
 def moment(milliseconds: int) -> datetime:
-    """A time of the ledger's; one after the year 9999 becomes the last moment that Python can tell."""
+    """Converts Unix time in milliseconds to a `datetime`, capped at the end of the year 9999."""
     return from_ms(min(milliseconds, _LAST_MS))
 
 
 class Reader:
-    """Reads CBOR item by item; whatever is not what the caller expects is a `ProofError`."""
+    """Reads CBOR item by item, and raises `ProofError` for any item that the caller does not expect."""
 
     def __init__(self, data: bytes, what: str) -> None:
-        """Reads `data`, which is called `what` when it is refused."""
+        """Creates a reader of `data`. `what` names the data in error messages."""
         self._data = data
         self._what = what
         self._at = 0
 
     def number(self, most: int = MAX_U64) -> int:
-        """An unsigned number."""
+        """Reads an unsigned integer of at most `most`."""
         return self._argument(_UNSIGNED, most)
 
     def binary(self, length: int | None = None) -> bytes:
-        """A byte string, of this length if one is given."""
+        """Reads a byte string, which must have `length` bytes if that is specified."""
         found = self._take(self._argument(_BYTES))
         if length not in (None, len(found)):
             raise self._refused(f"{len(found)} bytes instead of {length}")
         return found
 
     def hash(self) -> bytes:
-        """A byte string of 32 bytes."""
+        """Reads a byte string of 32 bytes."""
         return self.binary(_HASH_BYTES)
 
     def text(self, least: int = 0, most: int = MAX_U64) -> str:
-        """A text, of so many bytes."""
+        """Reads a text string of `least` to `most` bytes."""
         found = self._take(self._argument(_TEXT))
         if not least <= len(found) <= most:
             raise self._refused(f"invalid text length: {len(found)} bytes")
@@ -91,14 +91,14 @@ class Reader:
             raise self._refused("text is not valid UTF-8") from error
 
     def truth(self) -> bool:
-        """A truth value."""
+        """Reads a boolean."""
         found = self._take(1)
         if found not in (_FALSE, _TRUE):
             raise self._refused("expected a boolean")
         return found == _TRUE
 
     def scalar(self) -> Scalar:
-        """A text, an integer of at most 2^53 - 1, a truth value, null, or an empty array or map."""
+        """Reads a string, an integer of at most 2^53 - 1, a boolean, null, or an empty array or map."""
         kind = self._peek() >> 5
         if kind == _TEXT:
             return self.text()
@@ -112,56 +112,56 @@ class Reader:
         return self.optional(Reader.truth)
 
     def time(self) -> datetime:
-        """Milliseconds since 1970."""
+        """Reads a Unix time in milliseconds."""
         return moment(self.number())
 
     def day(self) -> date:
-        """Days since 1970."""
+        """Reads a date, encoded as days since 1970-01-01."""
         return moment(self.number(MAX_U32) * _DAY_MS).date()
 
     def array(self, least: int, most: int | None = None) -> int:
-        """The beginning of an array of so many items, which the caller then reads; gives their number."""
+        """Reads an array's header, and returns its length: `least`, or up to `most`. The items follow."""
         length = self._argument(_ARRAY)
         if not least <= length <= (most or least):
             raise self._refused(f"invalid array length: {length} items")
         return length
 
     def items(self, read: Callable[[Reader], T]) -> tuple[T, ...]:
-        """An array of any number of items of one kind."""
+        """Reads an array of any length, with `read` for each item."""
         return tuple(read(self) for _ in range(self._argument(_ARRAY)))
 
     def optional(self, read: Callable[[Reader], T]) -> T | None:
-        """An item, or null."""
+        """Reads an item with `read`, or returns `None` for null."""
         if not self._data.startswith(_NULL, self._at):
             return read(self)
         self._at += 1
         return None
 
     def choice(self, kind: type[E]) -> E:
-        """A value of an enumeration, whose order is the ledger's."""
+        """Reads an enumeration value by its number. `kind` must list its values in the ledger's order."""
         values = tuple(kind)
         return values[self.number(len(values) - 1)]
 
     def trailing(self, place: int, fields: int, read: Callable[[Reader], T]) -> T | None:
-        """The optional field at `place`, from 1, of so many: if absent, null or, at the end, left out."""
+        """Reads optional field `place` (from 1) of `fields`. If absent, it is null, or omitted if last."""
         if place > fields:
             return None
         return read(self) if place == fields else self.optional(read)
 
     def variant(self, *fields: int) -> int:
-        """The number of a value `[number, [fields]]`, which has `fields[number]` fields; they come next."""
+        """Reads the start of `[number, [fields]]`, and returns `number`. `fields[number]` fields follow."""
         self.array(2)
         number = self.number(len(fields) - 1)
         self.array(fields[number])
         return number
 
     def constant(self, expected: bytes) -> None:
-        """Exactly these bytes."""
+        """Reads bytes that must equal `expected`."""
         if self._take(len(expected)) != expected:
             raise self._refused(f"expected {expected.hex()}")
 
     def skip(self, items: int) -> None:
-        """Passes over items, whatever they hold."""
+        """Skips this number of items, including their content."""
         while items:
             items -= 1
             kind = self._peek() >> 5
@@ -175,12 +175,12 @@ class Reader:
                 self.number()
 
     def encoding(self, read: Callable[[Reader], T]) -> tuple[T, bytes]:
-        """An item, and the bytes that it was read from."""
+        """Reads an item, and returns it with its encoded bytes."""
         start = self._at
         return read(self), self._data[start : self._at]
 
     def end(self) -> None:
-        """Nothing follows."""
+        """Raises `ProofError` if any bytes remain."""
         if self._at != len(self._data):
             raise self._refused("unexpected trailing bytes")
 
@@ -224,7 +224,7 @@ class Reader:
 
 
 def read_all(data: bytes, what: str, read: Callable[[Reader], T]) -> T:
-    """Reads the one item that `data` holds; it is called `what` when it is refused."""
+    """Reads the single item that `data` holds. `what` names the data in error messages."""
     reader = Reader(data, what)
     value = read(reader)
     reader.end()

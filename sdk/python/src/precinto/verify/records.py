@@ -1,4 +1,4 @@
-"""What the state holds under its keys."""
+"""Decodes the entries of the ledger's state."""
 
 from __future__ import annotations
 
@@ -25,14 +25,14 @@ class LogEntry:
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """A key's components, and what it holds: a plain value or a record log, oldest entry first."""
+    """A state entry: its key's components, and a plain value or a record log (oldest entry first)."""
 
     key: tuple[bytes, ...]
     value: bytes | tuple[LogEntry, ...]
 
 
 def read_record(reader: Reader) -> tuple[Record, Leaf]:
-    """A record, and the leaf of the state tree that follows from it."""
+    """Reads a record, and computes its leaf in the state tree."""
     reader.array(2)
     key = read_key(reader)
     _, components = split_key(key)

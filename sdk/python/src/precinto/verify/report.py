@@ -1,4 +1,4 @@
-"""What a proof says, for people and for programs."""
+"""Formats a verified proof as text and as JSON."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def replacement_lines(*proofs: Proof) -> Iterator[str]:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """A proof, and the two times as of which it is asked how authorizations stood."""
+    """A proof, with the effective time and the recorded time at which its authorizations are evaluated."""
 
     proof: Proof
     effective: datetime
@@ -78,7 +78,7 @@ class Report:
         question: BenefitQuestion | None = None,
         lookup_key: bytes | None = None,
     ) -> Report:
-        """As the file asks, or else as of the proof's own time; no proof knows what came after it.
+        """Creates a report for the stored question, or else for the proof's time, which also caps `known`.
 
         Each time, and each part of `question`, replaces only that part of a stored question.
         """
@@ -126,7 +126,7 @@ class Report:
         )
 
     def json(self) -> dict[str, Any]:
-        """Everything, in the names and units of a node's answers."""
+        """Returns the full report, with the field names and units of a node's responses."""
         listings = [
             write(it) | {"authorizations": self._authorizations(it), "versions": write(it.versions)}
             for it in self.proof.listings
@@ -141,7 +141,7 @@ class Report:
         return {"verified": True, **write(self.proof), **times, "listings": listings, **decided, **asked}
 
     def text(self) -> str:
-        """What is proven, by whom, as of when, and what is not."""
+        """Returns the report as text: the proven facts, their signers and time, and the limits."""
         # Texts in a bundle can be anybody's: they must not steer a terminal.
         return "".join(f"{_printable(line)}\n" for line in self._lines())
 
@@ -415,7 +415,7 @@ def _history_line(it: HistoryEntry) -> str:
 
 
 def _whose(listing: Listing) -> str:
-    """Which authorizations a listing of histories is about."""
+    """Describes the authorizations that a listing of histories covers."""
     words = ("of operator", "issued by", "with the number")
     named = zip(words, listing.components[1:], strict=False)
     return " ".join(["all authorizations", *(f"{word} {_component(it)}" for word, it in named)])

@@ -1,4 +1,4 @@
-"""The state tree: its keys, and proofs of what it has under a key or prefix."""
+"""The state tree: its keys, and proofs of the entries under a key or prefix."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _EMPTY_ROOT = tagged("precinto/state-empty", b"")
 
 @dataclass(frozen=True, slots=True)
 class Leaf:
-    """A key and the digest of what it holds."""
+    """A leaf of the state tree: a key and the digest of its content."""
 
     key: bytes
     kind: int
@@ -31,25 +31,25 @@ class Leaf:
 
     @classmethod
     def of_value(cls, key: bytes, value: bytes) -> Leaf:
-        """The leaf of a plain value."""
+        """Returns the leaf of a plain value."""
         return cls(key, PLAIN, tagged("precinto/state-value", value))
 
     @classmethod
     def of_record_log(cls, key: bytes, entries: Sequence[bytes]) -> Leaf:
-        """The leaf of a record log."""
+        """Returns the leaf of a record log."""
         digest = tagged("precinto/record-log", _u64(len(entries)) + root_of(entries))
         return cls(key, RECORD_LOG, digest)
 
     @property
     def hash(self) -> bytes:
-        """Its hash in the tree."""
+        """The leaf's hash in the tree."""
         content = bytes([self.kind]) + _u16(len(self.key)) + self.key + self.digest
         return tagged("precinto/state-leaf", content)
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """A branch on the way down, and its child beside the way."""
+    """A branch on the path from the root, with the hash of the child that is not on the path."""
 
     bit: int
     count: int
@@ -58,14 +58,14 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Path:
-    """The way to the leaf where a look-up ends."""
+    """The path from the root to the leaf at which a lookup ends."""
 
     leaf: Leaf
     steps: tuple[Step, ...]
 
 
 def read_proof(reader: Reader) -> Path | None:
-    """A state proof; `None` says that the tree is empty."""
+    """Reads a state proof; `None` claims that the tree is empty."""
     if reader.variant(0, 1) == 0:
         return None
     reader.array(2)
@@ -73,14 +73,14 @@ def read_proof(reader: Reader) -> Path | None:
 
 
 def read_key(reader: Reader) -> bytes:
-    """A state key."""
+    """Reads and validates a state key."""
     key = reader.binary()
     split_key(key)
     return key
 
 
 def read_leaf(reader: Reader) -> Leaf:
-    """A leaf as proofs show it."""
+    """Reads a leaf in the encoding of proofs."""
     reader.array(2)
     key = read_key(reader)
     reader.array(2)
@@ -88,19 +88,19 @@ def read_leaf(reader: Reader) -> Leaf:
 
 
 def read_step(reader: Reader) -> Step:
-    """A step of a path."""
+    """Reads a step of a path."""
     reader.array(3)
     return Step(reader.number(MAX_U16), reader.number(), reader.hash())
 
 
 def state_key(contract: int, *components: bytes) -> bytes:
-    """The key of these components."""
+    """Builds the state key of a contract from these components."""
     ended = (it.replace(_ZERO, _ESCAPED_ZERO) + _END for it in components)
     return contract.to_bytes(_CONTRACT_BYTES, "big") + b"".join(ended)
 
 
 def split_key(key: bytes) -> tuple[int, tuple[bytes, ...]]:
-    """Contract and components of a key."""
+    """Splits a state key into its contract id and its components."""
     *ended, _ = key[_CONTRACT_BYTES:].split(_END)
     contract = int.from_bytes(key[:_CONTRACT_BYTES], "big")
     components = tuple(it.replace(_ESCAPED_ZERO, _ZERO) for it in ended)
@@ -110,7 +110,7 @@ def split_key(key: bytes) -> tuple[int, tuple[bytes, ...]]:
 
 
 def look_up(root: bytes, key: bytes, proof: Path | None) -> Leaf | None:
-    """The leaf where the look-up of `key` ends, which may be another one's; none in the empty tree."""
+    """Verifies a lookup of `key`. Returns its leaf, which may have another key; `None` in an empty tree."""
     if proof is None:
         if root != _EMPTY_ROOT:
             raise ProofError("the state is not empty")
@@ -122,14 +122,14 @@ def look_up(root: bytes, key: bytes, proof: Path | None) -> Leaf | None:
 
 
 def check_absence(root: bytes, prefix: bytes, proof: Path | None) -> None:
-    """The state has no key with this prefix."""
+    """Verifies that the state has no key with this prefix."""
     found = look_up(root, prefix, proof)
     if found and found.key.startswith(prefix):
         raise ProofError(f"the state has keys with the prefix {prefix.hex()}")
 
 
 def check_listing(root: bytes, prefix: bytes, leaves: Sequence[Leaf], steps: Sequence[Step]) -> None:
-    """These are all leaves whose keys have this prefix; `steps` lead to the branch above them."""
+    """Verifies that `leaves` are all the leaves with this prefix. `steps` lead to the branch above them."""
     ascending = all(a.key < b.key for a, b in pairwise(leaves))
     if not leaves or not ascending or not all(it.key.startswith(prefix) for it in leaves):
         raise ProofError(f"invalid list of state entries under {prefix.hex()}")
@@ -139,7 +139,7 @@ def check_listing(root: bytes, prefix: bytes, leaves: Sequence[Leaf], steps: Seq
 
 
 def _check_climb(root: bytes, key: bytes, start: bytes, steps: Sequence[Step]) -> None:
-    """From the hash `start` one comes to the root over the steps on the way of `key`."""
+    """Verifies that `steps`, along the path of `key`, lead from the hash `start` to the root."""
     reached = start
     for it in reversed(steps):
         pair = (it.sibling, reached) if _bit(key, it.bit) else (reached, it.sibling)

@@ -1,4 +1,4 @@
-"""Statements: what an author signed."""
+"""Decodes statements: the signed content of transactions."""
 
 from __future__ import annotations
 
@@ -29,18 +29,18 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Statement:
-    """A statement in its only form; its signature is not checked yet."""
+    """A statement in its canonical form. Its signature is not verified yet."""
 
     id: bytes
-    """Of its transaction."""
+    """Id of the statement's transaction."""
     signed: bytes
-    """What the signature is over."""
+    """The bytes that the signature covers."""
     signature: bytes
     call: Call
 
 
 def read_statement(encoded: bytes, key_id: bytes) -> Statement:
-    """The statement of an author with this key."""
+    """Decodes a statement, and checks that its header names the author's key `key_id`."""
     if len(encoded) > MAX_STATEMENT_BYTES:
         raise ProofError(f"the statement exceeds the limit of {MAX_STATEMENT_BYTES} bytes")
     reader = Reader(encoded, "statement")
@@ -57,7 +57,7 @@ def read_statement(encoded: bytes, key_id: bytes) -> Statement:
 
 
 def read_role(reader: Reader) -> str:
-    """A role of a person or node."""
+    """Reads the role of a person or a node."""
     return _ROLES[reader.number(len(_ROLES) - 1)]
 
 

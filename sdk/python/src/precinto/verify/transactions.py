@@ -1,4 +1,4 @@
-"""Claims that a transaction was executed: who signed what, and what became of it."""
+"""Claims that a transaction was executed, with its author, its call and its outcome."""
 
 from __future__ import annotations
 
@@ -21,15 +21,15 @@ class ProvenTransaction:
     status: Status
     """Committed or rejected."""
     code: str | None
-    """Why it was rejected."""
+    """The error code, if the transaction was rejected."""
     height: int
-    """Height of its block."""
+    """Height of the transaction's block."""
     index: int
-    """Index in its block."""
+    """Index of the transaction in its block."""
     time: datetime
-    """Ledger time of its block."""
+    """Ledger time of the transaction's block."""
     leaf: int
-    """Index of its outcome in the log."""
+    """Index of the transaction's outcome leaf in the log."""
     author: str
     """Id of the author's key."""
     member: str
@@ -46,7 +46,7 @@ class ProvenTransaction:
 
 @dataclass(frozen=True, slots=True)
 class _Outcome:
-    """What the log says of a transaction."""
+    """A transaction's outcome leaf in the log."""
 
     height: int
     index: int
@@ -58,7 +58,7 @@ class _Outcome:
 
 
 def read_transaction(reader: Reader, head: Head) -> ProvenTransaction:
-    """The claim of a transaction, proven by the log that ends with `head`."""
+    """Reads the claim of a transaction, and verifies it against the log that ends with `head`."""
     reader.array(6)
     leaf, outcome = head.read_leaf(reader, _read_outcome)
     included = reader.optional(lambda it: _read_included(it, head))
@@ -104,7 +104,7 @@ def _read_outcome(reader: Reader) -> _Outcome:
 
 
 def _read_statement(reader: Reader, outcome: _Outcome) -> Call:
-    """What the author whom the outcome names signed: the author's key, then the statement."""
+    """Reads the author's key and the statement, verifies both against the outcome, and returns the call."""
     key, statement = check_key(reader.binary()), read_statement(reader.binary(), outcome.author)
     if (tagged("precinto/key-id", key), statement.id) != (outcome.author, outcome.id):
         raise ProofError(f"the key or the statement does not belong to transaction {outcome.id.hex()}")

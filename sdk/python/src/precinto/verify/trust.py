@@ -1,4 +1,4 @@
-"""What a verifier begins with: the channel, who signs for it, and how many of them must have."""
+"""The trust anchor of a verifier: the channel, its signers, and the required number of signatures."""
 
 from __future__ import annotations
 
@@ -35,26 +35,26 @@ class Signatory:
 
 @dataclass(frozen=True, slots=True)
 class SignerSet:
-    """Who signs checkpoints, until the next version is in force."""
+    """The signers of checkpoints, until the next version of the set is in force."""
 
     version: int
     attest_members: int | None
-    """So many members' signatures the nodes themselves ask for."""
+    """Number of members whose signatures the nodes themselves require."""
     signers: tuple[Signatory, ...]
 
     @property
     def value(self) -> bytes:
-        """As the registry has it in the state."""
+        """The set's encoding, as the registry stores it in the state."""
         return encode([self.version, *self._content()])
 
     @property
     def hash(self) -> bytes:
-        """By which a block names it."""
+        """The hash by which a block identifies the set."""
         return tagged("precinto/signer-set", encode(self._content()))
 
     @property
     def majority(self) -> int:
-        """More than half of its members, at least one."""
+        """The smallest number that is more than half of the set's members; at least one."""
         return len({it.member for it in self.signers}) // 2 + 1
 
     def _content(self) -> list[object]:
@@ -63,16 +63,16 @@ class SignerSet:
 
 @dataclass(frozen=True, slots=True)
 class Pin:
-    """What an earlier bundle proved: later ones may not fall behind it."""
+    """The signer set and log state that an earlier bundle proved. A later bundle must not be older."""
 
     version: int
     """Version of the signer set that was in force."""
     signers: bytes
-    """Its hash."""
+    """Hash of that signer set."""
     size: int
     """Size of the log."""
     root: bytes | None = None
-    """Its root; trust files of before do not have it."""
+    """Root hash of the log; `None` in older trust files."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +103,7 @@ class Checkpoint:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Trust:
-    """What one must know from elsewhere to believe a bundle; its fields are those of a trust file."""
+    """The trusted data for verifying bundles, obtained separately. Its fields are those of a trust file."""
 
     channel: bytes
     """The genesis hash."""
@@ -111,9 +111,9 @@ class Trust:
     signers: tuple[Signatory, ...]
     """The first signer set: that of the genesis."""
     members: int | None = None
-    """So many members must have signed; without it more than half of them."""
+    """Number of members that must have signed; by default, more than half."""
     contracts: dict[str, int] = field(default_factory=dict)
-    """Contract ids by name: without that of `aeo`, authorizations are not told from other records.
+    """Contract ids by name. Without the id of `aeo`, the verifier cannot recognize authorizations.
 
     A genesis lacks the contracts that members installed later; a node's trust file has them.
     """
@@ -174,12 +174,12 @@ class Trust:
 
 
 def signer_name(number: int) -> str:
-    """Returns what people call the signer with this number."""
+    """Returns the display name of the signer with this number."""
     return "root key" if number >= FIRST_ROOT_SIGNER else f"node {number}"
 
 
 def read_signer_set(reader: Reader) -> SignerSet:
-    """A signer set with its version."""
+    """Reads a signer set with its version."""
     reader.array(3)
     return SignerSet(reader.number(), reader.optional(Reader.number), reader.items(_read_signatory))
 
@@ -193,7 +193,7 @@ _Genesis = tuple[tuple[Signatory, ...], dict[str, int], dict[str, int]]
 
 
 def _read_genesis(reader: Reader) -> _Genesis:
-    """Its signers; the ids of its contracts; its parameters."""
+    """Reads the signers, the contract ids and the parameters of a genesis."""
     reader.array(8)
     version = reader.number()
     if version not in _VERSIONS:

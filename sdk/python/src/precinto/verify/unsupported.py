@@ -16,7 +16,7 @@ _KINDS = {
     "an exported record": rb'\s*\{.*"format"\s*:\s*"precinto/record/1"',
     "the text of a QR code": rb"\s*PRECINTO:",
 }
-"""How a file of each kind begins."""
+"""The pattern with which a file of each kind begins."""
 
 
 class UnsupportedError(ProofError):

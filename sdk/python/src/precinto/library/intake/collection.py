@@ -1,4 +1,4 @@
-"""The image files below a directory, and what the command knows of each."""
+"""The image files below a directory, and the state of each during an import."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from precinto.library.plan import BuildError
 from precinto.records.progress import shown
 
 MAX_IMAGES = 100_000
-"""The annotations of all images are held in memory."""
+"""Maximum number of images in one run, because all annotations are held in memory."""
 WORKERS = 4
 
 _SUPPORTED = (".png", ".tif", ".tiff", ".jpg", ".jpeg", ".jpe", ".jfif")
@@ -48,7 +48,7 @@ class Result(StrEnum):
 
 @dataclass(slots=True, kw_only=True, eq=False)
 class Item:
-    """An image file on its way to a record."""
+    """An image file that is being imported as a record."""
 
     path: Path
     name: str
