@@ -30,9 +30,8 @@ struct WithRfcOption<'a, T> {
     accept_irregular_rfc: bool,
 }
 
-/// Commands are signed by the node on behalf of the account, which needs the role `officer`, unless
-/// said otherwise. With `wait`, a command that the contract refuses is a [`ClientError::Problem`] that
-/// names its transaction.
+/// The node signs commands on behalf of the account, which needs the role `officer` unless stated otherwise. With
+/// `wait`, a command that the contract refuses returns a [`ClientError::Problem`] that names its transaction.
 impl Client {
     /// Returns a client whose [`Client::aeo_certify`] and [`Client::aeo_batch`] also certify a Mexican RFC
     /// whose check digit does not fit. Such RFCs have been issued, but most are typing errors.
@@ -55,10 +54,10 @@ impl Client {
         self.write(&AUTHORIZATIONS, wait, &form).await
     }
 
-    /// Gives an authorization other terms.
+    /// Amends the terms of an authorization.
     ///
     /// # Errors
-    /// `nothing-to-amend` if it has these terms; see [`ClientError`].
+    /// `nothing-to-amend` if the authorization already has these terms; see [`ClientError`].
     pub async fn aeo_amend(
         &self,
         request: &AmendRequest,
@@ -91,7 +90,7 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "reinstate"], wait, request).await
     }
 
-    /// Ends an authorization that its holder gave up, for ever.
+    /// Permanently ends an authorization that its holder gave up.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -103,8 +102,8 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "withdraw"], wait, request).await
     }
 
-    /// Proposes to revoke an authorization for ever: a second person must approve. The transaction's id is
-    /// the proposal.
+    /// Proposes to revoke an authorization permanently (four-eyes approval). The transaction id identifies the
+    /// proposal.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -116,8 +115,8 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "revoke"], wait, request).await
     }
 
-    /// Proposes to annul an authorization from its beginning: a second person must approve. The
-    /// transaction's id is the proposal.
+    /// Proposes to annul an authorization from its start (four-eyes approval). The transaction id identifies the
+    /// proposal.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -129,10 +128,10 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "annul"], wait, request).await
     }
 
-    /// Approves what another person of the member proposed. Needs the role `supervisor`.
+    /// Approves a revocation or annulment that another person of the member proposed. Needs the role `supervisor`.
     ///
     /// # Errors
-    /// `same-person` for who proposed it; see [`ClientError`].
+    /// `same-person` if the caller is the proposer; see [`ClientError`].
     pub async fn aeo_approve(
         &self,
         request: &DecideRequest,
@@ -141,7 +140,7 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "approve"], wait, request).await
     }
 
-    /// Declines what a person of the member proposed. Needs the role `officer` or `supervisor`.
+    /// Declines a proposed revocation or annulment of the member. Needs the role `officer` or `supervisor`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -186,10 +185,10 @@ impl Client {
         self.write(&["v1", "aeo", "authorizations", "batch"], wait, &form).await
     }
 
-    /// What an identifier leads to: operators with all their authorizations, directly and by aliases.
+    /// Returns the operators that an identifier resolves to, directly or by aliases, with all their authorizations.
     ///
     /// # Errors
-    /// See [`ClientError`]. An identifier that leads to none is an answer, not an error.
+    /// See [`ClientError`]. An identifier without a match gives an empty result, not an error.
     pub async fn aeo_find(
         &self,
         scheme: &str,
@@ -199,7 +198,7 @@ impl Client {
         self.get(&[&OPERATORS[..], &[scheme, identifier]].concat(), &asked.into()).await
     }
 
-    /// The authorization that `member` granted under `number`.
+    /// Returns the authorization that `member` granted under `number`.
     ///
     /// # Errors
     /// `unknown-authorization` if there is none.
@@ -212,8 +211,8 @@ impl Client {
         self.get(&[&NUMBERS[..], &[member, number]].concat(), &asked.into()).await
     }
 
-    /// A page of the history of the authorization that `member` granted under `number`, from an index
-    /// on; the last page is empty.
+    /// Returns a page of the history of the authorization that `member` granted under `number`, starting at index
+    /// `from`. The last page is empty.
     ///
     /// # Errors
     /// `unknown-authorization` if there is none.
@@ -229,7 +228,7 @@ impl Client {
         self.get(&path, &[("from", Some(from.as_str())), ("known", known)]).await
     }
 
-    /// Every declaration that another identifier means this operator.
+    /// Returns all alias declarations that map another identifier to this operator.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -243,11 +242,11 @@ impl Client {
         self.get(&path, &[("consistency", consistency)]).await
     }
 
-    /// A page of authorizations: up to `limit` (at most 100). Go on with the `next` of the page until it
-    /// is absent; a short or empty page is not the last.
+    /// Returns a page of up to `limit` authorizations (at most 100). Pass the page's `next` as `cursor` until `next` is
+    /// absent: a short or empty page does not mark the end.
     ///
     /// # Errors
-    /// `node-behind`, which passes, if a cursor of another node is ahead of this one.
+    /// The temporary `node-behind` if the cursor comes from another node that is ahead of this node.
     pub async fn aeo_list(
         &self,
         filter: &ListFilter,
@@ -266,10 +265,10 @@ impl Client {
         self.get(&AUTHORIZATIONS, &Page { filter, cursor, limit }).await
     }
 
-    /// Whether a member owes a benefit to an operator that a partner authorized, and why.
+    /// Checks whether a member owes a benefit to an operator that a partner authorized, and returns the reason.
     ///
     /// # Errors
-    /// See [`ClientError`]. "Not due" is an answer, not an error.
+    /// See [`ClientError`]. "Not due" is a result, not an error.
     pub async fn aeo_benefit(
         &self,
         question: &BenefitQuestion,
@@ -277,7 +276,7 @@ impl Client {
         self.get(&["v1", "aeo", "benefit"], question).await
     }
 
-    /// A page of what waits for a second person of the node's member.
+    /// Returns a page of the revocations and annulments of the node's member that await four-eyes approval.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -289,7 +288,7 @@ impl Client {
         self.get(&["v1", "aeo", "pending"], &page(cursor, limit)).await
     }
 
-    /// Declares that an identifier means an operator.
+    /// Declares an identifier as an alias of an operator.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -301,7 +300,7 @@ impl Client {
         self.write(&["v1", "aeo", "aliases"], wait, request).await
     }
 
-    /// Retires a declaration.
+    /// Retires an alias declaration.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -313,7 +312,7 @@ impl Client {
         self.write(&["v1", "aeo", "aliases", "retire"], wait, request).await
     }
 
-    /// Proposes an arrangement, and by that accepts it. Needs the role `supervisor`.
+    /// Proposes an arrangement, which also accepts it for the node's member. Needs the role `supervisor`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -337,7 +336,7 @@ impl Client {
         self.write(&[&MRAS[..], &[id, "accept"]].concat(), wait, &()).await
     }
 
-    /// Leaves an arrangement for ever, at a time ([`AmendRequest::effective`]) or now. Needs the role
+    /// Leaves an arrangement permanently, now or at `effective` ([`AmendRequest::effective`]). Needs the role
     /// `supervisor`.
     ///
     /// # Errors
@@ -356,7 +355,7 @@ impl Client {
         self.write(&[&MRAS[..], &[id, "leave"]].concat(), wait, &Form { effective }).await
     }
 
-    /// A page of all arrangements.
+    /// Returns a page of all mutual recognition arrangements.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -368,7 +367,7 @@ impl Client {
         self.get(&MRAS, &page(cursor, limit)).await
     }
 
-    /// One arrangement.
+    /// Returns the mutual recognition arrangement with this id.
     ///
     /// # Errors
     /// `unknown-mra` if there is none.

@@ -9,7 +9,7 @@ use crate::{
 };
 
 impl Client {
-    /// Proposes an agreement, and by that signs it for the node's member. Needs the role `supervisor`.
+    /// Proposes an agreement, which also signs it for the node's member. Needs the role `supervisor`.
     ///
     /// # Errors
     /// `agreement-exists`; `bad-arguments` names the term that is wrong.
@@ -21,11 +21,11 @@ impl Client {
         self.write(&["v1", "agreements"], wait, agreement).await
     }
 
-    /// Changes how the node's member stands to an agreement, with immediate effect: `change` is `sign`, `suspend`,
-    /// `resume` or `leave` (for ever). Needs the role `supervisor`.
+    /// Changes the status of the node's member in an agreement, with immediate effect. `change` is `sign`, `suspend`,
+    /// `resume` or `leave` (permanent). Needs the role `supervisor`.
     ///
     /// # Errors
-    /// `unknown-agreement`, `not-a-party`, or that it stands like this already.
+    /// `unknown-agreement`, `not-a-party`, or an error if the member already has this status.
     pub async fn change_agreement(
         &self,
         id: &str,
@@ -35,7 +35,7 @@ impl Client {
         self.write(&["v1", "agreements", id, change], wait, &()).await
     }
 
-    /// One agreement.
+    /// Returns the agreement with this id.
     ///
     /// # Errors
     /// `unknown-agreement`.
@@ -43,7 +43,7 @@ impl Client {
         self.get(&["v1", "agreements", id], &()).await
     }
 
-    /// All agreements of the network.
+    /// Returns all agreements of the network.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -51,7 +51,7 @@ impl Client {
         self.get(&["v1", "agreements"], &()).await
     }
 
-    /// What `receiver`, the node's member if absent, may have of the records of `owner`, and why not.
+    /// Returns which record types `owner` shares with `receiver` (default: the node's member), with the reasons.
     ///
     /// # Errors
     /// See [`ClientError`].

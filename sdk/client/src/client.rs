@@ -23,30 +23,30 @@ use crate::{
     },
 };
 
-/// How long to wait for a connection: a node is near or away.
+/// Connection timeout. Short, because a node is either nearby or unreachable.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How long a response may pause: longer than the node's own deadline (45 s) and than three of the
-/// keep-alive comments of an event stream (15 s each).
+/// Longest pause within a response: longer than the node's own deadline (45 s), and than three keep-alive intervals of
+/// an event stream (15 s each).
 const READ_TIMEOUT: Duration = Duration::from_secs(50);
 
 /// Longest idle time of a reused connection. A node closes one after ten seconds, which a busy caller may not notice.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How often a request is repeated after `overloaded`.
+/// Maximum number of retries after `overloaded`.
 const OVERLOAD_RETRIES: usize = 5;
 
 /// Longest `Retry-After` for which the client waits; after a longer one the caller gets the error.
 const LONGEST_OVERLOAD_PAUSE: Duration = Duration::from_secs(5);
 
-/// How fresh an answer must be.
+/// The read consistency of a query: how fresh the result must be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Consistency {
-    /// The node's applied state, however old.
+    /// Reads the node's applied state, which may be stale.
     #[default]
     Local,
-    /// Not older than the request: confirmed with a quorum.
+    /// Reads a state that is not older than the request, as confirmed by a quorum.
     Linearizable,
 }
 
@@ -71,10 +71,10 @@ impl std::fmt::Debug for Client {
 }
 
 impl Client {
-    /// A client of the node at `base_url` (`http://127.0.0.1:7201`), as the account of `token`.
+    /// Creates a client for the node at `base_url` (`http://127.0.0.1:7201`), with an account's bearer `token`.
     ///
     /// # Errors
-    /// If either is malformed. Nothing is sent.
+    /// If the URL or the token is malformed. Nothing is sent.
     pub fn new(base_url: &str, token: &str) -> Result<Client, ClientError> {
         let mut authorization =
             HeaderValue::from_str(&format!("Bearer {token}")).map_err(|_| ClientError::Token)?;
@@ -82,7 +82,7 @@ impl Client {
         Ok(Client { authorization: Some(authorization), ..Client::anonymous(base_url)? })
     }
 
-    /// A client of the node at `base_url` that can only ask about its health and log in.
+    /// Creates a client without credentials for the node at `base_url`. It can only check the node's health and log in.
     ///
     /// # Errors
     /// If the address is malformed. Nothing is sent.
@@ -103,10 +103,10 @@ impl Client {
         Ok(Client { http: http_client(&self.base, Some(pem))?, ..self })
     }
 
-    /// Submits a transaction; with `wait`, answers once its status is final or the time is up.
+    /// Submits a transaction. With `wait`, returns once the status is final or that time has passed.
     ///
     /// # Errors
-    /// If it was not accepted. A rejection by the contract is no error here but a status.
+    /// If the node did not accept the transaction. A rejection by the contract is a status, not an error.
     pub async fn submit(
         &self,
         transaction: &Transaction,
@@ -115,7 +115,7 @@ impl Client {
         self.submit_encoded(transaction.encode(), wait).await
     }
 
-    /// Submits one encoded transaction, as it is.
+    /// Submits one encoded transaction unchanged.
     ///
     /// # Errors
     /// As [`Client::submit`].
@@ -128,13 +128,12 @@ impl Client {
         answer(request.body(transaction)).await
     }
 
-    /// Lets the node collect the endorsements of other members that the method's policy asks for,
-    /// then submits the transaction as [`Client::submit`] does.
+    /// Submits a transaction like [`Client::submit`], after the node has collected the endorsements of other members
+    /// that the method's policy requires.
     ///
     /// # Errors
-    /// As [`Client::submit`]; `endorsement-failed` names the members that refused or did not
-    /// answer, and a call that fails already has the code of its failure. Nothing was submitted
-    /// then.
+    /// As [`Client::submit`]. `endorsement-failed` names the members that refused or did not reply, and a call that
+    /// already fails during endorsement returns its own error code. In both cases, nothing was submitted.
     pub async fn endorse_and_submit(
         &self,
         transaction: &Transaction,
@@ -145,7 +144,7 @@ impl Client {
         answer(request.body(transaction.encode())).await
     }
 
-    /// The same of up to 1000 encoded transactions: one result each, in order.
+    /// Like [`Client::endorse_and_submit`], for up to 1000 encoded transactions. Returns one result each, in order.
     ///
     /// # Errors
     /// If the request as a whole was refused.
@@ -157,7 +156,7 @@ impl Client {
         many(self.submission(wait).query(&ENDORSE), transactions).await
     }
 
-    /// Submits up to 1000 encoded transactions in one request: one result each, in order.
+    /// Submits up to 1000 encoded transactions in one request. Returns one result each, in order.
     ///
     /// # Errors
     /// If the request as a whole was refused.
@@ -173,15 +172,15 @@ impl Client {
         self.request(Method::POST, &["v1", "transactions"]).query(&wait_params(wait))
     }
 
-    /// What the node knows of a transaction.
+    /// Returns the status and the outcome of a transaction, as known to the node.
     ///
     /// # Errors
-    /// See [`ClientError`]. A transaction the node has never seen is a status.
+    /// See [`ClientError`]. A transaction that the node has never seen has the status `unknown`.
     pub async fn transaction(&self, id: TransactionId) -> Result<TransactionAnswer, ClientError> {
         self.get(&["v1", "transactions", &id.to_string()], &()).await
     }
 
-    /// The same, once its status is final or `timeout` (at most 30 s) has passed.
+    /// Waits until a transaction's status is final or `timeout` (at most 30 s) has passed, and returns the transaction.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -193,7 +192,7 @@ impl Client {
         self.get(&["v1", "transactions", &id.to_string()], &wait_params(Some(timeout))).await
     }
 
-    /// The same, once members have signed a history with it, too.
+    /// Like [`Client::wait`], but also waits until enough members have signed a history that includes the transaction.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -228,7 +227,7 @@ impl Client {
         self.post(&["v1", "query"], &form).await
     }
 
-    /// The active contracts.
+    /// Returns the active contracts.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -236,8 +235,7 @@ impl Client {
         self.get(&["v1", "contracts"], &()).await
     }
 
-    /// The node's channels besides `main`. To talk to one, make a client of the node's address with
-    /// `/channels/<name>` behind it.
+    /// Returns the node's channels other than `main`. To use one, append `/channels/<name>` to a client's base URL.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -245,7 +243,7 @@ impl Client {
         self.get(&["v1", "channels"], &()).await
     }
 
-    /// The channel's members.
+    /// Returns the channel's members.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -253,7 +251,7 @@ impl Client {
         self.get(&["v1", "members"], &()).await
     }
 
-    /// The channel's nodes, as this one sees them.
+    /// Returns the channel's nodes, as seen by the target node.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -261,7 +259,7 @@ impl Client {
         self.get(&["v1", "nodes"], &()).await
     }
 
-    /// The node now.
+    /// Returns the node's current status.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -269,7 +267,7 @@ impl Client {
         self.get(&["v1", "status"], &()).await
     }
 
-    /// Returns what the node knows of forks and of convicted nodes.
+    /// Returns the node's view of forks and of nodes with proven misconduct.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -277,16 +275,16 @@ impl Client {
         self.get(&["v1", "status"], &()).await
     }
 
-    /// Whether the node can serve, and if not, why.
+    /// Returns whether the node is ready to serve requests and, if not, why.
     ///
     /// # Errors
-    /// If it does not answer at all.
+    /// If the node does not respond.
     pub async fn readiness(&self) -> Result<Readiness, ClientError> {
         let response = self.request(Method::GET, &["readyz"]).send().await?;
         decode(response).await
     }
 
-    /// Up to `limit` blocks (at most 100) from height `from` on; without `from`, the newest.
+    /// Returns up to `limit` blocks (at most 100) from height `from`, or the newest blocks if `from` is `None`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -298,7 +296,7 @@ impl Client {
         self.get(&["v1", "blocks"], &[("from", from), ("limit", limit.map(u64::from))]).await
     }
 
-    /// One block with its executed transactions.
+    /// Returns the block at `height`, with its executed transactions.
     ///
     /// # Errors
     /// `unknown-block` if the node does not have it.
@@ -306,7 +304,7 @@ impl Client {
         self.get(&["v1", "blocks", &height.to_string()], &()).await
     }
 
-    /// The newest checkpoint of each node.
+    /// Returns the newest checkpoint of each node.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -314,10 +312,10 @@ impl Client {
         self.get(&["v1", "checkpoints"], &()).await
     }
 
-    /// The node's newest checkpoint as a signed note.
+    /// Returns the node's newest checkpoint as a signed note.
     ///
     /// # Errors
-    /// `no-checkpoint` before the first.
+    /// `no-checkpoint` until the node has signed its first checkpoint.
     pub async fn checkpoint(&self) -> Result<String, ClientError> {
         self.text(&["v1", "checkpoint"]).await
     }
@@ -420,7 +418,7 @@ pub(crate) async fn answer_with_retries<T: DeserializeOwned>(
     answer(request).await
 }
 
-/// The response, unless it is a problem.
+/// Returns a successful response unchanged, and converts any other into an error.
 pub(crate) async fn accepted(response: Response) -> Result<Response, ClientError> {
     let status = response.status();
     // That a document is unknown is a result too.

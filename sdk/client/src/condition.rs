@@ -11,19 +11,19 @@ tokio::task_local! {
     static OBSERVER: Box<dyn Fn(CutOff) + Send>;
 }
 
-/// The mark on a response of a node whose copy of the ledger no quorum confirms. The response may lack later changes.
+/// The marker on a response from a node whose copy of the ledger no quorum confirms. Later changes may be missing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub struct CutOff {
     /// The time up to which the node has every change, Unix time in milliseconds.
     pub since_ms: u64,
-    /// The present by the node's clock, for which its results hold.
+    /// The current time by the node's clock, Unix time in milliseconds. The node's results refer to this time.
     pub now_ms: u64,
     /// Whether the outage has lasted for the age that the node's operator has configured.
     pub stale: bool,
 }
 
-/// A condition of a node that needs a person.
+/// A problem of a node that requires action by its operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NodeProblem {
@@ -35,9 +35,9 @@ pub struct NodeProblem {
     pub stops_service: bool,
     /// The additional channel that has the problem.
     pub channel: Option<String>,
-    /// The present facts.
+    /// Description of the current situation.
     pub detail: String,
-    /// The operator's task.
+    /// The action that the node's operator should take.
     pub action: String,
     /// Commands that resolve the problem.
     pub commands: Vec<String>,

@@ -1,4 +1,4 @@
-//! The ledger itself, to be executed again.
+//! Download of the ledger's genesis, modules and blocks, for re-execution.
 
 use precinto_protocol::{block::BlockRange, cbor, genesis::Genesis, hash::Hash};
 use reqwest::{Method, RequestBuilder};
@@ -8,13 +8,13 @@ use crate::{
     error::ClientError,
 };
 
-/// The longest answer that is read, in bytes: twice what a node sends.
+/// Maximum size of a response body, in bytes: twice the size that a node sends.
 const MAX_ANSWER: usize = 8 * 1024 * 1024;
 
-/// Whole ledgers are the business of accounts with the role `auditor`. Nothing that comes back is
-/// checked: modules have their hash to be checked by, blocks their signatures.
+/// These methods need the role `auditor`. They do not verify the downloaded data: the caller can check modules by their
+/// hash, and blocks by their signatures.
 impl Client {
-    /// The channel's genesis, as the node has it.
+    /// Returns the channel's genesis, as stored at the node.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -23,7 +23,7 @@ impl Client {
         decode(&body)
     }
 
-    /// The contract module with this SHA-256.
+    /// Returns the contract module with this SHA-256.
     ///
     /// # Errors
     /// `unknown-module` if the node does not have it.
@@ -31,10 +31,10 @@ impl Client {
         read(self.request(Method::GET, &["v1", "ledger", "modules", &hash.to_hex()])).await
     }
 
-    /// Whole blocks from height `from` (at least 1) on, up to 4 MiB: go on after the last one.
+    /// Returns up to 4 MiB of complete blocks, starting at height `from` (at least 1). Continue after the last block.
     ///
     /// # Errors
-    /// `history-not-held` if the node came by a snapshot and has only newer ones.
+    /// `history-not-held` if the node started from a snapshot and holds only newer blocks.
     pub async fn whole_blocks(&self, from: u64) -> Result<BlockRange, ClientError> {
         let request = self.request(Method::GET, &["v1", "ledger", "blocks"]);
         decode(&read(request.query(&[("from", from)])).await?)

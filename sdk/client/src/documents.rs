@@ -1,4 +1,4 @@
-//! Documents that are shown at a border.
+//! Trade documents that are presented at a border, such as certificates of origin and ATA carnets.
 
 use std::time::Duration;
 
@@ -14,10 +14,10 @@ use crate::{
     },
 };
 
-/// A document is named by the SHA-256 of its file, which never leaves whoever has it.
+/// A document is identified by the SHA-256 of its file. The file itself is never sent.
 impl Client {
-    /// What the ledger knows of a file, as it stood `at` a time: a date (its end), an RFC 3339 time or
-    /// milliseconds since 1970; now if absent.
+    /// Returns the ledger's entry for a document as of `at`: a date (the end of that day), an RFC 3339 time or Unix
+    /// time in milliseconds. The default is now.
     ///
     /// # Errors
     /// `unknown-document` if no member has issued it.
@@ -30,7 +30,7 @@ impl Client {
         Ok(self.detailed_document(document, at, consistency).await?.document)
     }
 
-    /// Returns the same as [`Client::document`], with the movements of a carnet and any later status.
+    /// Like [`Client::document`], but also returns the movements of a carnet and any later status.
     ///
     /// # Errors
     /// `unknown-document` if no member has issued it.
@@ -49,8 +49,8 @@ impl Client {
         self.get(&["v1", "documents", &document.to_hex()], &Query { at, consistency }).await
     }
 
-    /// A page of documents; `cursor` is `next` of the page before. It may have fewer than there are, even none, although
-    /// more follow.
+    /// Returns a page of documents. `cursor` is `next` of the previous page. A short or empty page does not mark the
+    /// end.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -69,10 +69,10 @@ impl Client {
         self.get(&["v1", "documents"], &Query { filter, cursor }).await
     }
 
-    /// Issues a document in the name of the node's member. Needs the role `officer`, as all that follows.
+    /// Issues a document in the name of the node's member. Needs the role `officer`, like all changes to documents.
     ///
     /// # Errors
-    /// `document-exists`; `title-outstanding` if the title of the one that it replaces is not given up.
+    /// `document-exists`; `title-outstanding` if the title of the replaced document has not been surrendered.
     pub async fn issue_document(
         &self,
         request: &IssueRequest,
@@ -81,8 +81,7 @@ impl Client {
         self.write(&["v1", "documents"], wait, request).await
     }
 
-    /// Revokes a document of the node's member, for ever: `reason` is `error`, `request`, `fraud`, `lost` or
-    /// `order`.
+    /// Permanently revokes a document of the node's member. `reason` is `error`, `request`, `fraud`, `lost` or `order`.
     ///
     /// # Errors
     /// `unknown-document`, `not-the-issuer`, `document-revoked`.
@@ -96,10 +95,10 @@ impl Client {
         self.write(&path, wait, &serde_json::json!({ "reason": reason })).await
     }
 
-    /// Hands a title over as both sides signed, or gives it up to its issuer.
+    /// Transfers a document's title with the signatures of both holders, or surrenders the title to its issuer.
     ///
     /// # Errors
-    /// `not-the-holder`, `not-accepted`; `stale-transfer` if it was handed over meanwhile.
+    /// `not-the-holder`, `not-accepted`; `stale-transfer` if the title was transferred in the meantime.
     pub async fn transfer_document(
         &self,
         document: Hash,
@@ -112,7 +111,7 @@ impl Client {
     /// Records that goods under an ATA carnet crossed the border of the node's member.
     ///
     /// # Errors
-    /// Each movement that cannot have happened has a code of its own, such as `import-before-export`.
+    /// Each kind of impossible movement has its own code, such as `import-before-export`.
     pub async fn move_goods(
         &self,
         carnet: Hash,

@@ -1,4 +1,4 @@
-//! Why a request failed.
+//! Errors of requests, and advice on retries.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use precinto_protocol::transaction::TransactionId;
 
 use crate::{proxy, tls, types::text::as_optional_text};
 
-/// The problem document (RFC 9457) of a node's answer.
+/// The problem document (RFC 9457) of a node's error response.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, thiserror::Error)]
 #[error("{detail} [{code}] {hint}")]
 pub struct Problem {
@@ -16,16 +16,16 @@ pub struct Problem {
     pub title: String,
     /// HTTP status.
     pub status: u16,
-    /// What went wrong here.
+    /// Description of this occurrence of the problem.
     pub detail: String,
     /// Stable kebab-case code.
     pub code: String,
-    /// What to do about it.
+    /// Suggested action.
     pub hint: String,
     /// Whether the same request may succeed later unchanged.
     #[serde(default)]
     pub retryable: bool,
-    /// How long to pause before that, where the node says so.
+    /// Time to wait before a retry, if the node specified one (`Retry-After`).
     #[serde(skip)]
     pub retry_after: Option<Duration>,
     /// The transaction that was executed and refused, or expired.
@@ -33,7 +33,7 @@ pub struct Problem {
     pub transaction: Option<TransactionId>,
 }
 
-/// Why a request failed.
+/// The error of a failed request.
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
     /// The node's address is not an absolute `http` URL.
@@ -45,15 +45,15 @@ pub enum ClientError {
     /// The node could not be reached, TLS failed ([`ClientError::is_tls`]), or the connection broke.
     #[error("{}", describe(.0))]
     Transport(#[from] reqwest::Error),
-    /// The node refused, with a reason.
+    /// The node refused the request with a problem document.
     #[error(transparent)]
     Problem(#[from] Box<Problem>),
-    /// The answer is not one of a Precinto node.
+    /// The response is not a valid response of a Precinto node.
     #[error("unexpected response with HTTP status {status}: {reason}")]
     Unexpected {
         /// HTTP status.
         status: u16,
-        /// What is wrong with the answer.
+        /// The reason why the response is invalid.
         reason: String,
     },
     /// The node ended an event stream.
@@ -74,18 +74,18 @@ fn describe(error: &reqwest::Error) -> String {
     }
 }
 
-/// Pause before a repetition where the node names none: an election takes about as long.
+/// Pause before a retry if the node specifies none. An election takes about as long.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// What to do about an error.
+/// Advice on whether and when to retry a failed request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Retry {
-    /// The same request will fail again.
+    /// Do not retry: the same request will fail again.
     Never,
     /// The request had no effect; after this pause it may succeed.
     After(Duration),
-    /// The request may have taken effect. Questions and signed transactions can be repeated after this
-    /// pause as they are; before an officer's command is, ask whether it is done.
+    /// The request may have taken effect. Queries and signed transactions can be repeated unchanged after this pause.
+    /// Before repeating an officer's command, check whether the command has taken effect.
     AskFirst(Duration),
 }
 
@@ -101,7 +101,7 @@ impl ClientError {
         self
     }
 
-    /// What to do about it: whether to send the same request again, and when.
+    /// Returns whether and when to send the same request again.
     pub fn retry(&self) -> Retry {
         match self {
             ClientError::Transport(error) if error.is_builder() || self.is_tls() => Retry::Never,
@@ -127,7 +127,7 @@ impl ClientError {
         }
     }
 
-    /// Whether the same request may succeed later, with care or without.
+    /// Whether the same request may succeed later. [`ClientError::retry`] shows whether a retry is also safe.
     pub fn retryable(&self) -> bool {
         self.retry() != Retry::Never
     }
@@ -152,7 +152,7 @@ impl ClientError {
         format!("no response from the node{}: {cause}", proxy::through(error.url()))
     }
 
-    /// The node's code, if it gave one.
+    /// Returns the node's error code, if the error is a problem document.
     pub fn code(&self) -> Option<&str> {
         match self {
             ClientError::Problem(problem) => Some(&problem.code),

@@ -1,4 +1,4 @@
-//! Following the ledger's events, across broken connections and restarts of the node.
+//! Streams of ledger events that resume after broken connections and node restarts.
 
 use std::{collections::VecDeque, time::Duration};
 
@@ -27,30 +27,29 @@ const MAX_FAILURES: u32 = 12;
 /// Longest pause between two attempts.
 const LONGEST_PAUSE: Duration = Duration::from_secs(8);
 
-/// Which events, and from where on.
+/// The filter and the starting position of an event stream.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct EventFilter {
-    /// A height, or `<height>-<index>` of the first event; `0` for everything. If absent, from the
-    /// next block on.
+    /// Start position: a height, or `<height>-<index>` of the first event; `0` for all events. Default: the next block.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
     /// Only events of this contract.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub contract: Option<String>,
-    /// Only events of this topic, such as `aeo.suspended`, or of all that begin so: `aeo.`.
+    /// Only events of this topic, such as `aeo.suspended`, or of all topics with this prefix, such as `aeo.`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub topic: Option<String>,
-    /// Instead of the ledger's events: private records of other members that have come to the node.
+    /// Deprecated: use the feed. Whether to report received records of other members instead of ledger events.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub received: bool,
 }
 
-/// Events in order, each exactly once. Ends after an error.
+/// A stream of events in order, each exactly once. The stream ends after an error.
 pub type EventStream = BoxStream<'static, Result<Event, ClientError>>;
 
 impl Client {
-    /// Follows the events that pass `filter`. Reconnects and resumes by itself; gives an error,
-    /// the last item, if the node refuses or stays away.
+    /// Follows the events that match `filter`, and reconnects and resumes automatically. If the node refuses the
+    /// request or stays unreachable, the stream ends with an error.
     pub fn events(&self, filter: EventFilter) -> EventStream {
         let follower = Follower {
             client: self.clone(),
@@ -133,7 +132,7 @@ impl Follower {
         }
     }
 
-    /// What a message means: an event, or only where to go on.
+    /// Handles a message, which holds either an event or only the position at which to resume.
     fn take(&mut self, message: Message) -> Result<Option<Event>, ClientError> {
         if message.kind.as_deref() == Some("closed") {
             let closed: Closed = parse(&message.data)?;

@@ -1,4 +1,4 @@
-//! Files that belong to records, chunk by chunk.
+//! Chunked upload and download of files that belong to records.
 
 use precinto_protocol::hash::Hash;
 use reqwest::Method;
@@ -9,23 +9,23 @@ use crate::{
     types::{FileAnswer, UploadsAnswer},
 };
 
-/// Content of a chunk, in bytes; the last one of a file has what is left.
+/// Size of a chunk, in bytes. The last chunk of a file holds the remainder.
 pub const CHUNK_BYTES: usize = 256 * 1024;
 
 impl Client {
-    /// What the node has of a file: where to go on sending it.
+    /// Returns the upload progress of a file, including the index of the next chunk to send.
     ///
     /// # Errors
-    /// `unknown-file` if it has nothing of it.
+    /// `unknown-file` if the node has no part of the file.
     pub async fn file(&self, digest: &Hash) -> Result<FileAnswer, ClientError> {
         self.get(&["v1", "files", &digest.to_hex()], &()).await
     }
 
-    /// Sends a chunk of a file of `bytes` bytes that belongs to a record of the node's member. They go in order; one that is
-    /// there already changes nothing.
+    /// Uploads one chunk of a file that belongs to a record of the node's member. `bytes` is the size of the whole
+    /// file. Send chunks in order. Repeating a stored chunk has no effect.
     ///
     /// # Errors
-    /// `wrong-chunk`; `wrong-digest` after the last one, if the file is another: nothing is kept of it.
+    /// `wrong-chunk`; `wrong-digest` after the last chunk if the file does not match `digest`, which discards the file.
     pub async fn add_chunk(
         &self,
         digest: &Hash,
@@ -46,7 +46,7 @@ impl Client {
         self.get(&["v1", "uploads"], &[("cursor", cursor)]).await
     }
 
-    /// Erases such an upload. Needs the role `admin`.
+    /// Erases an upload that no record or table names. Needs the role `admin`.
     ///
     /// # Errors
     /// `unknown-file` for any other file.
@@ -56,11 +56,11 @@ impl Client {
         accepted(response).await.map(drop)
     }
 
-    /// A chunk of a file that a record of `member` lists. Ask for them in order, and check the whole file against its
-    /// digest.
+    /// Downloads one chunk of a file that a record of `member` lists. Request the chunks in order, and check the whole
+    /// file against its digest.
     ///
     /// # Errors
-    /// `unknown-file`; `file-not-here` if its owner's node does not give it, which may pass.
+    /// `unknown-file`; `file-not-here` if the owner's node does not deliver the file, which may be temporary.
     pub async fn chunk(
         &self,
         record_type: &str,

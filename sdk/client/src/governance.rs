@@ -222,7 +222,7 @@ impl Client {
         self.write(&["v1", "governance", "seal"], None, &json!({ "seal": encoded(seal) })).await
     }
 
-    /// Returns what would go wrong if `node` were replaced now.
+    /// Returns warnings about the problems that replacing `node` now would cause.
     ///
     /// # Errors
     /// `unknown-node`.

@@ -41,7 +41,7 @@ struct Answer {
 }
 
 impl Client {
-    /// Returns what an import would do with 1 to 1000 rows, which serialize as the API's `PlanRow`. Changes nothing.
+    /// Returns the import plan for 1 to 1000 rows, which serialize as the API's `PlanRow`. Changes nothing.
     ///
     /// # Errors
     /// If a row is malformed; with `unknown-path` at a node before release 0.4.
@@ -63,7 +63,7 @@ impl Client {
         Ok(answer.rows)
     }
 
-    /// Returns the member's authorizations that a list lacks. Changes nothing.
+    /// Returns the member's authorizations that are missing from an import file. Changes nothing.
     ///
     /// # Errors
     /// If a number is malformed; with `unknown-path` at a node before release 0.4.
@@ -95,7 +95,7 @@ impl Client {
         .await
     }
 
-    /// Has the node read a list with a mapping, and returns what an import would do with its rows. Changes nothing.
+    /// Sends an import file and its mapping to the node, and returns the import plan for the rows. Changes nothing.
     ///
     /// # Errors
     /// If the node cannot read the file, or the mapping does not fit.

@@ -1,4 +1,4 @@
-//! Proofs: answers that hold without the node that gave them.
+//! Proofs: files that can be verified offline, without the node that created them.
 
 use precinto_protocol::hash::Hash;
 use reqwest::Method;
@@ -9,12 +9,12 @@ use crate::{
     types::BenefitQuestion,
 };
 
-/// What a proof is to show.
+/// The subject of a proof.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ProofOf<'a> {
-    /// What became of a transaction, by its id.
+    /// The outcome of the transaction with this id.
     Transaction(&'a str),
-    /// All authorizations of an operator, with their histories; perhaps none.
+    /// All authorizations of an operator with their histories, or the absence of any authorization.
     Operator {
         /// Scheme of the identifier.
         scheme: &'a str,
@@ -23,65 +23,65 @@ pub enum ProofOf<'a> {
     },
     /// The history of one authorization.
     Authorization {
-        /// The member that granted it.
+        /// The member that granted the authorization.
         member: &'a str,
-        /// Its number.
+        /// The authorization number.
         number: &'a str,
     },
-    /// What the answer to this question follows from.
+    /// The ledger entries that determine the result of this benefit query.
     Benefit(&'a BenefitQuestion),
     /// An arrangement, by its id.
     Mra(&'a str),
-    /// All versions of a private record, and of the node's own member's fields of one of them.
+    /// All versions of a private record. For a record of the node's member, also selected fields of one version.
     Record {
         /// `control-result` or `reference-data`.
         record_type: &'a str,
-        /// The member that owns it.
+        /// The member that owns the record.
         member: &'a str,
-        /// Its id.
+        /// Id of the record.
         id: &'a str,
-        /// The version that fields are shown of; the newest if absent.
+        /// The version whose fields are disclosed; default: the newest.
         version: Option<u32>,
-        /// JSON pointers, with commas between them; none if empty.
+        /// Comma-separated JSON pointers of the fields to disclose; empty to disclose none.
         fields: &'a str,
     },
-    /// The history of a document, by the SHA-256 of its file; perhaps none.
+    /// The history of the document whose file has this SHA-256, or the absence of such a document.
     Document(Hash),
-    /// All that was published and withdrawn of a reference table.
+    /// All publications and withdrawals of a reference table.
     Table {
         /// A member's id, or `common`.
         owner: &'a str,
-        /// Its name.
+        /// Name of the table.
         name: &'a str,
     },
 }
 
-/// The question that a proof stores, beyond its subject.
+/// Options of a proof: the query that the proof stores in addition to its subject.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 #[non_exhaustive]
 pub struct ProofOptions {
     /// The effective time, or a table's day; default: the present.
     pub effective: Option<String>,
-    /// The recorded time; default: all recorded data. The proof of a document takes none.
+    /// The recorded time; default: all recorded data. Not allowed for the proof of a document.
     pub known: Option<String>,
     /// Whether the proof of an operator, an authorization or a benefit discloses the issuer's details.
     pub names: bool,
-    /// Whether the proof has no question, for verifiers before release 0.4.
+    /// Whether to omit the query from the proof, for verifiers before release 0.4.
     pub bare: bool,
 }
 
 impl Client {
-    /// A proof bundle: the content of a `.precinto` file, which
-    /// [`ProofBundle`](precinto_protocol::proof::ProofBundle) reads and verifies.
+    /// Deprecated: use [`Client::proof_with`].
     ///
     /// # Errors
-    /// `not-attested` if too few members have signed it yet: try again; see [`ClientError`].
+    /// As [`Client::proof_with`].
     #[deprecated(since = "0.5.0", note = "use `proof_with`")]
     pub async fn proof(&self, of: ProofOf<'_>) -> Result<Vec<u8>, ClientError> {
         self.proof_with(of, &ProofOptions::default()).await
     }
 
-    /// Like [`Client::proof`], with the times of the question.
+    /// Returns a proof bundle for the query in `options`: the content of a `.precinto` file, which
+    /// [`ProofBundle`](precinto_protocol::proof::ProofBundle) reads and verifies.
     ///
     /// # Errors
     /// `not-attested` if too few members have signed yet: try again. `node-outdated` at a node before release 0.4.

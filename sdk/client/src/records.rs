@@ -23,15 +23,14 @@ struct FilingForm<'a> {
     mode: BatchMode,
 }
 
-/// `record_type` is `control-result` or `reference-data`.
+/// `record_type` is a record type, such as `control-result` or `reference-data`.
 impl Client {
-    /// Files 1 to 1000 documents: keeps them at the node and puts their commitments on the ledger. One whose
-    /// reference is known becomes a new version of that record; one that says the same as the newest
-    /// version changes nothing, so that this can be repeated. A document that repeats a replaced version is
-    /// refused with `earlier-version`.
+    /// Files 1 to 1000 documents: stores them at the node and writes their commitments to the ledger. A document with a
+    /// known reference becomes a new version of that record. A document that equals the newest version changes nothing,
+    /// so the call can be repeated. A document that repeats a replaced version is refused with `earlier-version`.
     ///
     /// # Errors
-    /// Only if the request as a whole is refused: what is wrong with a document is in the answer.
+    /// Only if the request as a whole is refused. The errors of individual documents are in the response.
     pub async fn file_records(
         &self,
         record_type: &str,
@@ -91,7 +90,7 @@ impl Client {
         self.send_write(request).await.map(|it: Response| it.results)
     }
 
-    /// A page of records, the newest first; `cursor` is `next` of the page before.
+    /// Deprecated: use [`Client::find_records_with`].
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -119,7 +118,7 @@ impl Client {
         Ok(self.coverage_report(record_type, purpose).await?.coverage)
     }
 
-    /// [`Client::coverage`] with the lost records.
+    /// Like [`Client::coverage`], but also counts the lost records.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -131,7 +130,7 @@ impl Client {
         self.get(&["v1", "records", record_type, "coverage"], &[("purpose", purpose)]).await
     }
 
-    /// [`Client::exchange_status`] with the lost records and the recovery.
+    /// Like [`Client::exchange_status`], but also returns the lost records and the progress of their recovery.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -139,7 +138,7 @@ impl Client {
         self.get(&["v1", "exchange"], &()).await
     }
 
-    /// Whether a record came without its document because the owner has lost the document.
+    /// Returns whether a record has no document because its owner has lost the document.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -161,7 +160,7 @@ impl Client {
         Ok(marked.lost)
     }
 
-    /// Like [`Client::find_records`], limited by purpose or to the changes since a point in time.
+    /// Deprecated: use [`Client::find_records_with`].
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -176,8 +175,9 @@ impl Client {
         self.find_records_with(record_type, (filter, scope), None, cursor, limit).await
     }
 
-    /// Like [`Client::find_records_in`], with or without `withdrawn` records. By default, only a filter of findings or a
-    /// purpose omits them.
+    /// Returns a page of the records that match `filter` and `scope`, newest first. `cursor` is `next` of the previous
+    /// page. `withdrawn` selects whether to list withdrawn records. By default, they are listed unless the search has a
+    /// `finding`, `irregularity`, `category` or `purpose`.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -209,10 +209,10 @@ impl Client {
         .await
     }
 
-    /// The newest version of a record of `member`, of the node's own if absent.
+    /// Returns the newest version of a record of `member` (default: the node's member).
     ///
     /// # Errors
-    /// `unknown-record` if the member has none of this id.
+    /// `unknown-record` if the member has no record with this id.
     pub async fn record(
         &self,
         record_type: &str,
@@ -222,7 +222,7 @@ impl Client {
         self.get(&["v1", "records", record_type, id], &[("member", member)]).await
     }
 
-    /// A version of a record of `member`, of the node's own if absent; the first has number 1.
+    /// Returns version `number` of a record of `member` (default: the node's member). Versions start at 1.
     ///
     /// # Errors
     /// `unknown-record` if there is no such version.
@@ -251,10 +251,10 @@ impl Client {
         self.get(&["v1", "records", record_type, id, "opening"], &[("version", version)]).await
     }
 
-    /// A page of a record's versions, each with what it changed; `from` is `next` of the page before.
+    /// Returns a page of a record's versions, each with its changes. `from` is `next` of the previous page.
     ///
     /// # Errors
-    /// `unknown-record` if the member has none of this id.
+    /// `unknown-record` if the member has no record with this id.
     pub async fn record_versions(
         &self,
         record_type: &str,
@@ -267,7 +267,7 @@ impl Client {
         self.get(&["v1", "records", record_type, id, "versions"], &query).await
     }
 
-    /// A page of what waits until a second person approves it; `cursor` is `next` of the page before.
+    /// Returns a page of filings and withdrawals that await approval. `cursor` is `next` of the previous page.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -279,12 +279,11 @@ impl Client {
         self.get(&["v1", "records", record_type, "pending"], &[("cursor", cursor)]).await
     }
 
-    /// Approves what others have proposed: 1 to 1000 pairs of a record's id and its proposal. Needs the role
+    /// Approves 1 to 1000 proposals of other people, each a pair of record id and proposal id. Needs the role
     /// `supervisor`.
     ///
     /// # Errors
-    /// Only if the request as a whole is refused: what became of each is in the answer (`same-person`,
-    /// `unknown-proposal`).
+    /// Only if the request as a whole is refused. The response has each outcome (`same-person`, `unknown-proposal`).
     pub async fn approve_records(
         &self,
         record_type: &str,
@@ -296,7 +295,7 @@ impl Client {
         self.write(&["v1", "records", record_type, "approve"], wait, &form).await
     }
 
-    /// Drops what somebody has proposed: a record's id and its proposal.
+    /// Declines a proposed filing or withdrawal. `declined` is a pair of record id and proposal id.
     ///
     /// # Errors
     /// `unknown-proposal`.
@@ -310,10 +309,10 @@ impl Client {
         accepted(request.send().await?).await.map(drop)
     }
 
-    /// Agrees for the node's member with the annotations of another member's images. Needs the role `annotator`.
+    /// Records the member's agreement with the annotations of another member's images. Needs the role `annotator`.
     ///
     /// # Errors
-    /// `unknown-record` if the node was not given the record; `already-agreed`, `not-annotated`.
+    /// `unknown-record` if the node has not received the record; `already-agreed`, `not-annotated`.
     pub async fn agree_with_annotations(
         &self,
         id: &str,
@@ -324,7 +323,7 @@ impl Client {
         self.write(&path, wait, &serde_json::json!({ "member": member })).await
     }
 
-    /// To which members a record of the node's member was given, and which of them have destroyed it.
+    /// Returns the members that received a record of the node's member, and whether each has erased its copy.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -332,7 +331,7 @@ impl Client {
         self.get(&["v1", "records", record_type, id, "holders"], &()).await
     }
 
-    /// What another member's node has told of its reading, notarized in a transaction that [`Client::holders`] names.
+    /// Returns the access report that a partner's node notarized in `transaction`, an id from [`Client::holders`].
     ///
     /// # Errors
     /// `unknown-reading`.
@@ -340,7 +339,7 @@ impl Client {
         self.get(&["v1", "exchange", "reading", transaction], &()).await
     }
 
-    /// What is owed, held and lacking of each member's records.
+    /// Returns the status of the record exchange with each partner: pending deliveries, and held and missing records.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -348,7 +347,7 @@ impl Client {
         self.get(&["v1", "exchange"], &()).await
     }
 
-    /// Seals the node's private records under another key, while they are used. Needs the role `admin`.
+    /// Re-encrypts the node's private records under a new key, while they stay available. Needs the role `admin`.
     ///
     /// # Errors
     /// `key-not-rotated` if there is no other key, or the last rotation is not finished.
@@ -357,7 +356,7 @@ impl Client {
         accepted(response).await.map(drop)
     }
 
-    /// Declares that a record no longer counts, for ever, or proposes so to a second person: `reason` is `mistake`,
+    /// Withdraws a record permanently, or proposes the withdrawal for four-eyes approval. `reason` is `mistake`,
     /// `duplicate`, `overturned` or `rights`. Needs the role `supervisor`.
     ///
     /// # Errors

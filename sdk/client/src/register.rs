@@ -73,10 +73,10 @@ impl Client {
         Ok(response.map_err(ClientError::or_outdated)?.bytes().await?.into())
     }
 
-    /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance.
+    /// Deprecated: use [`Client::aeo_check_declarations_with`].
     ///
     /// # Errors
-    /// `too-many-items`. The validation errors of a declaration are in the response.
+    /// As [`Client::aeo_check_declarations_with`].
     #[deprecated(since = "0.5.0", note = "use `aeo_check_declarations_with`")]
     pub async fn aeo_check_declarations(
         &self,
@@ -85,10 +85,12 @@ impl Client {
         self.aeo_check_declarations_with(declarations, false).await
     }
 
-    /// The same, with partners' recent serious `findings` on each declaration's firms and containers. They count as reads.
+    /// Checks every operator of 1 to 1000 declarations, at the time of their acceptance. With `findings`, also returns
+    /// partners' recent serious findings on each declaration's firms and containers. These findings count as reads. A
+    /// node before release 0.4 returns no findings.
     ///
     /// # Errors
-    /// See [`Client::aeo_check_declarations`]. A node before release 0.4 returns no findings.
+    /// `too-many-items`. The validation errors of a declaration are in the response.
     pub async fn aeo_check_declarations_with(
         &self,
         declarations: &[Box<RawValue>],

@@ -22,7 +22,7 @@ impl Client {
         self.get(&["v1", "search"], &[("q", text), ("limit", &limit.to_string())]).await
     }
 
-    /// [`Client::search`] with similar names, and the flaw of a mistyped identifier.
+    /// Like [`Client::search`], but also returns similar names, and the error in a mistyped identifier.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -47,7 +47,7 @@ impl Client {
         Ok(self.get::<Status>(&["v1", "status"], &()).await?.loading)
     }
 
-    /// [`Client::exchange`] with the outstanding erasures.
+    /// Like [`Client::exchange`], but also returns the outstanding erasures.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -70,7 +70,7 @@ impl Client {
         self.get(&["v1", "aeo", "numbers", member, number, "eligibility"], &query).await
     }
 
-    /// [`Client::aeo_find`] with names.
+    /// Like [`Client::aeo_find`], but also returns the operators' names.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -83,7 +83,7 @@ impl Client {
         self.with_names(&["v1", "aeo", "operators", scheme, identifier], asked).await
     }
 
-    /// [`Client::aeo_number`] with the name.
+    /// Like [`Client::aeo_number`], but also returns the operator's name.
     ///
     /// # Errors
     /// `unknown-authorization` if `member` did not grant `number`.
@@ -96,7 +96,7 @@ impl Client {
         self.with_names(&["v1", "aeo", "numbers", member, number], asked).await
     }
 
-    /// [`Client::aeo_list`] with names.
+    /// Like [`Client::aeo_list`], but also returns the operators' names.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -109,7 +109,7 @@ impl Client {
         self.with_names(&["v1", "aeo", "authorizations"], &Page { filter, cursor, limit }).await
     }
 
-    /// [`Client::aeo_pending`] with names.
+    /// Like [`Client::aeo_pending`], but also returns the operators' names.
     ///
     /// # Errors
     /// See [`ClientError`].

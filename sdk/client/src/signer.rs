@@ -1,4 +1,4 @@
-//! Signing transactions with a key of one's own.
+//! Signing of transactions with the caller's own key.
 
 use precinto_protocol::{
     hash::Hash,
@@ -20,32 +20,31 @@ pub struct Signer {
 pub struct NewCall {
     /// Name of the contract.
     pub contract: String,
-    /// Its active version ([`crate::Client::contracts`]).
+    /// The contract's active version ([`crate::Client::contracts`]).
     pub contract_version: u32,
     /// Name of the method.
     pub method: String,
     /// Encoded arguments.
     pub args: Vec<u8>,
-    /// Makes two otherwise equal calls different transactions: random, or a hash of what must
-    /// happen only once.
+    /// A value that distinguishes otherwise equal calls: random, or a hash of an operation that must happen only once.
     pub nonce: [u8; 16],
-    /// Ledger time after which it must not be executed, milliseconds since 1970: the `time_ms` of
+    /// Ledger time after which the call must not be executed, Unix time in milliseconds: the `time_ms` of
     /// [`crate::Client::status`] plus at most ten minutes (the channel's `max-expiry-ms`).
     pub expires_ms: u64,
 }
 
 impl Signer {
-    /// Signs with `key` for the channel of this genesis hash ([`crate::Client::status`]).
+    /// Creates a signer that signs with `key` for the channel with this genesis hash ([`crate::Client::status`]).
     pub fn new(key: SigningKey, channel: Hash) -> Signer {
         Signer { key, channel }
     }
 
-    /// Id of the key.
+    /// Returns the id of the signing key.
     pub fn key_id(&self) -> KeyId {
         self.key.key_id()
     }
 
-    /// A signed transaction without endorsements.
+    /// Signs a call, and returns a transaction without endorsements.
     pub fn sign(&self, call: NewCall) -> Transaction {
         let call = Call {
             channel: self.channel,

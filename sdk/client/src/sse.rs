@@ -24,7 +24,7 @@ pub(crate) struct Parser {
 }
 
 impl Parser {
-    /// Takes the next bytes and gives the messages they complete.
+    /// Consumes the next bytes, and returns the messages that they complete.
     pub(crate) fn push(&mut self, bytes: &[u8]) -> Result<Vec<Message>, ClientError> {
         self.rest.extend_from_slice(bytes);
         let mut messages = Vec::new();

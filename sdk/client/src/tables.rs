@@ -23,7 +23,7 @@ impl Client {
     /// ([`Client::add_chunk`]): the node then shares the file with [`Client::table_receivers`].
     ///
     /// # Errors
-    /// `already-published`; `kind-differs` from the versions before.
+    /// `already-published`; `kind-differs` if the kind differs from that of earlier versions.
     pub async fn publish_table(
         &self,
         request: &PublishRequest,
@@ -45,8 +45,8 @@ impl Client {
         self.get(&["v1", "table-files", &digest.to_hex(), "receivers"], &[("common", common)]).await
     }
 
-    /// Withdraws a version that was published by mistake: the one before it counts again. Roles as for
-    /// [`Client::publish_table`].
+    /// Withdraws a version that was published by mistake, so that the previous version applies again. Needs the same
+    /// roles as [`Client::publish_table`].
     ///
     /// # Errors
     /// `unknown-version`, `already-withdrawn`.
@@ -69,8 +69,8 @@ impl Client {
         self.write(&["v1", "tables", "withdraw"], wait, &form).await
     }
 
-    /// The version that is in force on a `day` (today if absent), as the ledger knew it at the time `known`
-    /// (now if absent).
+    /// Returns the version of a table in force on `day` (default: today), as recorded at the time `known` (default:
+    /// now).
     ///
     /// # Errors
     /// `unknown-table` if there is none.
@@ -84,10 +84,10 @@ impl Client {
         self.get(&["v1", "tables", owner, name], &[("day", day), ("known", known)]).await
     }
 
-    /// The file of a published version of a table, as it was published.
+    /// Downloads the file of a published version of a table, and checks the file against `digest`.
     ///
     /// # Errors
-    /// `unknown-table` if it is no version of it; `file-not-here` if no node that this one may ask has it.
+    /// `unknown-table` if no version has this digest; `file-not-here` if no node that this node may query has the file.
     pub async fn table_file(
         &self,
         owner: &str,
@@ -113,7 +113,7 @@ impl Client {
         }
     }
 
-    /// A page of a table's versions; `cursor` is `next` of the page before.
+    /// Returns a page of a table's versions. `cursor` is `next` of the previous page.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -126,7 +126,7 @@ impl Client {
         self.get(&["v1", "tables", owner, name, "versions"], &[("cursor", cursor)]).await
     }
 
-    /// A page of the tables of all members; `cursor` is `next` of the page before.
+    /// Returns a page of the tables of all members. `cursor` is `next` of the previous page.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -34,8 +34,8 @@ struct Linked {
 }
 
 impl Client {
-    /// Returns, for each of 1 to 1000 identifiers, a value that all identifiers have that declared aliases link with it;
-    /// `None` if no alias concerns the identifier.
+    /// Returns a firm key for each of 1 to 1000 identifiers. Identifiers that declared aliases link have the same key.
+    /// The key is `None` if no alias concerns the identifier.
     ///
     /// # Errors
     /// An invalid identifier, and the retryable `index-incomplete`.
@@ -54,11 +54,11 @@ impl Client {
         Ok(firms)
     }
 
-    /// The lookup tags of 1 to 1000 identifiers, in their order: under which the ledger knows
-    /// operators whose identifiers it does not have.
+    /// Returns the lookup tags of 1 to 1000 identifiers, in order. The ledger lists operators under these keyed hashes
+    /// instead of their identifiers.
     ///
     /// # Errors
-    /// If one of them is none; see [`ClientError`].
+    /// If an identifier is invalid; see [`ClientError`].
     pub async fn aeo_tags(
         &self,
         identifiers: &[WrittenIdentifier],

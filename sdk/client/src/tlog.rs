@@ -1,4 +1,4 @@
-//! What a node proves of the log in formats of others, and of nodes that signed what is not true.
+//! Proofs about the log in standard formats (COSE receipts, C2SP), and evidence of misconduct by nodes.
 
 use precinto_protocol::{hash::Hash, transaction::TransactionId};
 use reqwest::Method;
@@ -10,16 +10,16 @@ use crate::{
 };
 
 impl Client {
-    /// The statement of a committed transaction with the node's receipt: an encoded
+    /// Returns the statement of a committed transaction with the node's receipt: an encoded
     /// [`TransparentStatement`](precinto_protocol::receipt::TransparentStatement).
     ///
     /// # Errors
-    /// `no-checkpoint` until the node has signed one that covers it, `not-committed`, `history-not-held`.
+    /// `no-checkpoint` until the node's checkpoint covers the transaction; `not-committed`, `history-not-held`.
     pub async fn receipt(&self, id: TransactionId) -> Result<Vec<u8>, ClientError> {
         self.bytes(&["v1", "transactions", &id.to_string(), "receipt"], &[]).await
     }
 
-    /// Returns the same statement with the receipts of the node and of every other node that it can reach.
+    /// Like [`Client::receipt`], but also includes the receipts of every other node that the node can reach.
     ///
     /// # Errors
     /// As [`Client::receipt`], if no node has a receipt.
@@ -61,7 +61,7 @@ impl Client {
         Ok(answer.path.into_iter().map(|it| it.0).collect())
     }
 
-    /// The same statement with its place in the log, as C2SP tlog-proof.
+    /// Returns the statement of a committed transaction with its inclusion proof, as a C2SP tlog-proof.
     ///
     /// # Errors
     /// As [`Client::receipt`].
@@ -69,7 +69,7 @@ impl Client {
         self.text(&["v1", "transactions", &id.to_string(), "tlog-proof"]).await
     }
 
-    /// Whose signatures to demand of the log's checkpoints, as C2SP tlog-policy.
+    /// Returns the C2SP tlog-policy, which lists the signatures that a checkpoint of the log must have.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -77,16 +77,16 @@ impl Client {
         self.text(&["tlog", "policy"]).await
     }
 
-    /// The node's receipt that the log began as it was when it had `from` leaves: an encoded
+    /// Returns the node's consistency receipt, which proves that the log extends its first `from` leaves: an encoded
     /// [`Receipt`](precinto_protocol::receipt::Receipt).
     ///
     /// # Errors
-    /// `no-checkpoint` while there is no newer one, `history-not-held`.
+    /// `no-checkpoint` until the node has a newer checkpoint; `history-not-held`.
     pub async fn consistency(&self, from: u64) -> Result<Vec<u8>, ClientError> {
         self.bytes(&["v1", "consistency"], &[("from", &from.to_string())]).await
     }
 
-    /// The evidence against nodes that the node keeps.
+    /// Lists the evidence of misconduct that the node stores.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -94,7 +94,7 @@ impl Client {
         self.get(&["v1", "evidence"], &()).await
     }
 
-    /// One piece of it: an encoded [`Evidence`](precinto_protocol::evidence::Evidence).
+    /// Returns the evidence entry with this number: an encoded [`Evidence`](precinto_protocol::evidence::Evidence).
     ///
     /// # Errors
     /// `unknown-evidence`.

@@ -1,5 +1,5 @@
-//! What a node answers. Fields that this client does not know are ignored; times are milliseconds
-//! since 1970, dates `YYYY-MM-DD`, keys and encoded bytes lower-case hex.
+//! Request and response types of the node's HTTP API. Unknown fields in responses are ignored. Times are Unix time in
+//! milliseconds, dates are `YYYY-MM-DD`, and keys and encoded bytes are lower-case hex.
 
 mod aeo;
 mod aeo_requests;
@@ -112,14 +112,14 @@ pub use webhooks::{NewWebhook, Webhook, WebhookFilter, WebhookSecret, WebhooksAn
 use crate::error::Problem;
 use text::{as_text, hex};
 
-/// When an answer about the ledger was true.
+/// The ledger state from which a response was read.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AsOf {
     /// Height of the state that was read.
     pub height: u64,
     /// Ledger time of that height.
     pub time_ms: u64,
-    /// How long ago that was by the node's clock, milliseconds.
+    /// Age of that state by the node's clock, in milliseconds.
     pub age_ms: u64,
 }
 
@@ -127,7 +127,7 @@ pub struct AsOf {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Status {
-    /// The node has never seen it.
+    /// The node has never seen the transaction.
     Unknown,
     /// Accepted, not yet final.
     Pending,
@@ -135,12 +135,12 @@ pub enum Status {
     Committed,
     /// Executed and refused, with a code.
     Rejected,
-    /// Ledger time passed its expiry without it being executed.
+    /// Not executed before ledger time passed the transaction's expiry.
     Expired,
 }
 
 impl Status {
-    /// Whether it can no longer change.
+    /// Whether the status can no longer change.
     pub fn is_final(self) -> bool {
         matches!(self, Status::Committed | Status::Rejected | Status::Expired)
     }
@@ -158,20 +158,19 @@ impl std::fmt::Display for Status {
     }
 }
 
-/// What a node knows of a transaction.
+/// The status and the outcome of a transaction, as known to one node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TransactionAnswer {
-    /// The transaction.
+    /// Id of the transaction.
     #[serde(with = "as_text")]
     pub id: TransactionId,
-    /// Its status.
+    /// Status of the transaction.
     pub status: Status,
-    /// Whether as many members signed a history with it as the channel asks for; present once it
-    /// was executed.
+    /// Whether enough members for the channel have signed a history with the transaction; present after execution.
     pub attested: Option<bool>,
-    /// Why it was rejected.
+    /// Error code of a rejected transaction.
     pub code: Option<String>,
-    /// What the contract said about it.
+    /// The contract's message about the rejection, or the explanation of `history-not-held`.
     pub message: Option<String>,
     /// Height of its block.
     pub height: Option<u64>,
@@ -189,7 +188,7 @@ pub struct TransactionAnswer {
     pub author: Option<String>,
     /// The author's member.
     pub member: Option<String>,
-    /// What was called, where the node has it at hand.
+    /// The contract call, if the node has it available.
     pub call: Option<CallAnswer>,
 }
 
@@ -204,7 +203,7 @@ pub struct CallAnswer {
     pub method: String,
     /// Arguments (CBOR).
     pub args: String,
-    /// Ledger time after which it must not be executed.
+    /// Ledger time after which the call must not be executed.
     pub expires_ms: u64,
     /// The officer for whom the member's node signed.
     pub on_behalf: Option<OnBehalfAnswer>,
@@ -221,21 +220,21 @@ pub struct OnBehalfAnswer {
     pub role: String,
 }
 
-/// What became of one item of a request.
+/// The outcome of one item of a batch request.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum ItemAnswer {
-    /// Why it was refused.
+    /// The item was refused.
     Refused {
         /// The problem of this item.
         error: Problem,
     },
-    /// Its transaction.
+    /// The item's transaction.
     Transaction(Box<TransactionAnswer>),
 }
 
 impl ItemAnswer {
-    /// The transaction, or why there is none.
+    /// Converts the outcome into a `Result` with the item's transaction.
     ///
     /// # Errors
     /// The item's problem.
@@ -247,20 +246,20 @@ impl ItemAnswer {
     }
 }
 
-/// What became of each transaction of a request.
+/// The outcomes of the transactions in one request.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SubmitAnswer {
-    /// In the order of the request.
+    /// One outcome for each transaction, in the order of the request.
     pub results: Vec<ItemAnswer>,
 }
 
-/// What a query gave.
+/// The result of a contract query.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct QueryAnswer {
     /// The result (CBOR), defined by the query.
     #[serde(with = "hex")]
     pub result: Vec<u8>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
@@ -268,9 +267,9 @@ pub struct QueryAnswer {
 /// The active contracts.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ContractsAnswer {
-    /// By name.
+    /// The contracts, sorted by name.
     pub contracts: Vec<Contract>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
@@ -289,21 +288,21 @@ pub struct Contract {
     pub methods: Vec<Method>,
 }
 
-/// A method and who may call it.
+/// A contract method with its endorsement policy.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Method {
-    /// Its name.
+    /// Name of the method.
     pub name: String,
-    /// Its endorsement policy.
+    /// The method's endorsement policy.
     pub policy: String,
 }
 
 /// The channel's members.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MembersAnswer {
-    /// By id.
+    /// The members, sorted by id.
     pub members: Vec<Member>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
@@ -322,55 +321,55 @@ pub struct Member {
 /// The channel's nodes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NodesAnswer {
-    /// By id.
+    /// The nodes, sorted by id.
     pub nodes: Vec<Node>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
 
-/// A node as the answering one sees it.
+/// A node of the channel, as seen by the responding node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Node {
     /// Id within the channel.
     pub id: u64,
-    /// The member that runs it.
+    /// The member that runs the node.
     pub member: String,
-    /// `voter`, `learner`, or `joining`: a learner that holds a voter's seat.
+    /// `voter`, `learner`, or `joining`: a learner that holds a voter slot.
     pub role: String,
-    /// When its member retired it, ledger time in milliseconds since 1970; none while it is active.
+    /// Ledger time at which the node's member retired it, Unix time in milliseconds; `None` while the node is active.
     pub retired_ms: Option<u64>,
-    /// Where peers reach it.
+    /// Addresses at which peers reach the node.
     pub addresses: Vec<String>,
     /// Ed25519 key that signs its checkpoints.
     pub attestation_key: String,
-    /// Whether it is the node that answers.
+    /// Whether this is the responding node.
     pub this: bool,
-    /// Whether a connection to it is open.
+    /// Whether the responding node has an open connection to this node.
     pub connected: bool,
-    /// Whether it leads, as far as the answering node knows.
+    /// Whether this node is the Raft leader, as far as the responding node knows.
     pub leader: bool,
-    /// Whether it is one of the quorum by now: a promoted node first catches up.
+    /// Whether this node already counts towards the Raft quorum. A promoted node first catches up.
     pub votes: bool,
-    /// Raft entries it is behind; absent where unknown.
+    /// Number of Raft entries by which the node is behind; absent if unknown.
     pub lag: Option<u64>,
-    /// Why its last connection was refused.
+    /// The reason why the node's last connection was refused.
     pub refused: Option<String>,
 }
 
-/// A node now.
+/// The current status of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NodeStatus {
     /// Name of network and channel.
     pub network: String,
-    /// Genesis hash of the channel: what transactions are signed for.
+    /// Genesis hash of the channel, for which transactions are signed.
     #[serde(with = "as_text")]
     pub channel: Hash,
-    /// Quorum-loss recoveries so far.
+    /// Number of recoveries from a loss of quorum so far.
     pub epoch: u32,
     /// The node's id.
     pub node: u64,
-    /// Its member.
+    /// The member that runs the node.
     pub member: String,
     /// `voter`, `learner` or `joining`.
     pub role: String,
@@ -384,7 +383,7 @@ pub struct NodeStatus {
     pub commit: u64,
     /// Raft index of the last executed entry.
     pub applied: u64,
-    /// Leaves in the log.
+    /// Number of leaves in the log.
     pub log_size: u64,
     /// Root of the log.
     #[serde(with = "as_text")]
@@ -394,18 +393,18 @@ pub struct NodeStatus {
     pub state_root: Hash,
     /// Protocol version in force.
     pub protocol_version: u32,
-    /// Why the node no longer executes.
+    /// The reason why the node has halted execution, if it has.
     pub halted: Option<String>,
     /// The newest executed block.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
 
-/// What a node knows of forks and of convicted nodes.
+/// A node's view of forks and of nodes with proven misconduct.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Integrity {
-    /// Whether half of the members signed another history than this node computed.
+    /// Whether half of the members, or the leader, have a history that differs from this node's.
     #[serde(default)]
     pub disputed: bool,
     /// Active nodes whose misconduct is proven.
@@ -416,10 +415,10 @@ pub struct Integrity {
     pub seal: Option<PendingSeal>,
 }
 
-/// Whether a node can serve.
+/// The result of a node's readiness check.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Readiness {
-    /// A settled leader is known, execution keeps up, nothing is halted, disk and clock are in order.
+    /// Whether the node is ready: it knows a settled leader, keeps up, has not halted, and its disk and clock are fine.
     pub ready: bool,
     /// Whether a leader is known.
     pub leader_known: bool,
@@ -427,23 +426,23 @@ pub struct Readiness {
     pub leader_settled: bool,
     /// Committed Raft entries not executed yet.
     pub lag: u64,
-    /// Why the node no longer executes.
+    /// The reason why the node has halted execution, if it has.
     pub halted: Option<String>,
-    /// The disk is full: the node answers, and takes no writes.
+    /// Whether the disk is full. The node then serves reads and refuses writes.
     pub disk_full: bool,
-    /// The node's clock is wrong, by the clocks of a majority of the voters.
+    /// Whether the node's clock is wrong, compared with the clocks of a majority of the voters.
     pub clock_off: bool,
 }
 
 /// A private record that an event is about.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EventRecord {
-    /// Its type.
+    /// Record type.
     #[serde(rename = "type")]
     pub record_type: String,
-    /// Its id.
+    /// Id of the record.
     pub id: String,
-    /// The member that owns it.
+    /// The member that owns the record.
     pub member: String,
     /// Number of the version.
     pub version: u32,
@@ -458,14 +457,14 @@ pub struct Event {
     pub index: u32,
     /// Ledger time of the block.
     pub time_ms: u64,
-    /// The transaction that emitted it.
+    /// The transaction that emitted the event.
     #[serde(with = "as_text")]
     pub transaction: TransactionId,
     /// The author's member.
     pub member: String,
     /// Name of the contract.
     pub contract: String,
-    /// What kind of event (`aeo.suspended`).
+    /// The kind of event, such as `aeo.suspended`.
     pub topic: String,
     /// Payload (CBOR), defined by contract and topic.
     #[serde(with = "hex")]

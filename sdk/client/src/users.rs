@@ -11,7 +11,7 @@ use crate::{
     },
 };
 
-/// Which lines of the audit trail.
+/// The kind of entries to read from the audit trail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AuditKind {
     /// Reads of records.
@@ -20,9 +20,9 @@ pub enum AuditKind {
     Accounts,
 }
 
-/// Managing accounts needs the role `admin`, the audit trail `auditor`.
+/// Managing accounts needs the role `admin`. Reading the audit trail needs the role `auditor`.
 impl Client {
-    /// Begins a session; its token makes a client of the account ([`Client::new`]).
+    /// Starts a session. Pass its token to [`Client::new`] to act as the account.
     ///
     /// # Errors
     /// `wrong-password`, or `too-many-attempts` with a time to wait.
@@ -35,7 +35,7 @@ impl Client {
         self.post(&["v1", "session"], &Form { name, password }).await
     }
 
-    /// Whose credentials these are.
+    /// Returns the account and the roles of the client's credentials.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -46,13 +46,13 @@ impl Client {
     /// Ends the session.
     ///
     /// # Errors
-    /// `no-session` for a client with a token.
+    /// `no-session` if the client uses an application's token instead of a session.
     pub async fn log_out(&self) -> Result<(), ClientError> {
         let response = self.request(Method::DELETE, &["v1", "session"]).send().await?;
         accepted(response).await.map(drop)
     }
 
-    /// Changes one's own password, which ends one's other sessions.
+    /// Changes the caller's password, which ends the caller's other sessions.
     ///
     /// # Errors
     /// `wrong-password`, `weak-password`.
@@ -66,7 +66,7 @@ impl Client {
         accepted(request.json(&Form { current, new }).send().await?).await.map(drop)
     }
 
-    /// All accounts.
+    /// Returns all accounts of the node.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -104,7 +104,7 @@ impl Client {
         self.post(&["v1", "users"], &Form { name, roles, password }).await
     }
 
-    /// Gives an account other roles.
+    /// Replaces the roles of an account.
     ///
     /// # Errors
     /// `unknown-user`, `last-admin-account`.
@@ -125,7 +125,7 @@ impl Client {
         self.post(&["v1", "users", name, act], &()).await
     }
 
-    /// Gives an account another password, which ends its sessions.
+    /// Sets a new password for an account, which ends the account's sessions.
     ///
     /// # Errors
     /// `unknown-user`, `weak-password`.
@@ -141,7 +141,7 @@ impl Client {
         self.put(&["v1", "users", name, "password"], &Form { password }).await
     }
 
-    /// Makes a token of an account, good for `days` or for ever.
+    /// Creates a token for an account. The token expires after `days`, or never if `days` is `None`.
     ///
     /// # Errors
     /// `unknown-user`, `invalid-field`.
@@ -184,7 +184,7 @@ impl Client {
         self.send(self.request(Method::DELETE, &path)).await
     }
 
-    /// A page of the audit trail.
+    /// Returns a page of the audit trail.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -9,10 +9,10 @@ use crate::{
     types::{NewWebhook, WebhookFilter, WebhookSecret, WebhooksAnswer},
 };
 
-/// Webhooks are the business of accounts with the role `admin`.
+/// Managing webhooks needs the role `admin`.
 impl Client {
-    /// Lets the node post events that pass `filter` to `url`, from a cursor on (the next block without one). The secret that
-    /// deliveries are signed with is in the answer, and nowhere else.
+    /// Adds a webhook that posts the events matching `filter` to `url`, starting at the cursor `from` (default: the
+    /// next block). Only this response contains the secret with which the node signs deliveries.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -33,7 +33,7 @@ impl Client {
         self.post(&["v1", "webhooks"], &Form { url, filter, from }).await
     }
 
-    /// Lets the node post the pages of its feed of current state to `url`. Empty `types` stand for all.
+    /// Adds a webhook that posts the pages of the feed of current state to `url`. Empty `types` means all types.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -48,7 +48,7 @@ impl Client {
         self.post(&["v1", "webhooks"], &form).await
     }
 
-    /// All webhooks of the node, and how their deliveries fare.
+    /// Returns all webhooks of the node, with their delivery status.
     ///
     /// # Errors
     /// See [`ClientError`].
@@ -72,7 +72,7 @@ impl Client {
     /// Removes a webhook.
     ///
     /// # Errors
-    /// `unknown-webhook` if there is none of this id.
+    /// `unknown-webhook` if no webhook has this id.
     pub async fn remove_webhook(&self, id: &str) -> Result<(), ClientError> {
         let response = self.request(Method::DELETE, &["v1", "webhooks", id]).send().await?;
         accepted(response).await.map(drop)

@@ -10,10 +10,10 @@ use crate::{
     error::{ClientError, Retry},
 };
 
-/// How often a write with an unknown outcome is repeated.
+/// Maximum number of retries of a write with an unknown outcome.
 const REPETITIONS: usize = 5;
 
-/// How long the node may take to say which keys it remembers.
+/// Timeout of the request that checks how long the node remembers idempotency keys.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Longest pause before a repetition.

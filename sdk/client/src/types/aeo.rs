@@ -1,19 +1,19 @@
-//! Authorized Economic Operators: what is asked and answered about them.
+//! Response types for Authorized Economic Operators (AEOs).
 
 use precinto_protocol::transaction::TransactionId;
 use serde::{Deserialize, Serialize};
 
 use super::{AsOf, text::as_text};
 
-/// When an answer was true, and for which times.
+/// The ledger state, the effective time and the recorded time to which a response refers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AsKnown {
     /// The state that was read.
     #[serde(flatten)]
     pub state: AsOf,
-    /// The time that is told about.
+    /// Effective time: the moment that the response describes.
     pub effective_ms: u64,
-    /// Only what the ledger had recorded by then counts.
+    /// Recorded time: the response uses only data that the ledger had recorded by then.
     pub known_ms: u64,
 }
 
@@ -22,13 +22,13 @@ pub struct AsKnown {
 pub struct Authorization {
     /// The operator's lookup tag.
     pub operator: String,
-    /// The member that granted it.
+    /// The member that granted the authorization.
     pub member: String,
     /// The member's authorization number.
     pub number: String,
     /// First day (UTC) of validity.
     pub valid_from: String,
-    /// What is granted.
+    /// The terms of the authorization.
     #[serde(flatten)]
     pub terms: Terms,
     /// `valid`, `suspended`, `revoked`, `withdrawn` or `annulled`, as last recorded.
@@ -37,19 +37,19 @@ pub struct Authorization {
     pub recorded_ms: u64,
 }
 
-/// What is granted.
+/// The terms of an authorization.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Terms {
-    /// `AEOC` and `AEOS`.
+    /// AEO types: `AEOC`, `AEOS` or both.
     pub types: Vec<String>,
-    /// What the operator does in the supply chain.
+    /// The operator's supply chain roles.
     pub roles: Vec<String>,
-    /// Last day (UTC) of validity; absent if it is valid until it is ended.
+    /// Last day (UTC) of validity; absent if the authorization has no end date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
     pub consent: bool,
-    /// Present where the member's law publishes it.
+    /// The operator's identifier, present if the member's law publishes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<Identifier>,
     /// Commitment of the private record, if there is one.
@@ -60,29 +60,30 @@ pub struct Terms {
 /// A published identifier.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Identifier {
-    /// Its scheme.
+    /// Scheme of the identifier.
     pub scheme: String,
     /// Normalized identifier.
     pub value: String,
 }
 
-/// An authorization as it stood.
+/// An authorization with its status at the effective time.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StandingAuthorization {
     /// The authorization.
     #[serde(flatten)]
     pub authorization: Authorization,
-    /// `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn` or `annulled`.
+    /// Status at the effective time: `not-yet-valid`, `valid`, `suspended`, `expired`, `revoked`, `withdrawn` or
+    /// `annulled`. After the issuer's removal, `issuer-left` replaces the first three.
     pub standing: String,
-    /// Whether it was in force: standing `valid`.
+    /// Whether the authorization is in force, which means that `standing` is `valid`.
     pub in_force: bool,
-    /// Since when it stood so.
+    /// Start of that status.
     pub since_ms: u64,
-    /// Since when its terms were what they were.
+    /// Time since which the terms have applied.
     pub terms_since_ms: u64,
 }
 
-/// What an identifier leads to.
+/// The operators that an identifier resolves to.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FoundAnswer {
     /// Scheme of the identifier.
@@ -91,16 +92,16 @@ pub struct FoundAnswer {
     pub identifier: String,
     /// Lookup tag under the channel's lookup key.
     pub tag: String,
-    /// The operator of the identifier itself first, then those that aliases lead the node's member to;
-    /// empty means: no authorization by anyone.
+    /// The operator with this identifier, then the operators to which aliases resolve for the node's member. Empty if
+    /// no member has granted an authorization.
     pub operators: Vec<FoundOperator>,
-    /// When this was true.
+    /// The state and times of the response.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
 
 impl FoundAnswer {
-    /// The authorizations of all operators.
+    /// Returns the authorizations of all operators.
     pub fn authorizations(&self) -> impl Iterator<Item = &StandingAuthorization> {
         self.operators.iter().flat_map(|operator| &operator.authorizations)
     }
@@ -109,18 +110,18 @@ impl FoundAnswer {
 /// An operator and its authorizations.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FoundOperator {
-    /// Its lookup tag.
+    /// Lookup tag of the operator.
     pub operator: String,
-    /// The declarations that led to it; none where the identifier is its own.
+    /// The alias declarations that resolved to the operator; empty if the identifier is the operator's own.
     pub via: Vec<Via>,
-    /// By member and number.
+    /// The authorizations, sorted by member and number.
     pub authorizations: Vec<StandingAuthorization>,
 }
 
-/// A declaration that led from an identifier to an operator.
+/// An alias declaration that resolved an identifier to an operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Via {
-    /// Who declared it.
+    /// The member that declared the alias.
     pub member: String,
     /// `receiver`, `sender`, `adopted` or `common`.
     pub mode: String,
@@ -129,9 +130,9 @@ pub struct Via {
 /// One authorization.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NumberAnswer {
-    /// As it stood.
+    /// The authorization with its status at the effective time.
     pub authorization: StandingAuthorization,
-    /// When this was true.
+    /// The state and times of the response.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
@@ -139,56 +140,56 @@ pub struct NumberAnswer {
 /// A page of an authorization's history.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct HistoryAnswer {
-    /// Oldest first.
+    /// The entries, oldest first.
     pub entries: Vec<HistoryEntry>,
-    /// Index of the first entry of the next page; nothing is there yet if this page was empty.
+    /// Index of the first entry of the next page. If this page is empty, that entry does not exist yet.
     pub next: u64,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
 
-/// Who asserted what, and when.
+/// One recorded change in an authorization's history.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct HistoryEntry {
-    /// Place in the authorization's history, from 0.
+    /// Index in the authorization's history, from 0.
     pub index: u64,
-    /// Ledger time at which it was recorded.
+    /// Ledger time at which the change was recorded.
     pub recorded_ms: u64,
-    /// Height of the block that recorded it.
+    /// Height of the block that recorded the change.
     pub recorded_height: u64,
-    /// The member that asserted it.
+    /// The member that made the change.
     pub member: String,
-    /// The transaction that recorded it.
+    /// The transaction that recorded the change.
     #[serde(with = "as_text")]
     pub transaction: TransactionId,
-    /// What was asserted.
+    /// The change.
     #[serde(flatten)]
     pub transition: Transition,
 }
 
-/// What happened to an authorization.
+/// The grant of an authorization, or a change of its terms or status.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Transition {
     /// `certify`, `amend`, `suspend`, `reinstate`, `revoke`, `withdraw` or `annul`.
     pub action: String,
-    /// When it takes effect, as the member states.
+    /// Effective time of the change, as stated by the member.
     pub effective_ms: u64,
-    /// Why; absent for `certify` and `amend`.
+    /// The reason class; absent for `certify` and `amend`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub class: Option<String>,
     /// The member's reference of its decision; may be empty.
     pub reference: String,
-    /// Who proposed what a second person approved.
+    /// The proposer, if the change needed four-eyes approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proposed_by: Option<Person>,
-    /// Who did it, or approved it.
+    /// The person who made or approved the change.
     pub by: Person,
-    /// The authorization as recorded with it.
+    /// The authorization as recorded with this change.
     pub authorization: Authorization,
 }
 
-/// Who acted, as the ledger sees it.
+/// A person who acted, as identified on the ledger.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Person {
     /// Id of the signing key.
@@ -201,28 +202,28 @@ pub struct Person {
 /// A page of authorizations.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ListAnswer {
-    /// By operator, member and number; of one member by number.
+    /// The authorizations, sorted by operator, member and number; with a member filter, by number.
     pub authorizations: Vec<StandingAuthorization>,
     /// Cursor of the next page; absent on the last. Pages may be short, even empty, before that.
     pub next: Option<String>,
-    /// When this was true: the same times on every page.
+    /// The state and times of the response. The times are the same on every page.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }
 
-/// A page of what waits for a second person.
+/// A page of revocations and annulments that await four-eyes approval.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PendingListAnswer {
-    /// By operator and number.
+    /// The proposals, sorted by operator and number.
     pub pending: Vec<PendingAction>,
     /// Cursor of the next page; absent on the last.
     pub next: Option<String>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
 
-/// A revocation or annulment that waits for a second person of the member.
+/// A revocation or annulment that awaits approval by a second person of the member.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PendingAction {
     /// The operator's lookup tag.
@@ -233,64 +234,64 @@ pub struct PendingAction {
     pub number: String,
     /// `revoke` or `annul`.
     pub action: String,
-    /// When it is to take effect; absent: when it is approved.
+    /// Effective time; if absent, the action takes effect on approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective_ms: Option<u64>,
-    /// Why.
+    /// The reason class.
     pub class: String,
     /// The member's reference of its decision; may be empty.
     pub reference: String,
-    /// Who proposed it: may decline it, but not approve it.
+    /// The proposer, who may decline the proposal but not approve it.
     pub proposed_by: Person,
-    /// The proposing transaction, by which it is approved or declined.
+    /// The proposing transaction, whose id is needed to approve or decline the proposal.
     #[serde(with = "as_text")]
     pub proposal: TransactionId,
     /// Ledger time of the proposal.
     pub proposed_ms: u64,
-    /// Last ledger time at which it can be approved.
+    /// Last ledger time at which the proposal can be approved.
     pub expires_ms: u64,
-    /// Whether that time has passed.
+    /// Whether `expires_ms` has passed.
     pub expired: bool,
 }
 
-/// The declarations about an operator.
+/// The alias declarations for an operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AliasesAnswer {
     /// Lookup tag of the operator.
     pub operator: String,
-    /// By member and alias, also retired ones.
+    /// The declarations, including retired ones, sorted by member and alias.
     pub aliases: Vec<Alias>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
 
-/// A declaration that an identifier means an operator.
+/// A declaration that an identifier is an alias of an operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Alias {
     /// Lookup tag of the alias.
     pub alias: String,
-    /// Lookup tag of the operator it means.
+    /// Lookup tag of the operator to which the alias resolves.
     pub operator: String,
-    /// Who declared it.
+    /// The member that declared the alias.
     pub member: String,
     /// `receiver`, `sender`, `adopted` or `common`, as last declared.
     pub mode: String,
-    /// The alias in clear where the member's law publishes it.
+    /// The alias in plaintext, if the member's law publishes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<Identifier>,
-    /// When it was in force, in ledger time, oldest first.
+    /// The periods in which the declaration was in force, in ledger time, oldest first.
     pub periods: Vec<Period>,
-    /// Whether it was in force.
+    /// Whether the declaration is in force at the time of the response.
     pub in_force: bool,
 }
 
-/// From when to when a declaration was in force.
+/// A period in which an alias declaration was in force.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Period {
-    /// First.
+    /// Start of the period.
     pub from_ms: u64,
-    /// When it was retired.
+    /// Time at which the declaration was retired, if it was.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until_ms: Option<u64>,
     /// `receiver`, `sender`, `adopted` or `common`.
@@ -300,11 +301,11 @@ pub struct Period {
 /// A page of arrangements.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MrasAnswer {
-    /// By id.
+    /// The arrangements, sorted by id.
     pub mras: Vec<Mra>,
     /// Cursor of the next page; absent on the last.
     pub next: Option<String>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
@@ -314,22 +315,22 @@ pub struct MrasAnswer {
 pub struct MraAnswer {
     /// The arrangement.
     pub mra: Mra,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
 
-/// A mutual recognition arrangement with all that happened to it.
+/// A mutual recognition arrangement with its acceptances and departures.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Mra {
     /// Id and terms.
     #[serde(flatten)]
     pub proposal: super::NewMra,
-    /// Who proposed it, and by that accepted it.
+    /// The member that proposed the arrangement, and thereby accepted it.
     pub proposed_by: String,
-    /// Who accepted it, in order of time.
+    /// The parties' acceptances, oldest first.
     pub acceptances: Vec<Acceptance>,
-    /// Who left it, in order of time.
+    /// The parties' departures, oldest first.
     pub departures: Vec<Departure>,
 }
 
@@ -338,37 +339,37 @@ pub struct Mra {
 pub struct Acceptance {
     /// The party.
     pub member: String,
-    /// Ledger time.
+    /// Ledger time of the acceptance.
     pub accepted_ms: u64,
 }
 
-/// A party's leaving of an arrangement.
+/// A party's departure from an arrangement.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Departure {
     /// The party.
     pub member: String,
-    /// When it takes effect.
+    /// Effective time of the departure.
     pub effective_ms: u64,
-    /// Ledger time at which it was recorded.
+    /// Ledger time at which the departure was recorded.
     pub recorded_ms: u64,
 }
 
-/// Whether a benefit is due.
+/// The result of a benefit query.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BenefitAnswer {
-    /// Whether it is due.
+    /// Whether the benefit is due.
     pub due: bool,
-    /// Why: `due`, or the reason why not (`suspended`, `mra-ended`, ...).
+    /// Reason code: `due`, or the reason why the benefit is not due (`suspended`, `mra-ended`, ...).
     pub reason: String,
-    /// The same in a sentence, for people.
+    /// The reason as a human-readable sentence.
     pub explanation: String,
-    /// Since when that has been so, where that is known.
+    /// Time since which this result has applied, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since_ms: Option<u64>,
-    /// The authorization that decided, if any.
+    /// The authorization that determined the result, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub authorization: Option<StandingAuthorization>,
-    /// When this was true.
+    /// The state and times of the response.
     #[serde(flatten)]
     pub as_of: AsKnown,
 }

@@ -1,4 +1,4 @@
-//! What officers send about Authorized Economic Operators.
+//! Request types for Authorized Economic Operators (AEOs).
 
 use precinto_protocol::transaction::TransactionId;
 use serde::{Deserialize, Serialize};
@@ -18,11 +18,11 @@ pub struct CertifyRequest {
     pub number: String,
     /// `AEOC`, `AEOS` or both.
     pub types: Vec<String>,
-    /// What the operator does in the supply chain (`importer`); at least one.
+    /// The operator's supply chain roles, such as `importer`; at least one.
     pub roles: Vec<String>,
     /// First day (UTC) of validity.
     pub valid_from: String,
-    /// Last day (UTC) of validity; without one it is valid until it is ended.
+    /// Last day (UTC) of validity; if absent, the authorization has no end date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
@@ -34,7 +34,7 @@ pub struct CertifyRequest {
     pub record: Option<String>,
 }
 
-/// Other terms for an authorization: all of them, as they are to be.
+/// An amendment of an authorization. It states all new terms, including the unchanged ones.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct AmendRequest {
     /// Scheme of the operator's identifier. Leave this and `identifier` empty to select by `number` alone.
@@ -47,9 +47,9 @@ pub struct AmendRequest {
     pub number: String,
     /// `AEOC`, `AEOS` or both.
     pub types: Vec<String>,
-    /// What the operator does in the supply chain; at least one.
+    /// The operator's supply chain roles; at least one.
     pub roles: Vec<String>,
-    /// Last day (UTC) of validity; without one it is valid until it is ended.
+    /// Last day (UTC) of validity; if absent, the authorization has no end date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// Whether the holder consents to benefits abroad.
@@ -59,8 +59,7 @@ pub struct AmendRequest {
     /// Commitment of the private record, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<String>,
-    /// When it takes effect: a date (its start in UTC), an RFC 3339 time or milliseconds since 1970;
-    /// now if absent.
+    /// Effective time: a date (its start in UTC), an RFC 3339 time or Unix time in milliseconds; default: now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<String>,
 }
@@ -76,17 +75,16 @@ pub struct ChangeRequest {
     pub identifier: String,
     /// Authorization number.
     pub number: String,
-    /// Why: a class such as `examination`, `infringement` or `holder-request`.
+    /// The reason class, such as `examination`, `infringement` or `holder-request`.
     pub class: String,
     /// The member's own reference of its decision; may be empty.
     pub reference: String,
-    /// When it takes effect: a date (its start in UTC), an RFC 3339 time or milliseconds since 1970;
-    /// now if absent.
+    /// Effective time: a date (its start in UTC), an RFC 3339 time or Unix time in milliseconds; default: now.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<String>,
 }
 
-/// A decision about a proposal of another person of the member.
+/// A request to approve or decline a proposed revocation or annulment.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DecideRequest {
     /// Authorization number.
@@ -96,60 +94,60 @@ pub struct DecideRequest {
     pub proposal: TransactionId,
 }
 
-/// A row of a batch: what to do, and the request of doing that alone.
+/// A row of a batch: an action with the request that it takes outside a batch.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(tag = "action", rename_all = "kebab-case")]
 pub enum BatchRow {
     /// Grants an authorization.
     Certify(CertifyRequest),
-    /// Gives one other terms.
+    /// Amends the terms of an authorization.
     Amend(AmendRequest),
-    /// Suspends one.
+    /// Suspends an authorization.
     Suspend(ChangeRequest),
-    /// Reinstates a suspended one.
+    /// Reinstates a suspended authorization.
     Reinstate(ChangeRequest),
-    /// Ends one that its holder gave up.
+    /// Ends an authorization that its holder gave up.
     Withdraw(ChangeRequest),
-    /// Proposes to revoke one.
+    /// Proposes to revoke an authorization.
     Revoke(ChangeRequest),
-    /// Proposes to annul one.
+    /// Proposes to annul an authorization.
     Annul(ChangeRequest),
 }
 
-/// What to do about bad rows of a batch.
+/// The handling of invalid rows in a batch.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BatchMode {
-    /// Submit nothing, only report bad rows.
+    /// Submit nothing, and only report invalid rows.
     Check,
-    /// Submit nothing unless every row is good.
+    /// Submit nothing unless every row is valid.
     #[default]
     Strict,
-    /// Submit the good rows.
+    /// Submit the valid rows, and skip the others.
     SkipBad,
 }
 
-/// What became of each row of a batch.
+/// The outcomes of the rows of a batch.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BatchAnswer {
-    /// Rows whose transaction was accepted (and, if waited for, not refused).
+    /// Number of rows whose transaction was accepted and, if the caller waited, not refused.
     pub accepted: usize,
-    /// Rows that were refused before or after submission.
+    /// Number of rows that were refused before or after submission.
     pub refused: usize,
-    /// In the order of the request; absent for a good row that was not to be submitted.
+    /// One outcome for each row, in the order of the request; `None` for a valid row that was not submitted.
     pub results: Vec<Option<ItemAnswer>>,
 }
 
-/// An identifier as a person writes it.
+/// An identifier as a person writes it, before normalization.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WrittenIdentifier {
-    /// Its scheme.
+    /// Scheme of the identifier.
     pub scheme: String,
     /// The identifier; spaces, hyphens, dots and slashes do not matter.
     pub identifier: String,
 }
 
-/// A declaration that an identifier means an operator.
+/// A request to declare an identifier as an alias of an operator.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AliasRequest {
     /// The other identifier.
@@ -162,7 +160,7 @@ pub struct AliasRequest {
     pub publish: bool,
 }
 
-/// A declaration to retire.
+/// A request to retire an alias declaration.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RetireRequest {
     /// The other identifier.
@@ -186,10 +184,10 @@ pub struct NewMra {
     pub needs_consent: bool,
     /// First day (UTC).
     pub valid_from: String,
-    /// Last day (UTC), if it ends by itself.
+    /// Last day (UTC), if the arrangement has an end date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
-    /// Pairs that start later than the whole.
+    /// Pairs of parties for which the arrangement starts later than `valid_from`.
     #[serde(default)]
     pub activations: Vec<Activation>,
     /// SHA-256 of the legal text.
@@ -197,92 +195,92 @@ pub struct NewMra {
     pub text: Option<String>,
 }
 
-/// From when an arrangement of many is applied between two of them.
+/// The day from which a multilateral arrangement applies between two of its parties.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Activation {
     /// One party.
     pub a: String,
-    /// The other.
+    /// The other party.
     pub b: String,
     /// First day (UTC).
     pub from: String,
 }
 
-/// As of when a question is asked, and how fresh the answer must be. Times are a date (its last
-/// millisecond in UTC), an RFC 3339 time or milliseconds since 1970.
+/// The effective time, recorded time and consistency of a query. A time is a date (its last millisecond in UTC), an RFC
+/// 3339 time or Unix time in milliseconds.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct Asked {
-    /// The time that is asked about. If absent, that of `known`; without either, now.
+    /// Effective time: the moment that the query is about. Default: `known`, or now if both are absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub effective: Option<String>,
-    /// Only what the ledger had recorded by then counts; all of it if absent.
+    /// Recorded time: only data that the ledger had recorded by then counts. Default: all recorded data.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known: Option<String>,
-    /// How fresh the answer must be.
+    /// The read consistency.
     pub consistency: Consistency,
 }
 
-/// The present, as fresh as this.
+/// Creates a query about the present, with this consistency.
 impl From<Consistency> for Asked {
     fn from(consistency: Consistency) -> Asked {
         Asked { consistency, ..Asked::default() }
     }
 }
 
-/// Which authorizations are listed: those that meet every condition that is present.
+/// The filter of a list of authorizations. An authorization must meet every condition that is set.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct ListFilter {
-    /// Granted by this member.
+    /// Only authorizations that this member granted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
-    /// Stood so: `valid`, `suspended`, ...
+    /// Only authorizations with this status at the effective time, such as `valid` or `suspended`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub standing: Option<String>,
-    /// Has this type: `AEOC` or `AEOS`.
+    /// Only authorizations of this type: `AEOC` or `AEOS`.
     #[serde(rename = "type", skip_serializing_if = "Option::is_none")]
     pub aeo_type: Option<String>,
-    /// Has this role.
+    /// Only authorizations with this supply chain role.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
-    /// Of a kind that this arrangement recognizes.
+    /// Only authorizations of a kind that this arrangement recognizes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mra: Option<String>,
-    /// The last day (UTC) of validity comes by this day.
+    /// Only authorizations whose last day (UTC) of validity is on or before this day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ends_by: Option<String>,
-    /// The last day (UTC) of validity is today, or comes within this many days.
+    /// Only authorizations whose last day (UTC) of validity is today, or within this many days.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ends_within_days: Option<u32>,
-    /// As of when.
+    /// The times and the consistency of the query.
     #[serde(flatten)]
     pub asked: Asked,
 }
 
-/// Which benefit is asked about.
+/// A query whether a benefit is due to an operator under an arrangement.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct BenefitQuestion {
-    /// The arrangement.
+    /// Id of the arrangement.
     pub mra: String,
-    /// Who authorized the operator.
+    /// The member that authorized the operator.
     pub partner: String,
-    /// Who would grant the benefit; the node's member if absent.
+    /// The member that would grant the benefit; default: the node's member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
     /// Scheme of the identifier under which the operator appears.
     pub scheme: String,
     /// The identifier.
     pub identifier: String,
-    /// What the operator does in this consignment.
+    /// The operator's role in this consignment.
     pub role: String,
-    /// The type the benefit asks for: `AEOC` or `AEOS`.
+    /// The AEO type that the benefit requires: `AEOC` or `AEOS`.
     #[serde(rename = "type")]
     pub aeo_type: String,
-    /// The time that is asked about, as [`Asked::effective`].
+    /// Effective time, as [`Asked::effective`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub date: Option<String>,
-    /// As [`Asked::known`].
+    /// Recorded time, as [`Asked::known`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub known: Option<String>,
-    /// How fresh the answer must be.
+    /// The read consistency.
     pub consistency: Consistency,
 }

@@ -12,7 +12,7 @@ pub struct AuthorizationVersions {
     pub version: u32,
     /// One version for each entry of the history, oldest first.
     pub versions: Vec<AuthorizationVersion>,
-    /// The state of the response.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }

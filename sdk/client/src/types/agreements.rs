@@ -9,35 +9,35 @@ pub struct NewAgreement {
     pub id: String,
     /// Two or more members, the node's own among them.
     pub parties: Vec<String>,
-    /// What is proposed.
+    /// The proposed terms.
     pub terms: SharingTerms,
 }
 
-/// What was agreed.
+/// The terms of a sharing agreement.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SharingTerms {
-    /// The records that each party gives to the others.
+    /// The records that each party shares with the others.
     pub shares: Vec<Share>,
-    /// What they may be used for.
+    /// The purposes for which the records may be used.
     pub purposes: Vec<String>,
     /// First day (UTC).
     pub valid_from: String,
-    /// Last day (UTC), if it ends by itself.
+    /// Last day (UTC), if the agreement has an end date.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
     /// SHA-256 of the legal text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// For how many days after it was recorded a receiver keeps a record; as long as its owner lets it if absent.
+    /// Retention period at a receiver, in days after a record was recorded. Default: as long as the owner allows.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keep_days: Option<u32>,
-    /// Id of an agreement whose place this one takes between those who sign it.
+    /// Id of an agreement that this one replaces between the parties that sign this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
-    /// To whom a receiver may pass records on: `with-consent` of the owner, or to `national-authorities`; to nobody if absent.
+    /// Permitted onward transfer: `with-consent` of the owner, or to `national-authorities`; none if absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub onward: Option<String>,
-    /// Whether each party needs two supervisors: the first initials the agreement, another one signs it within seven days.
+    /// Whether each party needs two supervisors: one initials the agreement, and another signs it within seven days.
     #[serde(default)]
     pub two_persons: bool,
 }
@@ -48,10 +48,10 @@ pub struct Share {
     /// `aeo`, `control-result` or `reference-data`.
     #[serde(rename = "type")]
     pub record_type: String,
-    /// Fields that are not shown, as JSON pointers; `*` stands for every entry of a list.
+    /// JSON pointers of the fields that are withheld; `*` matches every entry of a list.
     #[serde(default)]
     pub withheld: Vec<String>,
-    /// Only control results of goods of these HS chapters; of all if empty.
+    /// Only control results for goods in these HS chapters; all if empty.
     #[serde(default)]
     pub chapters: Vec<u8>,
     /// Only records with an irregularity of one of these categories; all if empty.
@@ -68,59 +68,59 @@ pub struct Share {
 /// All agreements.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AgreementsAnswer {
-    /// By id.
+    /// The agreements, sorted by id.
     pub agreements: Vec<Agreement>,
 }
 
-/// An agreement, and how its parties stand to it.
+/// An agreement with the status of each party.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Agreement {
-    /// Its id.
+    /// Id of the agreement.
     pub id: String,
-    /// What was agreed.
+    /// The agreed terms.
     pub terms: SharingTerms,
-    /// By member.
+    /// The parties, sorted by member.
     pub parties: Vec<Party>,
 }
 
-/// How a member stands to an agreement. Times are ledger time.
+/// The status of a member in an agreement. Times are ledger time.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Party {
     /// The member.
     pub member: String,
-    /// When the first of two persons initialled it, until the second one signs.
+    /// Time at which the first of two supervisors initialled the agreement; present until the second one signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub initialled_ms: Option<u64>,
-    /// Since when it is bound; absent before it signs.
+    /// Time since which the member is bound; absent until the member signs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signed_ms: Option<u64>,
-    /// Since when it suspends the agreement, if it does.
+    /// Start of the member's suspension of the agreement; absent if there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspended_ms: Option<u64>,
-    /// When it left, for ever.
+    /// Time at which the member left the agreement permanently.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left_ms: Option<u64>,
 }
 
-/// What a member may have of another's records.
+/// The access of one member to another member's records.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct GrantsAnswer {
-    /// One for each type of record.
+    /// One entry for each record type.
     pub grants: Vec<Grant>,
 }
 
-/// Whether records of one type are given, and why.
+/// The decision whether records of one type are shared, with its reason.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Grant {
     /// The type of record.
     #[serde(rename = "type")]
     pub record_type: String,
-    /// `granted`, or why not.
+    /// `granted`, or the reason why the records are not shared.
     pub reason: String,
-    /// The agreement under which they are given.
+    /// The agreement under which the records are shared.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agreement: Option<String>,
-    /// What it says of them.
+    /// The terms of that agreement for this record type.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub share: Option<Share>,
 }

@@ -53,7 +53,7 @@ pub struct TrainingResult {
 pub struct ScoreOptions {
     /// Name of a registered model; default: the active model.
     pub model: Option<String>,
-    /// Most reasons for each score; default 3.
+    /// Maximum number of reasons for each score; default 3.
     pub reasons: Option<usize>,
     /// Share of the declarations to draw for a random control; default 0.05.
     pub random_share: Option<f64>,
@@ -108,7 +108,7 @@ pub struct ScoreReason {
     pub controls: u64,
     /// Controls among these with a finding.
     pub findings: u64,
-    /// Number of administrations that made these findings.
+    /// Number of administrations that reported these findings.
     pub members: u64,
     /// The most frequent types of irregularities among these findings.
     pub irregularities: Vec<String>,

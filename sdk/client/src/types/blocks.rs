@@ -8,9 +8,9 @@ use super::{AsOf, Status, text::as_text};
 /// A page of blocks.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BlocksAnswer {
-    /// By height, ascending.
+    /// The blocks, in ascending order of height.
     pub blocks: Vec<Block>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
@@ -22,30 +22,30 @@ pub struct Block {
     pub height: u64,
     /// Ledger time.
     pub time_ms: u64,
-    /// Committed transactions.
+    /// Number of committed transactions.
     pub committed: u32,
-    /// Rejected transactions.
+    /// Number of rejected transactions.
     pub rejected: u32,
     /// Content hash.
     #[serde(with = "as_text")]
     pub content: Hash,
-    /// Content hash of the block before.
+    /// Content hash of the previous block.
     #[serde(with = "as_text")]
     pub previous: Hash,
-    /// Root of the state tree after it.
+    /// Root of the state tree after the block.
     #[serde(with = "as_text")]
     pub state_root: Hash,
-    /// Quorum-loss recoveries so far.
+    /// Number of recoveries from a loss of quorum so far.
     pub epoch: u32,
-    /// Raft term in which it was proposed.
+    /// Raft term in which the block was proposed.
     pub term: u64,
     /// Index of its Raft entry.
     pub raft_index: u64,
-    /// Identity key of the leader that signed it.
+    /// Identity key of the leader that signed the block.
     pub leader: String,
     /// Version of the signer set in force.
     pub signer_set_version: u64,
-    /// Protocol version that executed it.
+    /// Protocol version under which the block was executed.
     pub protocol_version: u32,
 }
 
@@ -55,7 +55,7 @@ pub struct BlockDetail {
     /// The block.
     #[serde(flatten)]
     pub block: Block,
-    /// In order; void and repeated items are left out.
+    /// The transactions in order, without void and repeated items.
     pub transactions: Vec<BlockItem>,
 }
 
@@ -64,21 +64,21 @@ pub struct BlockDetail {
 pub struct BlockItem {
     /// Index of the item in the block.
     pub index: u32,
-    /// The transaction.
+    /// Id of the transaction.
     #[serde(with = "as_text")]
     pub id: TransactionId,
     /// `committed` or `rejected`.
     pub status: Status,
-    /// Why it was rejected.
+    /// Error code of a rejected transaction.
     pub code: Option<String>,
 }
 
 /// The newest checkpoint of each node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CheckpointsAnswer {
-    /// By node.
+    /// The checkpoints, sorted by node.
     pub checkpoints: Vec<Checkpoint>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
@@ -86,48 +86,48 @@ pub struct CheckpointsAnswer {
 /// A node's signature over the log.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Checkpoint {
-    /// The node that signed it.
+    /// The node that signed the checkpoint.
     pub node: u64,
-    /// Its member.
+    /// The member that runs the node.
     pub member: String,
-    /// Leaves covered.
+    /// Number of log leaves that the checkpoint covers.
     pub size: u64,
-    /// Root over them.
+    /// Root hash of these leaves.
     #[serde(with = "as_text")]
     pub root: Hash,
-    /// When it was signed by the signer's clock, seconds since 1970.
+    /// Time of signing by the signer's clock, Unix time in seconds.
     pub time_s: u64,
     /// The signed note (C2SP tlog-checkpoint, cosignature/v1).
     pub note: String,
 }
 
-/// The evidence against nodes that a node keeps.
+/// The evidence of misconduct that a node stores.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EvidenceAnswer {
-    /// In the order in which it came.
+    /// The entries, in order of arrival.
     pub evidence: Vec<Evidence>,
-    /// When this was true.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
 
-/// Evidence that a node signed what it must not have.
+/// An evidence entry: signed messages that show misconduct by a node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Evidence {
-    /// Its number at the asked node.
+    /// Number of the entry at the responding node.
     pub number: u64,
-    /// The node that it speaks against.
+    /// The accused node.
     pub node: u64,
-    /// That node's member.
+    /// The member that runs the accused node.
     pub member: String,
-    /// Of what it convicts the node; `None` if only the asked node's ledger speaks against it.
+    /// The misconduct that the evidence proves; `None` if only the responding node's ledger contradicts the accused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub misconduct: Option<String>,
-    /// Ledger time when the asked node noticed, milliseconds since 1970.
+    /// Ledger time at which the responding node detected the misconduct, Unix time in milliseconds.
     pub noticed_ms: u64,
-    /// Height of the block in which such misconduct of the node was put on the ledger.
+    /// Height of the block that recorded this kind of misconduct by the accused node, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub notarized_height: Option<u64>,
-    /// Length of the file.
+    /// Size of the evidence file, in bytes.
     pub bytes: u64,
 }

@@ -2,22 +2,22 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The channels at a node besides `main`.
+/// A node's channels other than `main`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ChannelsAnswer {
-    /// By name.
+    /// The channels, sorted by name.
     pub channels: Vec<Channel>,
 }
 
-/// A channel besides `main`. Its interface is at `/channels/<name>` of the node's address.
+/// An additional channel. Its HTTP API is at `/channels/<name>` under the node's address.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Channel {
-    /// Its name.
+    /// Name of the channel.
     pub name: String,
-    /// Its genesis hash; absent if it did not start.
+    /// The channel's genesis hash; absent if the channel failed to start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub channel: Option<String>,
-    /// Why it did not start.
+    /// The reason why the channel failed to start.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
 }

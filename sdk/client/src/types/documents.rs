@@ -1,4 +1,4 @@
-//! Documents that are shown at a border.
+//! Trade documents that are presented at a border, such as certificates of origin and ATA carnets.
 
 use precinto_protocol::{documents::RecordedMovement, hash::Hash, transaction::TransactionId};
 use serde::{Deserialize, Serialize};
@@ -21,12 +21,12 @@ pub struct IssueRequest {
     /// Last day (UTC), if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
-    /// Who holds it first, if it can be handed over.
+    /// The first holder, if the document has a transferable title.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub holder: Option<NewHolder>,
-    /// Of an ATA carnet: pieces of item 1, of item 2 and so on.
+    /// For an ATA carnet: the number of pieces of each item, starting with item 1.
     pub items: Vec<u32>,
-    /// The document of the same issuer whose place it takes.
+    /// The document of the same issuer that this document replaces.
     #[serde(with = "as_optional_text", skip_serializing_if = "Option::is_none")]
     pub replaces: Option<Hash>,
 }
@@ -34,24 +34,23 @@ pub struct IssueRequest {
 /// The first holder of a title.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct NewHolder {
-    /// His Ed25519 public key.
+    /// The holder's Ed25519 public key.
     pub key: String,
-    /// His signature over the hand-over of number 0
-    /// ([`HandOver`](precinto_protocol::documents::HandOver)).
+    /// The holder's signature over transfer number 0 ([`HandOver`](precinto_protocol::documents::HandOver)).
     pub acceptance: String,
 }
 
-/// A hand-over of a title, or its surrender to the issuer.
+/// A transfer of a title, or its surrender to the issuer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct TransferRequest {
-    /// The next holder's Ed25519 public key; absent to give the title up to the issuer.
+    /// The next holder's Ed25519 public key; absent to surrender the title to the issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<String>,
-    /// One more than the title's present number.
+    /// Number of this transfer: the title's current number plus one.
     pub number: u32,
     /// The present holder's signature over the [`HandOver`](precinto_protocol::documents::HandOver).
     pub signature: String,
-    /// The next holder's signature over the same; absent with `to`.
+    /// The next holder's signature over the same data. Required with `to`, and not allowed without `to`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub acceptance: Option<String>,
 }
@@ -63,7 +62,7 @@ pub struct MovementRequest {
     pub movement: String,
     /// The day on the voucher.
     pub day: String,
-    /// What crossed: by item, each once.
+    /// The goods that crossed, with at most one entry for each item.
     pub goods: Vec<Goods>,
 }
 
@@ -72,25 +71,25 @@ pub struct MovementRequest {
 pub struct Goods {
     /// The item's number, from 1.
     pub item: u32,
-    /// How many pieces.
+    /// Number of pieces.
     pub pieces: u32,
 }
 
-/// What the ledger knows of a file.
+/// The ledger's entry for a document.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DocumentAnswer {
-    /// SHA-256 of the file: the file that has it is unchanged.
+    /// SHA-256 of the file. A file with this digest is unchanged.
     #[serde(with = "as_text")]
     pub document: Hash,
-    /// What it is.
+    /// The kind of document, as [`IssueRequest::kind`].
     pub kind: String,
-    /// `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced` or `surrendered`.
+    /// Status: `valid`, `not-yet-valid`, `expired`, `revoked`, `replaced`, `surrendered` or `issuer-left`.
     pub standing: String,
-    /// The member that issued it.
+    /// The member that issued the document.
     pub issuer: String,
-    /// When it was issued.
+    /// Time of issue.
     pub issued_ms: u64,
-    /// The transaction that issued it.
+    /// The transaction that issued the document.
     #[serde(with = "as_text")]
     pub transaction: TransactionId,
     /// First day (UTC).
@@ -98,22 +97,22 @@ pub struct DocumentAnswer {
     /// Last day (UTC).
     #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_until: Option<String>,
-    /// Why it was revoked.
+    /// The reason for the revocation, if the document was revoked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
-    /// The document whose place it took.
+    /// The document that this document replaced.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaces: Option<String>,
-    /// The document that took its place.
+    /// The document that replaced this document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<String>,
-    /// Whose it is, if it can be handed over.
+    /// The title, if the document is transferable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub title: Option<Title>,
-    /// Where the goods of an ATA carnet are now.
+    /// The current locations of the goods of an ATA carnet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub goods: Vec<PlacedGoods>,
-    /// When this was true; absent in lists, which say so once.
+    /// The ledger state that was read; absent in a list, which states it once for all documents.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub as_of: Option<AsOf>,
 }
@@ -182,28 +181,28 @@ impl From<RecordedMovement> for CarnetMovement {
     }
 }
 
-/// Which documents to list. All that is given must fit.
+/// The filter of a list of documents. A document must meet every condition that is set.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize)]
 pub struct DocumentFilter {
-    /// The member that issued them; without it, `holder` and `text`, those of the node's own member.
+    /// Only documents that this member issued. If `issuer`, `holder` and `text` are all absent: the node's member.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
-    /// Public key of who holds the title.
+    /// Only documents whose title holder has this public key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub holder: Option<String>,
-    /// Words of what they say, or their number, as far as the node has records of that.
+    /// Words from a document's content, or its number. Finds only documents for which the node has a record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// What they are.
+    /// Only documents of this kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind: Option<String>,
-    /// How they stand.
+    /// Only documents with this status.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub standing: Option<String>,
-    /// Issued from this day or time on.
+    /// Earliest day or time of issue.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
-    /// Issued until this day or time.
+    /// Latest day or time of issue.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
 }
@@ -211,32 +210,32 @@ pub struct DocumentFilter {
 /// A page of documents.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DocumentsAnswer {
-    /// In order of issue; of a holder by digest, and by text the newest first.
+    /// The documents, in order of issue. A `holder` filter sorts them by digest, and a `text` filter newest first.
     pub documents: Vec<DocumentAnswer>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
-    /// When this was true.
+    /// The ledger state that was read.
     pub as_of: AsOf,
 }
 
-/// Whose a document is.
+/// The title to a transferable document.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Title {
-    /// The holder's Ed25519 public key; absent once the title was given up to the issuer.
+    /// The holder's Ed25519 public key; absent after the title was surrendered to the issuer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub holder: Option<String>,
-    /// Number of the hand-over that made it his.
+    /// Number of the transfer by which the holder received the title.
     pub number: u32,
-    /// Since when.
+    /// Time of that transfer.
     pub since_ms: u64,
 }
 
-/// Goods in one place.
+/// The goods of an ATA carnet at one location.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PlacedGoods {
-    /// The member whose country it is; absent for goods on their way between two.
+    /// The member in whose country the goods are; absent for goods in transit between two countries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<String>,
-    /// Pieces of item 1, of item 2 and so on.
+    /// The number of pieces of each item, starting with item 1.
     pub pieces: Vec<u32>,
 }

@@ -60,9 +60,9 @@ pub struct FormerMember {
 /// A parameter of a channel.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Parameter {
-    /// Its name.
+    /// Name of the parameter.
     pub name: String,
-    /// Its value.
+    /// Value of the parameter.
     pub value: u64,
 }
 
@@ -101,7 +101,7 @@ pub struct RootAnswer {
 /// A page of proposals.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ProposalsAnswer {
-    /// Newest first.
+    /// The proposals, newest first.
     pub proposals: Vec<Proposal>,
     /// The `before` of the next page. A filtered page can be empty and still have a next one.
     pub next: Option<u64>,
@@ -131,7 +131,7 @@ pub struct ProposalPreview {
     pub needed: u32,
     /// The members that would have to vote yes.
     pub required: Vec<String>,
-    /// What would go wrong if the proposal took effect now.
+    /// The problems that the proposal would cause if it took effect now.
     pub warnings: Vec<ProposalWarning>,
     /// The state that was read.
     #[serde(flatten)]
@@ -141,15 +141,15 @@ pub struct ProposalPreview {
 /// A proposal, with its ballots and its progress.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Proposal {
-    /// Its number within the channel.
+    /// Number of the proposal within the channel.
     pub id: u64,
-    /// The member that made it.
+    /// The member that opened the proposal.
     pub proposer: String,
     /// The proposer's reason.
     pub reason: String,
     /// `open`, `accepted`, `enacted`, `rejected`, `expired`, `failed` or `withdrawn`.
     pub status: String,
-    /// Ledger time at which it was made.
+    /// Ledger time at which the proposal was opened.
     pub created_ms: u64,
     /// Time at which it expires unless it has taken effect.
     pub expires_ms: u64,
@@ -159,7 +159,7 @@ pub struct Proposal {
     pub not_before_height: Option<u64>,
     /// Ledger time at which its status became final.
     pub closed_ms: Option<u64>,
-    /// Why an accepted proposal failed or expired.
+    /// The reason why an accepted proposal failed or expired.
     pub failure: Option<String>,
     /// The effect on which members vote.
     pub changes: Vec<ProposalChange>,
@@ -179,13 +179,13 @@ pub struct Proposal {
     pub yes: u32,
     /// Number of no votes.
     pub no: u32,
-    /// In the order in which they were cast.
+    /// The ballots, in the order in which they were cast.
     pub ballots: Vec<Ballot>,
     /// The nodes' reports, if it installs a module or activates a protocol version.
     pub installs: Option<Installs>,
-    /// What an accepted proposal waits for: `installs`, `time`, `height` or `node-change`.
+    /// The condition that an accepted proposal waits for: `installs`, `time`, `height` or `node-change`.
     pub waiting: Option<String>,
-    /// What would go wrong if the pending proposal took effect now.
+    /// The problems that the pending proposal would cause if it took effect now.
     pub warnings: Vec<ProposalWarning>,
 }
 
@@ -269,7 +269,7 @@ pub struct NodeInstall {
     pub member: String,
     /// `installed`, `failed`, or `pending` if the node has not reported.
     pub status: String,
-    /// Why the installation failed.
+    /// The reason why the installation failed.
     pub problem: Option<String>,
     /// Ledger time of the report.
     pub time_ms: Option<u64>,

@@ -183,9 +183,9 @@ pub struct LibraryReport {
 pub struct LibraryCount {
     /// Name of the group.
     pub name: String,
-    /// Scans.
+    /// Number of scans.
     pub scans: u64,
-    /// Images.
+    /// Number of images.
     pub images: u64,
     /// Images of the node's member.
     pub own: u64,
@@ -202,7 +202,7 @@ pub struct LibraryCount {
 pub struct AnnotatorAgreement {
     /// Owner of the scans.
     pub member: String,
-    /// Scans.
+    /// Number of scans.
     pub scans: u64,
     /// Annotated objects.
     pub objects: u64,
@@ -236,7 +236,7 @@ pub struct LabelCount {
 pub struct PartnerImages {
     /// The partner.
     pub member: String,
-    /// Images.
+    /// Number of images.
     pub images: u64,
     /// Real images.
     pub real: u64,
@@ -249,6 +249,6 @@ pub struct UnsharedImages {
     pub member: String,
     /// Category of the threat, or `none`.
     pub threat: String,
-    /// Images.
+    /// Number of images.
     pub images: u64,
 }

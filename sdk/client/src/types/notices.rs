@@ -1,4 +1,4 @@
-//! What a node announces to an account, and partners' findings.
+//! Notifications for an account, and partners' findings.
 
 use serde::{Deserialize, Serialize};
 
@@ -28,7 +28,7 @@ pub struct StatusChanges {
     /// The next time at which any authorization changes without a transaction, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes_ms: Option<u64>,
-    /// The state of the response.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }
@@ -158,6 +158,6 @@ pub struct MatchedFinding {
     /// The finding.
     #[serde(flatten)]
     pub result: PartnerFinding,
-    /// What they have in common: `exporter`, `importer`, `container` and `subheading`.
+    /// The values that match: `exporter`, `importer`, `container` and `subheading`.
     pub matched: Vec<String>,
 }

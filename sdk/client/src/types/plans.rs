@@ -5,11 +5,11 @@ use serde_json::value::RawValue;
 
 use super::{AuthorizationRow, Comparison};
 
-/// The choices for the import of a list.
+/// Options of a bulk import.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ImportOptions {
-    /// The reason class with which the list's statuses apply.
+    /// The reason class with which the import file's statuses apply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub statuses: Option<String>,
     /// Whether a row may return to the terms of an earlier version.
@@ -21,7 +21,8 @@ pub struct ImportOptions {
     /// `renew` or `correct`: the meaning of a new first day, if the row's last day is not later too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_day: Option<String>,
-    /// The reason class of [`ListedNumbers::suspend_missing`]. A row then reinstates what was suspended for its absence.
+    /// The reason class of [`ListedNumbers::suspend_missing`]. A row then reinstates an authorization that was
+    /// suspended because an earlier import file omitted it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub suspend_missing: Option<String>,
     /// For [`Client::aeo_plan`](crate::Client::aeo_plan): the sender of the XML message that has the rows.
@@ -29,13 +30,13 @@ pub struct ImportOptions {
     pub sender: Option<String>,
 }
 
-/// The numbers of a list, and the choices for the authorizations that it lacks.
+/// The authorization numbers in an import file, and the options for authorizations that are missing from the file.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct ListedNumbers {
-    /// The number of every row that could be read.
+    /// The authorization number of every row that could be read.
     pub numbers: Vec<String>,
-    /// Number of the other rows.
+    /// Number of rows that could not be read.
     pub unread_rows: usize,
     /// Whether the file has only additions or changes.
     pub partial: bool,
@@ -45,17 +46,17 @@ pub struct ListedNumbers {
     pub expect_missing: Option<usize>,
 }
 
-/// The authorizations that a list lacks.
+/// The authorizations that are missing from an import file.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[non_exhaustive]
 pub struct MissingAuthorizations {
-    /// The valid, not yet valid and suspended ones, by number.
+    /// The missing authorizations that are valid, not yet valid or suspended, sorted by number.
     pub authorizations: Vec<MissingAuthorization>,
-    /// The reason why none has a request, although they were to be suspended.
+    /// The reason why no authorization has a `request`, although suspension was requested.
     pub problem: Option<PlannedRefusal>,
 }
 
-/// An authorization that a list lacks.
+/// An authorization that is missing from an import file.
 #[derive(Clone, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct MissingAuthorization {
@@ -66,7 +67,7 @@ pub struct MissingAuthorization {
     pub request: Option<serde_json::Value>,
 }
 
-/// What an import does with one row.
+/// The import plan for one row.
 #[derive(Clone, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRow {
@@ -74,7 +75,7 @@ pub struct PlannedRow {
     pub lines: Vec<u64>,
     /// Position among the rows, if rows share a line.
     pub position: Option<u32>,
-    /// The reasons why the row cannot be imported. A `status_change` beside them is due all the same.
+    /// The reasons why the row cannot be imported. A `status_change` of the row applies despite these errors.
     pub errors: Vec<PlannedError>,
     /// `new`, `amend`, `unchanged`, `conflict`, or `status` for a row that has only a `status_change`.
     pub verdict: Option<String>,
@@ -87,7 +88,7 @@ pub struct PlannedRow {
     pub differences: Vec<PlannedChange>,
     /// The row of [`Client::aeo_batch_of`](crate::Client::aeo_batch_of) that grants or amends the authorization.
     pub request: Option<Box<RawValue>>,
-    /// What the import does about a status that differs from the ledger.
+    /// The planned handling of a status that differs from the ledger.
     pub status_change: Option<PlannedStatus>,
     /// The status of the authorization after the import.
     pub standing: Option<String>,
@@ -99,7 +100,7 @@ pub struct PlannedRow {
     pub name_status: Option<String>,
     /// The reason why the name is not stored.
     pub name_refusal: Option<PlannedRefusal>,
-    /// The differences and the state of the name, for people.
+    /// Human-readable summary of the differences and of the name's state.
     pub change: Option<String>,
 }
 
@@ -111,7 +112,7 @@ pub struct PlannedError {
     pub field: String,
     /// The start of the value.
     pub value: String,
-    /// The cause, for people.
+    /// Human-readable description of the cause.
     pub reason: String,
     /// Suggested action.
     pub hint: String,
@@ -124,7 +125,7 @@ pub struct PlannedError {
     pub remedy: Option<PlannedRemedy>,
 }
 
-/// The option that settles an error.
+/// The option that resolves an error.
 #[derive(Clone, PartialEq, Eq, Debug, Deserialize)]
 #[non_exhaustive]
 pub struct PlannedRemedy {
@@ -152,7 +153,7 @@ pub struct PlannedChange {
 pub struct PlannedStatus {
     /// Stable name of the change, such as `suspend` or `proposal-pending`.
     pub code: String,
-    /// The same for people.
+    /// Human-readable description of the change.
     pub detail: String,
     /// The day on which the suspension or reinstatement began that the change ends.
     pub undoes: Option<String>,
@@ -166,7 +167,7 @@ pub struct PlannedStatus {
 pub struct PlannedRefusal {
     /// Name of the cause.
     pub code: String,
-    /// The cause, for people.
+    /// Human-readable description of the cause.
     pub detail: String,
     /// Suggested action.
     pub hint: String,

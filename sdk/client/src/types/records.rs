@@ -8,40 +8,39 @@ use serde_json::{Value, value::RawValue};
 use super::{BatchMode, TransactionAnswer};
 use crate::error::Problem;
 
-/// What became of documents that were filed.
+/// The outcomes of filing documents.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct FiledAnswer {
-    /// Documents that are good; unless only a check was asked for, they are on their way to the ledger or
-    /// there already.
+    /// Number of valid documents. Unless the request was only a check, they are on the ledger or on their way to it.
     pub good: usize,
-    /// Documents that were refused.
+    /// Number of documents that were refused.
     pub refused: usize,
-    /// In the order of the request.
+    /// One outcome for each document, in the order of the request.
     pub results: Vec<Filing>,
 }
 
-/// What became of one document.
+/// The outcome of filing one document.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Filing {
-    /// `good` (only checked), `unchanged` (the ledger has the same), `filed`, `proposed` (a second person must approve
-    /// it) or `refused`.
+    /// `good` (only checked), `unchanged` (the ledger already has this content), `filed`, `proposed` (awaits four-eyes
+    /// approval) or `refused`.
     pub outcome: String,
     /// Id of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
-    /// Number of its version.
+    /// Number of the record's version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<u32>,
-    /// What puts it on the ledger.
+    /// The transaction that notarizes the version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub transaction: Option<TransactionAnswer>,
-    /// By what the second person names it.
+    /// Id of the proposal, with which a second person approves or declines it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proposal: Option<String>,
-    /// Everything that is wrong with the document.
+    /// All validation errors of the document.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<Fault>,
-    /// Why a document was refused that may be good.
+    /// The error that caused the refusal of a document that may be valid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<Problem>,
 }
@@ -108,27 +107,27 @@ impl Comparison {
     }
 }
 
-/// Something wrong at one place of a document.
+/// A validation error at one location in a document.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Fault {
-    /// Where: a JSON pointer (RFC 6901).
+    /// JSON pointer (RFC 6901) of the location.
     pub pointer: String,
-    /// What, for programs.
+    /// Machine-readable error code.
     pub code: String,
-    /// What, and what to do about it, for people.
+    /// Human-readable description of the error, with a suggested fix.
     pub hint: String,
 }
 
-/// Which records are wanted. All that is given must fit.
+/// The filter of a search for records. A record must meet every condition that is set.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct RecordFilter {
-    /// The member that owns them; all that the node has if absent.
+    /// Only records that this member owns; default: all records at the node.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub member: Option<String>,
     /// The administration's own reference.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// An identifier of the consignment after its scheme, as in `container CSQU3054383`.
+    /// A scheme followed by an identifier of the consignment, as in `container CSQU3054383`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
@@ -143,25 +142,24 @@ pub struct RecordFilter {
     /// Category of irregularities.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub category: Option<String>,
-    /// Words of descriptions and remarks.
+    /// Words to search for in descriptions and remarks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
-    /// Of controls, or images taken, from this time on: a date, an RFC 3339 time or milliseconds since
-    /// 1970.
+    /// Earliest time of the control or image: a date, an RFC 3339 time or Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
-    /// Until this time; a date stands for its end.
+    /// Latest time of the control or image. A date means the end of that day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
 }
 
-/// Limits of a search by purpose and by time of change.
+/// Additional limits of a search for records, such as the purpose of use.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct RecordScope {
     /// Only own records, and partners' records that are shared for this purpose.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub purpose: Option<String>,
-    /// Only records that changed or arrived since: `resume` of an earlier search, a date or a time.
+    /// Deprecated: use the feed. Only records that changed or arrived since a date, a time or an earlier `resume`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changed_since: Option<String>,
 }
@@ -219,36 +217,36 @@ pub struct RecordOpening {
 /// A page of records.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RecordsAnswer {
-    /// The newest first.
+    /// The records, newest first.
     pub records: Vec<KeptRecord>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
     /// Matching records that the page leaves out because they are not shared for the purpose.
     #[serde(default)]
     pub excluded: u64,
-    /// On the first page: the [`RecordScope::changed_since`] that lists all later changes.
+    /// Deprecated: use the feed. On the first page: the [`RecordScope::changed_since`] value for later changes.
     pub resume: Option<String>,
 }
 
 /// A version of a record.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct KeptRecord {
-    /// The member that owns it.
+    /// The member that owns the record.
     pub member: String,
-    /// Its id.
+    /// Id of the record.
     pub id: String,
     /// Number of the version.
     pub version: u32,
-    /// What put it on the ledger.
+    /// Id of the transaction that notarized the version.
     pub transaction: String,
-    /// When the ledger recorded it, milliseconds since 1970.
+    /// Ledger time of the version, Unix time in milliseconds.
     pub recorded_ms: u64,
-    /// Why it no longer counts; absent while it does.
+    /// The reason for the withdrawal; absent unless the record was withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withdrawn: Option<String>,
-    /// What the ledger has for all to see.
+    /// The public part of the record, which is on the ledger.
     pub public: PublicRecord,
-    /// How late it is; absent if the document that the node has does not tell.
+    /// The delays until the version was recorded; absent if the node cannot determine them from its document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub delay: Option<Delay>,
     /// The document as its author wrote it; absent if the node does not have it.
@@ -262,242 +260,242 @@ pub struct KeptRecord {
     pub sharing: Option<Sharing>,
 }
 
-/// How late a version of a record is, in milliseconds.
+/// The delays until a version of a record reached the ledger, in milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Delay {
-    /// From the control, or the image, until it was entered in the administration's own system.
+    /// Delay from the control or image to its entry in the administration's own system.
     pub entry_ms: u64,
-    /// From then until it was on the ledger.
+    /// Delay from that entry to the recording on the ledger.
     pub recording_ms: u64,
 }
 
 /// A page of a record's versions.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct VersionsAnswer {
-    /// The oldest first.
+    /// The versions, oldest first.
     pub versions: Vec<RecordVersion>,
     /// `from` of the next page; absent on the last.
     pub next: Option<u32>,
 }
 
-/// A version without its document, and what it changed.
+/// A version of a record with its changes, but without its document.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RecordVersion {
     /// The version.
     #[serde(flatten)]
     pub version: KeptRecord,
-    /// Who judged, and how; absent if the document does not tell, or the node does not have it.
+    /// The author and the method of the assessment; absent if the document omits them, or the node lacks the document.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub author: Option<Value>,
-    /// What is other than in the version before; absent if the node does not have both documents.
+    /// The differences from the previous version; absent if the node does not have both documents.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub changes: Option<Vec<Change>>,
-    /// How many other places changed.
+    /// Number of differences that `changes` omits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub more_changes: Option<usize>,
 }
 
-/// A place of a document that changed.
+/// A changed value in a document.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Change {
-    /// Which: a JSON pointer (RFC 6901).
+    /// JSON pointer (RFC 6901) of the value.
     pub pointer: String,
-    /// What stood there before; absent if nothing did.
+    /// The old value; absent if the value was added.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub before: Option<Value>,
-    /// What stands there now; absent if nothing does.
+    /// The new value; absent if the value was removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<Value>,
 }
 
-/// A page of what waits for a second person.
+/// A page of filings and withdrawals that await four-eyes approval.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PendingRecords {
-    /// By the records' ids.
+    /// The proposals, sorted by record id.
     pub pending: Vec<PendingRecord>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
 }
 
-/// Something that one person of the member proposed.
+/// A filing or withdrawal that awaits approval by a second person of the member.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct PendingRecord {
     /// Id of the record.
     pub id: String,
-    /// By what it is approved.
+    /// Id of the proposal, which is needed to approve or decline it.
     pub proposal: String,
-    /// Why the record is to be withdrawn; absent if the document is to be filed.
+    /// The reason for the proposed withdrawal; absent for a proposed filing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withdrawal: Option<String>,
-    /// Pseudonym of who proposed it.
+    /// Pseudonym of the proposer.
     pub proposed_by: String,
-    /// In which role.
+    /// The role in which the proposer acted.
     pub role: String,
-    /// When, by the node's clock, milliseconds since 1970.
+    /// Time of the proposal by the node's clock, Unix time in milliseconds.
     pub proposed_ms: u64,
     /// The document that is to be filed, or whose record is to be withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub record: Option<Box<RawValue>>,
 }
 
-/// What a node has of a file.
+/// The upload progress of a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct FileAnswer {
     /// Size of the whole file.
     pub bytes: u64,
-    /// Chunks that are there, from the first on: the number of the next one to send.
+    /// Number of chunks stored so far, which is also the index of the next chunk to send.
     pub chunks: u32,
-    /// Whether all of it is there, and has its digest.
+    /// Whether the node has the whole file, and the file matches its digest.
     pub complete: bool,
 }
 
-/// How the exchange of records stands.
+/// The status of the record exchange with all partners.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ExchangeAnswer {
-    /// By member.
+    /// The partners, sorted by member.
     pub partners: Vec<Partner>,
 }
 
-/// How the exchange with a member stands, by the agreements that are in force now.
+/// The status of the record exchange with one partner, under the agreements now in force.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Partner {
-    /// The member.
+    /// Id of the partner.
     pub member: String,
-    /// Under all agreements together.
+    /// The counts for all agreements together.
     pub total: Deliveries,
-    /// By the id of each agreement under which there are records.
+    /// The counts for each agreement that covers records, by agreement id.
     pub agreements: BTreeMap<String, Deliveries>,
-    /// Up to when its nodes have told who reads records of the node's member there; `None` if one has told nothing yet.
+    /// Time up to which all of the partner's nodes have delivered access reports; `None` if one has not reported yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub told_ms: Option<u64>,
-    /// Periods of which one of its nodes notarized what was read there, and has not told it, or told something else.
+    /// Number of periods for which a partner's node notarized an access report, but delivered none or a different one.
     pub untold: u64,
 }
 
-/// Records that travel between the node's member and a partner.
+/// Counts of the records that the node's member and a partner exchange.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Deliveries {
-    /// Records that the partner was given and has verified.
+    /// Number of records that the partner has received and verified.
     pub given: u64,
-    /// Records that it may have, and has not said that it has.
+    /// Number of records pending delivery: the partner may receive them, but has not acknowledged them.
     pub owed: u64,
-    /// Since when something is owed.
+    /// Time since which a delivery has been pending.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub owed_since_ms: Option<u64>,
-    /// Of those that are owed, records that the node has sent, and of which it has heard nothing since.
+    /// Number of `owed` records that the node has sent, with no reply since.
     pub sent: u64,
-    /// Of those that are owed, records that it did not take for the notarized ones.
+    /// Number of `owed` records that the partner refused as not matching the notarized records.
     pub refused: u64,
-    /// Its records that the node has.
+    /// Number of the partner's records that the node holds.
     pub held: u64,
-    /// Its records that the node may have and does not.
+    /// Number of missing records: the partner's records that the node may receive but does not hold.
     pub lacking: u64,
-    /// Since when something is lacking.
+    /// Time since which a record has been missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lacking_since_ms: Option<u64>,
 }
 
-/// Who has, or had, a record.
+/// The current and former holders of a record.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct HoldersAnswer {
-    /// By member and node.
+    /// The holders, sorted by member and node.
     pub holders: Vec<Holder>,
 }
 
-/// A node of a member that a record was given to.
+/// A partner's node that received a record.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Holder {
     /// The member.
     pub member: String,
-    /// Its node: each has a copy of its own.
+    /// Id of the node. Each node has its own copy.
     pub node: u64,
-    /// The agreement.
+    /// The agreement under which the record was delivered.
     pub agreement: String,
-    /// When it was given.
+    /// Time of delivery.
     pub given_ms: u64,
-    /// Whether the member has said that it is the notarized one.
+    /// Whether the member has confirmed that its copy matches the notarized record.
     pub verified: bool,
-    /// When it declared that it has destroyed the record.
+    /// Time at which the holder declared that it had erased the record.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub destroyed_ms: Option<u64>,
-    /// Who read it there, as the node has notarized and told, the newest first.
+    /// Reads of the record at that node, from the access reports that the node notarized and delivered, newest first.
     pub readers: Vec<ReadBy>,
 }
 
 /// Reads of a record at another member's node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReadBy {
-    /// Who read, for what and how often.
+    /// The readers' roles, the purposes and the number of reads.
     #[serde(flatten)]
     pub reads: Reads,
-    /// End of the period after which the node told so, ledger time.
+    /// End of the period that the access report covers, in ledger time.
     pub until_ms: u64,
-    /// The transaction that notarized it.
+    /// The transaction that notarized the access report.
     pub transaction: String,
 }
 
-/// Who read a record, for what and how often.
+/// A summary of reads of a record: the readers' roles, the purposes and the count.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Reads {
     /// `document`, or `file` for a file that belongs to the record.
     pub content: String,
-    /// What the readers may do for their member.
+    /// The readers' roles at their member.
     pub roles: Vec<String>,
-    /// For what the record could be used then, by the agreement that covered it; nothing, if none did any more.
+    /// The purposes that the covering agreement allowed at that time; empty if no agreement still covered the record.
     pub purposes: Vec<String>,
-    /// How often.
+    /// Number of reads.
     pub count: u32,
-    /// Whether a program read the record to train a risk model.
+    /// Whether the record was read to train a risk model.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub training: bool,
 }
 
-/// What a node of another member has told of its reading in one period, and what shows that it has notarized just that.
+/// The access report of another member's node for one period, with the proof that the node notarized this report.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ToldReading {
-    /// The member.
+    /// The reporting member.
     pub member: String,
-    /// Its node.
+    /// The reporting node.
     pub node: u64,
     /// End of the period, ledger time.
     pub until_ms: u64,
-    /// What was read of the records of the asked node's member, and was not told before.
+    /// The reads of records of the responding node's member that were not reported before.
     pub reads: Vec<ToldReads>,
     /// The root that the transaction notarized.
     pub root: String,
-    /// The list as it was told: CBOR in hexadecimal digits.
+    /// The list of reads as it was delivered: hex-encoded CBOR.
     pub list: String,
-    /// What leads from the list to the root: the same.
+    /// The proof that links `list` to `root`: hex-encoded CBOR.
     pub proof: String,
 }
 
 /// Reads of one record.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ToldReads {
-    /// What the record is about.
+    /// Record type.
     #[serde(rename = "type")]
     pub record_type: String,
-    /// Its id.
+    /// Id of the record.
     pub id: String,
-    /// Who read it, for what and how often.
+    /// The readers' roles, the purposes and the number of reads.
     #[serde(flatten)]
     pub reads: Reads,
 }
 
-/// What the ledger has of a record.
+/// The public part of a record, which is on the ledger.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct PublicRecord {
     /// Commitment of the document.
     pub commitment: String,
-    /// SHA-256 of the schema under which it is valid.
+    /// SHA-256 of the schema under which the document is valid.
     pub schema: String,
     /// Lookup tags of the consignment's identifiers.
     pub tags: Vec<String>,
-    /// Other members whose people signed it.
+    /// Other members whose staff signed the record.
     pub endorsed_by: Vec<String>,
-    /// Pseudonym of the second person of its owner, if one had to approve it.
+    /// Pseudonym of the approver at the owner, if the record needed four-eyes approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub approved_by: Option<String>,
-    /// Facts that identify nobody; which ones depends on the record's type.
+    /// Public facts that identify nobody. The fields depend on the record type.
     pub facts: Value,
 }

@@ -109,7 +109,7 @@ pub struct CheckedEntry {
     pub flaw: Option<Flaw>,
 }
 
-/// Whether the node's member owes MRA benefits.
+/// The decision whether the node's member owes MRA benefits.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct MraDecision {
@@ -190,7 +190,7 @@ pub struct CheckedDeclarations {
     pub declarations: Vec<CheckedDeclaration>,
     /// Number of declarations that were refused.
     pub refused: usize,
-    /// The state of the response.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }

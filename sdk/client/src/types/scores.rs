@@ -109,11 +109,11 @@ pub struct AtStake {
 pub struct ModelHealth {
     /// Records that the model was trained on.
     pub records: u64,
-    /// Those that are withdrawn, erased, or no longer covered by an agreement.
+    /// Number of these records that are withdrawn, erased, or no longer covered by an agreement.
     pub uncovered: u64,
     /// Members whose results are in the rates, but were not in the training data.
     pub new_members: Vec<String>,
-    /// Warnings for those who approve or use the model.
+    /// Warnings for the approvers and users of the model.
     pub warnings: Vec<ModelWarning>,
     /// Whether the model still works; `None` from a node of an earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]

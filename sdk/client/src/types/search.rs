@@ -82,7 +82,7 @@ pub struct DetailedPending {
     pub pending: Vec<Detailed<PendingAction>>,
     /// Cursor of the next page; absent on the last page.
     pub next: Option<String>,
-    /// The state of the response.
+    /// The ledger state that was read.
     #[serde(flatten)]
     pub as_of: AsOf,
 }

@@ -12,40 +12,40 @@ pub struct PublishRequest {
     pub name: String,
     /// `codes`, `nomenclature`, `duties`, `exchange-rates`, `controls`, `labels`, `schema` or `correlation`.
     pub kind: String,
-    /// What its keeper calls the version.
+    /// The name that the table's maintainer uses for this version.
     pub label: String,
-    /// First day on which it is in force.
+    /// First day on which the version is in force.
     pub effective: String,
     /// SHA-256 of the file.
     #[serde(with = "as_text")]
     pub digest: Hash,
-    /// Rows of the table; 0 where it has none.
+    /// Number of rows in the table; 0 if the file has no rows.
     pub rows: u32,
-    /// Where it comes from and under which licence.
+    /// The source and the licence of the table.
     pub source: String,
-    /// Whether it is a table of all members.
+    /// Whether the table is common to all members.
     pub common: bool,
 }
 
 /// A published version of a table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TableVersion {
-    /// Its number in the table.
+    /// Number of the version within the table.
     pub number: u64,
-    /// What its keeper calls it.
+    /// The name that the table's maintainer uses for this version.
     pub label: String,
-    /// First day on which it is in force.
+    /// First day on which the version is in force.
     pub effective: String,
     /// SHA-256 of the file.
     #[serde(with = "as_text")]
     pub digest: Hash,
-    /// Rows of the table.
+    /// Number of rows in the table.
     pub rows: u32,
-    /// Where it comes from.
+    /// The source of the table.
     pub source: String,
-    /// When it was published.
+    /// Time of publication.
     pub published_ms: u64,
-    /// Why it was withdrawn.
+    /// The reason for the withdrawal, if the version was withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withdrawn: Option<String>,
 }
@@ -53,7 +53,7 @@ pub struct TableVersion {
 /// A page of a table's versions.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TableVersionsAnswer {
-    /// The latest first day first, also withdrawn ones.
+    /// The versions, including withdrawn ones, the latest `effective` day first.
     pub versions: Vec<TableVersion>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
@@ -62,7 +62,7 @@ pub struct TableVersionsAnswer {
 /// A page of tables.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TablesAnswer {
-    /// By owner and name, the common ones first.
+    /// The tables, sorted by owner and name, with the common tables first.
     pub tables: Vec<Table>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
@@ -71,13 +71,13 @@ pub struct TablesAnswer {
 /// A table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Table {
-    /// The member that publishes it, or `common`.
+    /// The member that publishes the table, or `common`.
     pub owner: String,
-    /// Its name.
+    /// Name of the table.
     pub name: String,
-    /// What it is for.
+    /// The kind of table, as [`PublishRequest::kind`].
     pub kind: String,
-    /// When it was published last.
+    /// Time of the last publication.
     pub changed_ms: u64,
 }
 

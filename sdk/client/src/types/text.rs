@@ -37,7 +37,7 @@ pub(crate) mod as_text {
     }
 }
 
-/// The same for what may be absent.
+/// Optional values of the protocol as their text form.
 pub(crate) mod as_optional_text {
     use std::{fmt::Display, str::FromStr};
 

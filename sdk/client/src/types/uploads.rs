@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct UploadsAnswer {
-    /// Sorted by digest.
+    /// The uploads, sorted by digest.
     pub uploads: Vec<UnfiledUpload>,
     /// The cursor of the next page.
     pub next: Option<String>,

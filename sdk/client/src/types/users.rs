@@ -2,27 +2,27 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Whose credentials these are.
+/// The account and the roles of the caller's credentials.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WhoAnswer {
     /// Name of the account.
     pub name: String,
-    /// What may be done with these credentials.
+    /// The roles that these credentials grant.
     pub roles: Vec<String>,
-    /// `session`, or `token` for one that a program keeps.
+    /// The kind of credentials: `session`, or `token` for an application's token.
     pub by: String,
-    /// When a session ends at the latest.
+    /// Latest time at which the session ends.
     pub expires_ms: Option<u64>,
-    /// After how many milliseconds without a request a session ends.
+    /// Idle timeout of the session, in milliseconds.
     pub idle_ms: Option<u64>,
 }
 
-/// A session that has begun.
+/// A new session.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionAnswer {
-    /// Its bearer token.
+    /// The session's bearer token.
     pub token: String,
-    /// Whose it is.
+    /// The session's account and roles.
     #[serde(flatten)]
     pub who: WhoAnswer,
 }
@@ -30,95 +30,95 @@ pub struct SessionAnswer {
 /// An account of the node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct User {
-    /// Unique at the node.
+    /// Name of the account, unique at the node.
     pub name: String,
-    /// What it may do.
+    /// The account's roles.
     pub roles: Vec<String>,
-    /// Whether it cannot be used.
+    /// Whether the account is disabled.
     pub disabled: bool,
-    /// Whether it can log in with a password.
+    /// Whether the account can log in with a password.
     pub has_password: bool,
-    /// Tokens that programs keep.
+    /// The account's tokens for applications.
     pub tokens: Vec<UserToken>,
 }
 
 /// All accounts of the node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UsersAnswer {
-    /// By name.
+    /// The accounts, sorted by name.
     pub users: Vec<User>,
 }
 
-/// A token that a program keeps.
+/// A token with which an application authenticates.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UserToken {
-    /// Unique within the account.
+    /// Name of the token, unique within the account.
     pub name: String,
-    /// What it may do, as long as the account may.
+    /// The token's roles. Each applies only while the account also has that role.
     pub roles: Vec<String>,
-    /// When it was made.
+    /// Time of creation.
     pub created_ms: u64,
-    /// When it ends, if it does.
+    /// Expiry time, if the token has one.
     pub expires_ms: Option<u64>,
 }
 
 /// A new token.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewTokenAnswer {
-    /// The bearer token, told this once.
+    /// The bearer token, which the node returns only once.
     pub token: String,
-    /// What the node keeps of it.
+    /// The token's metadata, which the node stores.
     #[serde(flatten)]
     pub kept: UserToken,
 }
 
-/// Which lines of the audit trail.
+/// The filter and the page of a query of the audit trail.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize)]
 pub struct AuditFilter {
-    /// Only of this account.
+    /// Only entries of this account.
     pub account: Option<String>,
-    /// Not before this time.
+    /// Only entries at or after this time.
     pub from_ms: Option<u64>,
-    /// Before this time.
+    /// Only entries before this time.
     pub to_ms: Option<u64>,
-    /// `next` of the page before.
+    /// `next` of the previous page.
     pub after: Option<String>,
-    /// Up to 100.
+    /// Page size, up to 100.
     pub limit: Option<u32>,
 }
 
 /// A page of the audit trail.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct AuditAnswer {
-    /// Oldest first; a page may be short before the end.
+    /// The entries, oldest first. A short page does not mark the end.
     pub entries: Vec<AuditEntry>,
     /// `after` of the next page; absent at the end.
     pub next: Option<String>,
-    /// Number of the newest line.
+    /// Sequence number of the newest entry.
     pub head_seq: u64,
-    /// Its hash.
+    /// Hash of the newest entry.
     pub head_hash: String,
 }
 
-/// A line of the audit trail.
+/// An entry of the audit trail.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct AuditEntry {
-    /// Number of the line.
+    /// Sequence number of the entry.
     pub seq: u64,
-    /// When, by the node's clock.
+    /// Time of the request, by the node's clock.
     pub time_ms: u64,
     /// Id of the request.
     pub request: String,
-    /// The account; empty for an attempt under a name that is nobody's.
+    /// The account; empty for an attempt with an unknown account name.
     pub account: String,
-    /// The roles it was used with.
+    /// The roles with which the account was used.
     pub roles: Vec<String>,
     /// Method and path template.
     pub route: String,
-    /// What was asked.
+    /// The parameters of the request.
     pub asked: serde_json::Value,
     /// Height of the state that was read.
     pub height: Option<u64>,
-    /// How many records the answer had.
+    /// Number of records in the response.
     pub results: Option<u64>,
 }

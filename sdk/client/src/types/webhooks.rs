@@ -2,23 +2,23 @@
 
 use serde::{Deserialize, Serialize};
 
-/// What a webhook is told.
+/// The selection of events that a webhook receives.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
 pub struct WebhookFilter {
-    /// Topics such as `aeo.suspended`, or beginnings that end with a full stop such as `aeo.`; all if empty.
+    /// Topics such as `aeo.suspended`, or prefixes that end with a dot, such as `aeo.`; all topics if empty.
     pub topics: Vec<String>,
-    /// Instead of the ledger's events: private records of other members that have come to the node.
+    /// Deprecated: use the feed. Whether to report received records of other members instead of ledger events.
     pub received: bool,
 }
 
 /// A webhook that was added.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NewWebhook {
-    /// Its id.
+    /// Id of the webhook.
     pub id: String,
-    /// What deliveries are signed with (Standard Webhooks, `v1`).
+    /// The secret with which the node signs deliveries (Standard Webhooks, `v1`).
     pub secret: String,
-    /// The first event that is delivered.
+    /// Position of the first event to be delivered.
     pub cursor: String,
 }
 
@@ -35,31 +35,31 @@ pub struct WebhookSecret {
 /// All webhooks of a node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WebhooksAnswer {
-    /// By id.
+    /// The webhooks, sorted by id.
     pub webhooks: Vec<Webhook>,
 }
 
-/// A webhook and how its deliveries fare.
+/// A webhook with its delivery status.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Webhook {
-    /// Its id.
+    /// Id of the webhook.
     pub id: String,
-    /// Where events are posted.
+    /// The URL to which events are posted.
     pub url: String,
     /// Topics; all if empty.
     pub topics: Vec<String>,
-    /// Whether it is told of records that have come, instead of the ledger's events.
+    /// Deprecated: use the feed. Whether the webhook reports received records instead of ledger events.
     pub received: bool,
-    /// When it was added, milliseconds since 1970.
+    /// Time of creation, Unix time in milliseconds.
     pub created_ms: u64,
-    /// Everything before this was delivered, or not wanted.
+    /// Delivery position: every earlier event was delivered or filtered out. `feed` for a webhook of the feed.
     pub cursor: String,
-    /// When the last delivery arrived since the node started, milliseconds since 1970.
+    /// Time of the last successful delivery since the node started, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub delivered_ms: Option<u64>,
-    /// Failed deliveries since the last one that arrived.
+    /// Number of failed deliveries since the last successful one.
     pub failures: u32,
-    /// Why the last one failed.
+    /// The reason why the last delivery failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub problem: Option<String>,
 }
