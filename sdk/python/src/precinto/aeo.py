@@ -6,8 +6,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Unpack
 
-from precinto._routes import fetch_proof
 from precinto._outage import marks_outage
+from precinto._routes import fetch_proof
 from precinto.aeo_forms import (
     Amendment,
     BatchMode,

@@ -11,8 +11,8 @@ from typing import Any, Self
 
 import httpx
 
-from precinto._routes import fetch_proof
 from precinto import cbor, events, feed
+from precinto._routes import fetch_proof
 from precinto.aeo import Aeo
 from precinto.analytics import Analytics
 from precinto.decode import read, to_ms

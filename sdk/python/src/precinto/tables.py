@@ -15,8 +15,8 @@ from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from precinto._routes import fetch_proof
 from precinto._outage import marks_outage
+from precinto._routes import fetch_proof
 from precinto.aeo_forms import When, to_form, to_parameter
 from precinto.correlation import Correlation
 from precinto.decode import read, unexpected

@@ -11,8 +11,8 @@ from dataclasses import replace
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Generic, TypeVar, Unpack
 
-from precinto._routes import fetch_proof
 from precinto._outage import marks_outage
+from precinto._routes import fetch_proof
 from precinto.aeo_forms import BatchMode, to_form
 from precinto.decode import read, unexpected
 from precinto.errors import PrecintoError

@@ -83,7 +83,7 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         " idempotent: rows that are already filed change nothing, so you can repeat an interrupted import."
     )
     parser.add_argument("type", choices=TYPES, help="record type of the rows")
-    parser.add_argument("file", type=Path, help=".parquet file; for other formats, use `precinto record import`")
+    parser.add_argument("file", type=Path, help=".parquet file; otherwise use `precinto record import`")
     parser.add_argument("--check", action="store_true", help="only validate the rows; file nothing")
     parser.add_argument(
         "--skip-bad", action="store_true", help="file the valid rows and skip the invalid rows"
@@ -118,7 +118,9 @@ def _add_import(parser: argparse.ArgumentParser) -> None:
         help="text that means no value, such as NULL; repeatable",
     )
     reading.add_argument(
-        "--equal-rows", choices=("read", "skip"), help="read or skip rows that repeat another row of their record"
+        "--equal-rows",
+        choices=("read", "skip"),
+        help="read or skip the repeated rows of a record",
     )
     # These options concern only the formats whose import is deprecated here.
     reading.add_argument("--encoding", help=argparse.SUPPRESS)
@@ -145,7 +147,7 @@ def _add_export(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--records",
         action="store_true",
-        help="write your own results with all their fields, private remarks too, as `import` reads them",
+        help="write your own results with all their fields, private remarks too, ready to import again",
     )
     parser.add_argument(
         "--lines",
