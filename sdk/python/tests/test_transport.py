@@ -70,6 +70,14 @@ Make = Callable[[Script], tuple[Client, Node]]
 BUSY = problem(503, "overloaded", retryable=True)
 
 
+def test_a_proof_comes_from_its_own_path_which_an_earlier_node_lacks(node: Make) -> None:
+    client, seen = node([problem(404, "unknown-path", retryable=False)])
+    with pytest.raises(PrecintoError) as refused:
+        client.aeo.prove("uy-rut", "214033020011", short=True)
+    assert refused.value.code == "node-outdated"
+    assert seen.requests[0].url.raw_path == b"/v1/aeo/operators/uy-rut/214033020011/proof?proof=short"
+
+
 def test_reads_are_repeated_until_they_succeed(node: Make) -> None:
     broken = httpx.ReadError("reset")
     client, seen = node([broken, BUSY, httpx.Response(200, json={"members": [], **AS_OF})])

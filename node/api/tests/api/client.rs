@@ -5,7 +5,8 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 use futures::StreamExt;
 use precinto_api::serve;
 use precinto_client::{
-    Client, ClientError, Consistency, EventFilter, NewCall, Retry, Signer,
+    Client, ClientError, Consistency, EventFilter, NewCall, ProofOf, ProofOptions, Request, Retry,
+    Signer,
     types::{
         AliasRequest, AmendRequest, Asked, BatchMode, BatchRow, BenefitQuestion, CertifyRequest,
         ChangeRequest, DecideRequest, ListFilter, NewMra, RetireRequest, Status, WrittenIdentifier,
@@ -18,6 +19,7 @@ use precinto_protocol::{
     },
     keys::SigningKey,
 };
+use serde_json::Value;
 use tokio::{net::TcpListener, sync::Notify, task::JoinHandle, time::timeout};
 
 use crate::{
@@ -301,4 +303,19 @@ async fn a_refused_event_stream_ends_with_the_reason() {
     assert_eq!(error.code(), Some("invalid-parameter"));
     assert!(events.next().await.is_none());
     server.stop().await;
+}
+
+#[tokio::test]
+async fn a_route_that_the_node_lacks_is_reported_as_outdated() {
+    let api = api();
+    let server = Server::start(&api, "127.0.0.1:0").await;
+    let client = server.client(AUDITOR);
+    let call = async |path| client.call::<(), Value>(Request::Get, &["v1", path], &()).await;
+    assert_eq!(call("status").await.unwrap()["channel"], CHANNEL.to_hex());
+    assert_eq!(call("later-route").await.unwrap_err().code(), Some("node-outdated"));
+
+    // Below this prefix, the node has no path for a proof.
+    let earlier = Client::new(&format!("http://{}/earlier", server.address), AUDITOR).unwrap();
+    let refused = earlier.proof_with(ProofOf::Mra("uy-br"), &ProofOptions::default()).await;
+    assert_eq!(refused.unwrap_err().code(), Some("node-outdated"));
 }
