@@ -6,7 +6,11 @@
 //! 1. Add a method to [`Terms`], and call it from [`Record::terms`].
 //! 2. Add a vault format with a reindex pass for the stored records (`node/exchange/src/vault/{format,reindex}.rs`).
 //! 3. Return that format from [`Terms::index_format`], so that a node refuses such queries until the pass is complete.
-//! 4. Add the filter to `FindParams` (`node/api/src/routes/records/finding.rs`), the OpenAPI document and the clients.
+//!    Name the term in that refusal (`node/server/src/node/services/records/finding.rs`).
+//! 4. Add the parameter in `node/api/src/routes/records/finding.rs`, and regenerate the OpenAPI document.
+//! 5. Add the option to `Filter` in `node/cli/src/commands/record/find.rs`. The Rust client's `RecordFilter` is frozen
+//!    and cannot gain a field, so the CLI sends the search with `Client::call`.
+//! 6. In Python, extend `RecordQuestion` (`records/types.py`), and `FILTERS` and the parser (`records/options.py`).
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The client: one method per endpoint.
+//! [`Client`], its requests and retries, and the methods for transactions, blocks and the node's status.
 
 use std::time::Duration;
 

@@ -75,7 +75,7 @@ impl Client {
             .await
     }
 
-    /// Sends one request of a plan by the route of its action. An overloaded node refuses batches, but not suspensions.
+    /// Sends one request of a plan on its own. Use this for suspensions, which an overloaded node still accepts.
     ///
     /// # Errors
     /// See [`ClientError`].

@@ -34,7 +34,7 @@ pub enum ProofOf<'a> {
     Mra(&'a str),
     /// All versions of a private record. For a record of the node's member, also selected fields of one version.
     Record {
-        /// `control-result` or `reference-data`.
+        /// The record type, such as `control-result`.
         record_type: &'a str,
         /// The member that owns the record.
         member: &'a str,

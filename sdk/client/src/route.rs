@@ -1,4 +1,4 @@
-//! Requests whose types this crate does not define. The CLI reaches new routes this way, so they add no public name.
+//! Requests whose types this crate does not define. A route that the CLI calls this way adds no public name.
 
 use reqwest::Method;
 use serde::{Serialize, de::DeserializeOwned};

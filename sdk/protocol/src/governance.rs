@@ -109,7 +109,7 @@ pub struct Revoke {
 /// A node that replaces another node of the same member.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Successor {
-    /// The new node's Raft id: higher than every id that the channel has ever had.
+    /// The new node's Raft id, which the channel has never had. A member's own call needs an id above all earlier ones.
     #[n(0)]
     pub id: NodeId,
     /// The node it replaces.

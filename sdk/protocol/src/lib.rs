@@ -13,8 +13,8 @@
 //! # Invariants
 //! * Every encoding is deterministic CBOR (RFC 8949 section 4.2): decoding goes through
 //!   [`cbor::decode`], which refuses any byte string that re-encodes differently.
-//! * Every hash is SHA-256 with a domain tag ([`hash::tagged`]), except the RFC 6962 log, whose
-//!   0x00/0x01 prefixes are its own domain separation.
+//! * Every hash is SHA-256 with a domain tag ([`hash::tagged`]), except those of files, of C2SP key ids, and of the
+//!   RFC 6962 log, whose 0x00/0x01 prefixes are its own domain separation.
 //! * Every signature check gives the verdict of [`keys::PublicKey::verify`] (strict Ed25519).
 //! * A new public item that neither contract authors nor verifiers need is marked `#[doc(hidden)]`, and is then outside
 //!   the compatibility promise.

@@ -69,7 +69,7 @@ pub enum VoidReason {
 }
 
 impl VoidReason {
-    /// Whether the leader should have refused the item. The signed block is then evidence against the leader.
+    /// Whether the leader should have refused the item. Except for an unknown identity, the signed block proves that.
     pub fn blames_leader(self) -> bool {
         match self {
             VoidReason::Malformed

@@ -9,7 +9,8 @@
 //! * Attempts with one key submit one after the other, and a submission ends even if its client disconnects.
 //! * The key is on disk before a call is signed. If the node stops before it has recorded the transactions, a repetition
 //!   fails with `outcome-unknown`.
-//! * Changes of records need no such mark: their content prevents duplicates (see the server's `services::records`).
+//! * For changes of records, the key is stored afterwards, and a change whose transaction was lost is sent again: the
+//!   content prevents duplicates (see the server's `services::records`).
 
 mod journal;
 

@@ -1,4 +1,6 @@
-//! The router and the OpenAPI document. Each resource has a module of handlers, which are registered here.
+//! The router and the OpenAPI document. Each resource has a module of handlers, which are registered here, in
+//! `record_routes` (audited: the handler must call `Reading::record`), `write_routes` (refused under overload),
+//! `import_routes` (large bodies) or `account_routes` (all others that need a token).
 
 pub(crate) mod aeo;
 mod agreements;

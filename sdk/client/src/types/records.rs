@@ -81,7 +81,7 @@ pub struct ComparedFiling {
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Comparison {
-    /// `new`, `unchanged`, `correction`, `earlier` (the document repeats a replaced version) or `withdrawn`.
+    /// `new`, `unchanged`, `correction`, `earlier` (the document may repeat a replaced version) or `withdrawn`.
     pub verdict: String,
     /// Number of the newest version; 0 if the record is new.
     pub newest: u32,
@@ -127,7 +127,7 @@ pub struct RecordFilter {
     /// The administration's own reference.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reference: Option<String>,
-    /// A scheme followed by an identifier of the consignment, as in `container CSQU3054383`.
+    /// A scheme and an identifier of the consignment or of an operator, as in `container CSQU3054383`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identifier: Option<String>,
     /// Commodity code: 2, 4 or 6 digits.
@@ -169,7 +169,7 @@ pub struct RecordScope {
 pub struct Coverage {
     /// Usable records by owner and agreement.
     pub sources: Vec<CoveredRecords>,
-    /// Partners' records at the node that no agreement in force covers, or covers for the purpose.
+    /// Partners' records at the node that no agreement in force shares (for the purpose, if one was requested).
     pub not_covered: u64,
 }
 
@@ -189,7 +189,7 @@ pub struct CoveredRecords {
 /// The terms under which a partner's record may be used now.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Sharing {
-    /// Agreements in force that cover the record with all fields shown.
+    /// Agreements in force that share the record and withhold none of the returned fields.
     pub agreements: Vec<String>,
     /// Purposes of these agreements.
     pub purposes: Vec<String>,
@@ -217,7 +217,7 @@ pub struct RecordOpening {
 /// A page of records.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct RecordsAnswer {
-    /// The records, newest first.
+    /// The records, newest first; in no order with `changed_since`.
     pub records: Vec<KeptRecord>,
     /// `cursor` of the next page; absent on the last.
     pub next: Option<String>,
@@ -461,7 +461,7 @@ pub struct ToldReading {
     pub until_ms: u64,
     /// The reads of records of the responding node's member that were not reported before.
     pub reads: Vec<ToldReads>,
-    /// The root that the transaction notarized.
+    /// The notarized root of the record's salted hash tree.
     pub root: String,
     /// The list of reads as it was delivered: hex-encoded CBOR.
     pub list: String,
@@ -489,7 +489,7 @@ pub struct PublicRecord {
     pub commitment: String,
     /// SHA-256 of the schema under which the document is valid.
     pub schema: String,
-    /// Lookup tags of the consignment's identifiers.
+    /// Lookup tags of the consignment's identifiers, and possibly of the operator.
     pub tags: Vec<String>,
     /// Other members whose staff signed the record.
     pub endorsed_by: Vec<String>,

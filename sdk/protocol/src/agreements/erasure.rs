@@ -51,7 +51,7 @@ pub struct ReplacedDestroyed {
     /// The record, the member and its node. The time is 0 in a call.
     #[n(0)]
     pub declaration: Destruction,
-    /// See [`EraseReplaced::before`].
+    /// The declaration covers the versions before this one.
     #[n(1)]
     pub before: u32,
 }
@@ -97,14 +97,14 @@ impl EraseCopies {
         EraseCopies { owner, record, ordered_ms: 0 }
     }
 
-    /// Returns the last component of an order's key.
+    /// Encodes a record, or `*` for all records, as the last component of the state key of an erasure order.
     pub fn component(record: Option<(RecordType, RecordId)>) -> Vec<u8> {
         record.map_or(b"*".into(), |(record_type, id)| [&[record_type as u8][..], &id.0].concat())
     }
 }
 
-/// Returns the record of an event of the contract that orders (true) or declares (false) an erasure; `None` for any other
-/// event, and for an order that concerns all records of an owner.
+/// Returns the record that an `agreements` event concerns, and whether the event orders its erasure (`true`) or
+/// declares it (`false`). Returns `None` for any other event, and for an order that concerns all records of an owner.
 ///
 /// # Errors
 /// If the payload does not have the encoding of its topic.

@@ -56,7 +56,7 @@ def read(shape: type[T], data: object) -> T:
 
 
 def write(value: Any) -> Any:
-    """Converts a value to JSON values: the inverse of `read`."""
+    """Converts a value to the JSON values that `read` accepts. Durations and errors stay unchanged."""
     if dataclasses.is_dataclass(value):
         return {name: write(getattr(value, field.name)) for field, _, name in _fields(value.__class__)}
     if isinstance(value, Mapping):

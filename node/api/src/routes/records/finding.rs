@@ -1,7 +1,8 @@
 //! Searching records (`GET /v1/records/{type}`) and reading one record.
 //!
-//! `FindParams` becomes a `RecordQuestion` (`ports::records`) for `RecordsPort::find`. A new search term needs a
-//! parameter here, a term in `precinto_records::Terms`, and an option in the CLI's `commands/record/find.rs`.
+//! `FindParams` becomes a `RecordQuestion` (`ports::records`) for `RecordsPort::find`. A new search term (see
+//! `node/records/src/terms.rs`) goes into `coded_terms` if the audit trail may hold its value, and otherwise into
+//! `add_texts`. `check_fields` lists its record types, and `discloses` decides whether a match counts as a read.
 
 use std::{
     collections::BTreeSet,

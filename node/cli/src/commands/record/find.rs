@@ -1,5 +1,4 @@
-//! `record find`, and the display of a record. A new search term needs an option in `Filter`, which builds the client's
-//! `RecordFilter`, and a parameter in the API's `routes/records/finding.rs`.
+//! `record find`, and the display of a record. `record delays` shares the options in `Filter`.
 
 use std::{path::PathBuf, sync::Arc};
 

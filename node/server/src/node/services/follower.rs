@@ -1,4 +1,5 @@
 //! Keeps an in-memory value, such as a projection or the feed's journal, current with the ledger and the vault.
+//! The value advances when a reader requests it, and the first pass after a start covers all records.
 //!
 //! A record is reconsidered when the ledger has a new version of it, when its document arrives, when its authorization
 //! changes, and at a time that the [`Tracker`] chooses. All records are reconsidered when an agreement changes, and at

@@ -1,17 +1,18 @@
 //! Submits changes of records as transactions, and makes a repeated write harmless.
 //!
-//! Four mechanisms each cover a different kind of repetition:
+//! A record's id derives from its type and reference, so a repetition names the same record. If the first filing awaits
+//! approval, `filing` returns that proposal. Otherwise, four mechanisms each cover a different kind of repetition:
 //!
 //! 1. *Same `Idempotency-Key`.* The key journal (`node/api/src/idempotency`) returns the first attempt's results, even
-//!    after a restart or a later change of the record. The other three mechanisms need no key.
+//!    after a restart or a later change of the record, unless the transaction was lost. The others need no key.
 //! 2. *The first transaction is still pending at this node.* The ledger does not show it yet, and would reject a second
 //!    one. The in-memory cache [`Recent`] recognizes the equal change, and returns the first transaction.
 //! 3. *The first transaction was executed.* `comparing` finds the same content in the newest version, and nothing is
 //!    sent. The content of a replaced version is refused with `earlier-version`, unless `follows` names the newest one.
 //! 4. *The first transaction was pending, but not in the cache*, as after a restart or at another node of the member.
 //!    The contract rejects the second one. If the HTTP handler waited for that outcome, it files the document again
-//!    with `follows` set to `NO_VERSION`. That never writes: it reports `unchanged` if the vault has the winning
-//!    version with the same content, and otherwise the conflict remains.
+//!    as following a version that no record has (`NO_VERSION`). That never writes: it reports `unchanged` if the vault
+//!    has the winning version with the same content, and otherwise the conflict remains.
 
 use std::{
     collections::HashMap,
