@@ -52,7 +52,7 @@ pub(crate) struct Seen {
     pub(crate) calls: Vec<(OnBehalf, OfficerCall)>,
     pub(crate) queries: Vec<(QueryCall, Consistency)>,
     pub(crate) proofs: Vec<Vec<ProofOf>>,
-    views: BTreeMap<TransactionId, TransactionView>,
+    pub(crate) views: BTreeMap<TransactionId, TransactionView>,
     answers: BTreeMap<String, Vec<u8>>,
     /// Heights of the next answers, the last one first; then [`HEIGHT`].
     pub(crate) heights: Vec<u64>,

@@ -4,10 +4,14 @@ use axum::{
     body::Body,
     http::{Method, header},
 };
+use precinto_api::TransactionView;
+use precinto_protocol::outcome::Status;
 use serde_json::{Value, json};
 
 use crate::{
     fake::{DUPLICATE, QUEUE_FULL},
+    keeper::TRANSACTION,
+    records::{PATH as RESULTS, RICE},
     support::{Answer, Api, OFFICER, SUPERVISOR, again, api, request},
 };
 
@@ -98,6 +102,25 @@ async fn a_crash_during_the_submission_leaves_the_outcome_unknown() {
     let repeated = post(&api, OFFICER, "k", CERTIFY, &body).await;
     repeated.problem(504, "outcome-unknown");
     assert_eq!((&repeated.json()["retryable"], calls(&api)), (&json!(false), 1));
+}
+
+#[tokio::test]
+async fn a_filing_is_repeated_only_if_the_node_has_lost_its_transaction() {
+    let body = json!({ "records": [serde_json::from_str::<Value>(RICE).unwrap()] });
+    let file_and_count = async |api: &Api| {
+        assert_eq!(post(api, OFFICER, "k", RESULTS, &body).await.json()["good"], 1);
+        api.get(RESULTS).await.json()["records"].as_array().unwrap().len()
+    };
+    let api = api();
+    let pending = TransactionView::unfinished(TRANSACTION, Status::Pending);
+    api.node.seen().views.insert(TRANSACTION, pending);
+    for _ in 0..2 {
+        assert_eq!(file_and_count(&api).await, 1, "a pending filing must not be repeated");
+    }
+
+    // The restart loses the transaction and the record, but not the key.
+    api.node.seen().views.clear();
+    assert_eq!(file_and_count(&again(api)).await, 1, "a lost filing must be repeated");
 }
 
 /// Serves the API, and answers the first write with a proxy's error after the node has processed it.

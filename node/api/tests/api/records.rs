@@ -9,11 +9,11 @@ use crate::{
     support::{ADMIN, AUDITOR, Answer, Api, OFFICER, SUPERVISOR, api},
 };
 
-const RICE: &str =
+pub(crate) const RICE: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/rice-as-declared.json");
 const COCAINE: &str =
     include_str!("../../../../schemas/records/control-result/examples/good/cocaine-in-reefer.json");
-const PATH: &str = "/v1/records/control-result";
+pub(crate) const PATH: &str = "/v1/records/control-result";
 
 async fn file(api: &Api, account: &str, documents: &[&str], mode: &str) -> Answer {
     let records: Vec<&RawValue> =

@@ -275,14 +275,15 @@ async fn every_route_follows_the_state_of_a_copy() {
         owner.withdraw_record(record_type, id, "overturned", Some(WAIT)).await.unwrap();
     }
 
-    // A retention period that is agreed later reaches every copy, on the day that the node has shown.
-    agree(
-        &network,
-        [1, 2],
-        "short",
-        SharingTerms { keep_days: Some(1), replaces: Some("again".into()), ..shares() },
-    )
-    .await;
+    // A retention period that is agreed or shortened later reaches every copy, on the day that the node has shown.
+    let retention = |days, replaced: &str| SharingTerms {
+        keep_days: Some(days),
+        replaces: Some(replaced.into()),
+        ..shares()
+    };
+    agree(&network, [1, 2], "long", retention(30, "again")).await;
+    let shortened = deliver_two_versions(&network, "shortened").await;
+    agree(&network, [1, 2], "short", retention(1, "long")).await;
     let filed = partner.record_version(TYPE, &overturned.result, Some("uy-dna"), 1).await.unwrap();
     let shown =
         partner.record(TYPE, &overturned.result, Some("uy-dna")).await.unwrap().sharing.unwrap();
@@ -292,9 +293,22 @@ async fn every_route_follows_the_state_of_a_copy() {
     let is_shifted = async || partner.readiness().await.ok()?.clock_off.then_some(());
     eventually("the shifted clock", PATIENCE, is_shifted).await;
     overturned.assert_is(&network, "expired").await;
+    shortened.assert_is(&network, "expired").await;
     // Any change of an agreement starts a pass over all records.
     owner.change_agreement("short", "leave", Some(WAIT)).await.unwrap();
     eventually("the wipe", PATIENCE, async || traces.found_in().is_empty().then_some(())).await;
+}
+
+/// Files a case and corrects its result. Returns when Brazil's node holds both versions of the result.
+async fn deliver_two_versions(network: &Network, name: &str) -> Case {
+    let case = Case::file(network, name).await;
+    let versions = case.fill(ROUTES[7].1);
+    let holds = async |text: &str| get(network, &versions).await.contains(text).then_some(());
+    eventually("the first version", PATIENCE, async || holds(&case.word).await).await;
+    file(&network.client(1), finding(&case.reference, "Routine.")).await;
+    eventually("the correction", PATIENCE, async || holds("Routine.").await).await;
+    assert!(holds(&case.word).await.is_some());
+    case
 }
 
 async fn a_search_for_a_word_is_a_read(network: &Network, case: &Case) {

@@ -345,6 +345,12 @@ async fn a_consumer_of_the_feed_equals_the_node() {
     eventually("the last result", PATIENCE, async || has_document(true).await).await;
     let key = format!("{TYPE}/uy-dna/{id}");
     history.assert_equal("the last result").await;
+    // The daily pass runs ten minutes before the retention period ends, so it cannot report the end.
+    history.network.node(READER).shift_clock(DAY_MS as i64 - 600_000);
+    let reader = history.network.client(READER);
+    let is_shifted = async || reader.readiness().await.ok()?.clock_off.then_some(());
+    eventually("the shifted clock", PATIENCE, is_shifted).await;
+    history.assert_equal("the daily pass").await;
     assert!(history.consumer.items.contains_key(&key));
     history.network.node(READER).shift_clock(DAY_MS as i64 + 1000);
     eventually("the end of the retention period", PATIENCE, async || {

@@ -137,6 +137,25 @@ impl Link {
         (state.confirmed, state.current_ms, state.anchor_ms) =
             (Some(asked), current_ms, current_ms);
     }
+
+    /// Records each confirmation that `read_barrier` obtains within the limit that it is passed. Never returns.
+    async fn keep_confirmed<F: Future<Output = bool>>(&self, read_barrier: impl Fn(Duration) -> F) {
+        loop {
+            let asked = Instant::now();
+            let limit = if self.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_PATIENCE };
+            let is_confirmed = read_barrier(limit).await;
+            if is_confirmed {
+                self.confirm(asked);
+            }
+            // A refusal may come at once, if the Raft thread is overloaded or has stopped.
+            sleep(if is_confirmed {
+                CONFIRM_EVERY
+            } else {
+                LOOK_EVERY.saturating_sub(asked.elapsed())
+            })
+            .await;
+        }
+    }
 }
 
 /// Keeps a [`Link`] current.
@@ -152,25 +171,7 @@ pub(in crate::node) struct LinkWatch {
 impl LinkWatch {
     /// Runs until the node ends.
     pub(in crate::node) async fn run(self) {
-        join!(self.confirm(), self.look());
-    }
-
-    async fn confirm(&self) {
-        loop {
-            let asked = Instant::now();
-            let limit = if self.link.obstacle().is_some() { CONFIRM_EVERY } else { BUSY_PATIENCE };
-            let is_confirmed = self.raft.read_barrier(limit).await;
-            if is_confirmed {
-                self.link.confirm(asked);
-            }
-            // A refusal may come at once, if the Raft thread is overloaded or has stopped.
-            sleep(if is_confirmed {
-                CONFIRM_EVERY
-            } else {
-                LOOK_EVERY.saturating_sub(asked.elapsed())
-            })
-            .await;
-        }
+        join!(self.link.keep_confirmed(|limit| self.raft.read_barrier(limit)), self.look());
     }
 
     async fn look(&self) {
@@ -228,6 +229,10 @@ pub(super) fn named(nodes: &Registered, ids: &[NodeId]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::future::ready;
+
+    use futures::FutureExt;
+
     use super::*;
 
     const HOUR_MS: u64 = 3_600_000;
@@ -258,6 +263,16 @@ mod tests {
             assert_eq!(found, (stale, is_lost), "{seconds} s, {obstacle:?}");
             assert_eq!(link.present_ms(7) == 7, stale.is_none());
         }
+    }
+
+    #[tokio::test]
+    async fn a_connected_node_is_cut_off_until_a_quorum_confirms_it() {
+        let link = confirmed(40, None);
+        // The first poll makes one attempt, and stops at the pause that follows.
+        link.keep_confirmed(|_| ready(false)).now_or_never();
+        assert!(link.cut_off().is_some(), "the stalled node counts as confirmed");
+        link.keep_confirmed(|_| ready(true)).now_or_never();
+        assert!(link.cut_off().is_none(), "the confirmed node is still cut off");
     }
 
     #[test]
