@@ -34,9 +34,7 @@ def plan_of(directory, labels, width, members=MEMBERS):
 
 def contributor(plan, features, truth):
     sums, positives = Sums.of(features, truth), tuple(truth.sum(axis=0).tolist())
-    counts = Counts(
-        scans=len(truth), natures=(len(truth), 0, 0), positives=positives, exponent=sums.exponent
-    )
+    counts = Counts(scans=len(truth), natures=(len(truth), 0, 0), positives=positives)
     return Contributor(
         plan=plan, counts=counts, sums=sums, before_sending=lambda: None, before_accepting=lambda _: None
     )

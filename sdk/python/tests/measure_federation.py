@@ -1,4 +1,4 @@
-"""Measures federated training, and the scores for unusual scans that the product leaves out.
+"""Measures the accuracy and the cost of federated training.
 
 IMAGES has a directory for each label, and `baggage` for clean images. A file's name starts with its series.
 The rounds use Flower over TLS on loopback, with all members in this process.
@@ -15,9 +15,7 @@ from pathlib import Path
 
 import numpy as np
 from PIL import Image
-from sklearn.ensemble import IsolationForest
 from sklearn.metrics import roc_auc_score
-from sklearn.neighbors import LocalOutlierFactor
 
 from federation_data import contributor, plan_of, run_all
 from precinto.federation.hiding import hidden
@@ -25,7 +23,7 @@ from precinto.federation.plan import split_address
 from precinto.training.__main__ import BACKBONE
 from precinto.training.backbone import load_backbone
 from precinto.training.dataset import Case, Scan
-from precinto.training.fitting import _spread_out, fit_head, with_floor
+from precinto.training.fitting import fit_head
 from precinto.training.images import read_image
 
 CLEAN, PIXELS, SEEDS = "baggage", 150_000, range(100, 110)
@@ -36,13 +34,10 @@ OWNERS = {(612, 452): 0, (2688, 2208): 1}
 def features_of(paths, cache):
     if not cache.exists():
         backbone = load_backbone(BACKBONE)
-        rows = [
-            (backbone.features(it.pixels), it.histogram) for it in (read_image(it, PIXELS) for it in paths)
-        ]
-        np.savez(cache, *zip(*rows, strict=True))
-    features, histograms = np.load(cache).values()
+        np.savez(cache, [backbone.features(read_image(it, PIXELS).pixels) for it in paths])
+    features = np.load(cache)["arr_0"]
     assert len(features) == len(paths), f"{cache} is of other images"
-    return features, histograms
+    return features
 
 
 def series_of(paths):
@@ -99,7 +94,7 @@ def contributed(rows, names, labels):
         "is_validation": False,
     }
     cases = [
-        Case(scan=Scan(id=str(n), **rest), path=Path(), sha256="", labels=frozenset([names[n]]))
+        Case(scan=Scan(id=str(n), **rest), path=Path(), sha256=str(n), labels=frozenset([names[n]]))
         for n in rows
     ]
     return rows[hidden(cases, labels, [], 10)]
@@ -128,26 +123,13 @@ def cost(features):
     print(f"3 x 10,000 scans, 20 labels: {time.monotonic() - began:.0f} s, {traffic / 3e6:.1f} MB for each")
 
 
-def unusual(features, histograms, names, labels, series):
-    print(f"AUC of a score that is fitted on the other clean series, for {labels}")
-    for held_out in np.unique(series[names == CLEAN]):
-        known = (names == CLEAN) & (series != held_out)
-        for method in (IsolationForest(random_state=0), LocalOutlierFactor(5, novelty=True)):
-            for kind, values in (("features", features), ("histogram", _spread_out(histograms))):
-                scaled = values / with_floor(values[known].std(axis=0))
-                scores = -method.fit(scaled[known]).score_samples(scaled)
-                tested = [~known & np.isin(names, [it, CLEAN]) for it in labels]
-                auc = [roc_auc_score(names[it] != CLEAN, scores[it]) for it in tested]
-                print(f"{known.sum()} clean images, {type(method).__name__}, {kind}", np.round(auc, 2))
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("images", type=Path, metavar="IMAGES")
     parser.add_argument("cache", type=Path, metavar="FEATURES.npz", help="is written if it does not exist")
     asked = parser.parse_args()
     paths = sorted(asked.images.glob("*/*.jpg"))
-    features, histograms = features_of(paths, asked.cache)
+    features = features_of(paths, asked.cache)
     names, series = np.array([it.parent.name for it in paths]), series_of(paths)
     owners = np.array([OWNERS.get(Image.open(it).size, 2) for it in paths])
     labels = sorted({*names.tolist()} - {CLEAN})
@@ -156,7 +138,6 @@ def main():
         print(f"member {owner}", {it: int((names[owners == owner] == it).sum()) for it in (*labels, CLEAN)})
     quality(features, names, labels, series, owners)
     cost(features)
-    unusual(features, histograms, names, labels, series)
 
 
 if __name__ == "__main__":

@@ -2,13 +2,15 @@
 
 import hashlib
 import json
+import random
+import re
 import shlex
 import ssl
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
-from itertools import compress
 from pathlib import Path
+from types import SimpleNamespace
 
 import httpx
 import numpy as np
@@ -16,21 +18,23 @@ import pytest
 from flwr.app import ConfigRecord, Message, RecordDict
 from flwr.common import bytes_to_ndarray
 from PIL import Image
-from sklearn.linear_model import Ridge
+from scipy.linalg import orth
 
 from federation_data import MEMBERS, contributor, plan_of, run_all
-from network import NODES, new_address
+from network import NODES, eventually, new_address
 from precinto.federation import aggregation
 from precinto.federation.__main__ import main
 from precinto.federation.connection import Connection, connect
 from precinto.federation.documents import encode
-from precinto.federation.hiding import History, hidden, summed
+from precinto.federation.hiding import History, grouped, hidden, summed
 from precinto.federation.keys import Key
 from precinto.federation.plan import Plan
 from precinto.federation.server import serve
+from precinto.federation.sums import Sums
 from precinto.library.__main__ import main as library
 from precinto.training import TrainingError
 from precinto.training.__main__ import main as training
+from precinto.training._contents import content_of, stored_features
 from precinto.training.dataset import Case, Scan
 from precinto.training.fitting import with_floor
 from training_data import command
@@ -40,14 +44,18 @@ WIDTH = 40
 # --- Hiding -------------------------------------------------------------------------------------------
 
 
-def scans(groups, views=1):
+MIX = {"": 22, "a": 32, "b": 18, "c": 20, "d": 6, "ab": 13, "ac": 20, "bd": 1, "cd": 2, "acd": 5, "abcd": 3}
+"""The combinations of labels in a real collection."""
+
+
+def scans(groups, views=1, prefix=""):
     """Returns the images of so many scans for each combination of one-letter labels."""
     rest = {"member": "m", "version": 1, "commitment": "", "agreement": None, "nature": "real"}
     return [
         Case(
-            scan=Scan(id=f"{labels}{n}", is_validation=False, **rest),
+            scan=Scan(id=f"{prefix}{labels}{n}", is_validation=False, **rest),
             path=Path(),
-            sha256=str(view),
+            sha256=hashlib.sha256(f"{labels} {n} {view}".encode()).hexdigest(),
             labels=frozenset(labels),
         )
         for labels, count in groups.items()
@@ -56,44 +64,155 @@ def scans(groups, views=1):
     ]
 
 
-def contributed(cases, *earlier, least=10):
-    return list(compress(cases, hidden(cases, "ab", [summed(it, "ab") for it in earlier], least)))
+def contributed(cases, history=None, labels="abcd", least=10):
+    """Returns the images of one run, and adds its new groups to the history."""
+    history = [] if history is None else history
+    files, new = grouped(cases, labels, history, least, {it.sha256: it.sha256 for it in cases})
+    history.append(new)
+    return [it for it in cases if it.sha256 in files]
 
 
 def kinds(cases):
     return Counter("".join(sorted(it.labels)) for it in cases)
 
 
+def largest_share(runs, labels="abcd"):
+    """Returns the largest share that one image can have in a combination of all runs' sums."""
+    images = sorted({it.sha256 for run in runs for it in run})
+    sums = [
+        {it.sha256 for it in run if label in {None, *it.labels}}
+        for run in runs
+        for label in (None, *labels)
+    ]
+    return (
+        (orth(np.array([[image in it for it in sums] for image in images], float)) ** 2).sum(axis=1).max()
+    )
+
+
 @pytest.mark.parametrize(
     ("groups", "left_out"),
     [
-        ({"": 10, "a": 10}, {}),
+        ({"": 10, "a": 19, "b": 45}, {}),
         ({"": 50, "a": 10, "b": 9}, {"b": 9}),
         ({"": 1, "a": 50}, {"": 1}),  # The total minus the label would be the clean scan.
         ({"": 50, "ab": 50, "a": 1}, {"a": 1}),  # One label minus the other would be that scan.
-        ({"": 50, "a": 50, "b": 50, "ab": 1}, {}),
-        ({"": 9}, {"": 9}),
     ],
 )
-def test_no_combination_of_sums_isolates_a_scan(groups, left_out):
+def test_a_scan_needs_a_group_with_its_labels(groups, left_out):
     assert Counter(groups) - kinds(contributed(scans(groups))) == left_out
 
 
-def test_many_views_do_not_hide_a_scan():
+def test_neither_views_nor_copies_hide_a_scan():
     assert kinds(contributed(scans({"": 10, "a": 5}, views=4))) == {"": 40}
+    copies = [it for n in range(10) for it in scans({"a": 1}, prefix=str(n))]
+    assert contributed(copies) == []
 
 
-def test_the_difference_of_two_runs_hides_each_changed_scan():
-    first = scans({"": 30, "a": 30})
-    assert contributed(first, first) == first
-    assert contributed(scans({"": 33, "a": 30}), first) == first
-    assert kinds(contributed(scans({"": 40, "a": 30}), first)) == {"": 40, "a": 30}
-    after_withdrawal = contributed(first[:-1], first)
-    assert kinds(after_withdrawal) == {"": 30, "a": 20}
-    assert contributed(first[:-1], first, after_withdrawal) == after_withdrawal
+@pytest.mark.parametrize("views", [1, 2])
+def test_any_withdrawal_costs_fewer_than_twenty_scans(views):
+    cases, history = scans(MIX, views), []
+    first = contributed(cases, history)
+    assert len(first) == 125 * views
+    for withdrawn in {it.scan for it in cases}:
+        second = contributed([it for it in cases if it.scan != withdrawn], [*history])
+        assert set(second) <= set(first)
+        assert len({it.scan for it in first} - {it.scan for it in second}) < 20
+
+
+@pytest.mark.parametrize("after_release_0_4", [False, True])
+def test_no_combination_of_many_runs_isolates_a_scan(after_release_0_4):
+    rng, waiting = random.Random(1), scans({it: 4 * n for it, n in MIX.items()})
+    rng.shuffle(waiting)
+    cases, waiting, history, runs = waiting[:300], waiting[300:], [], []
+    if after_release_0_4:
+        runs.append([it for it in cases if kinds(cases)["".join(sorted(it.labels))] >= 10])
+        history.append(summed(runs[0], "abcd"))
+    for n in range(25):
+        # A withdrawal, a correction, some new scans, and new ids for all.
+        cases.pop(rng.randrange(len(cases)))
+        cases[n] = replace(cases[n], labels=frozenset(rng.choice(list(MIX))))
+        cases += [waiting.pop() for _ in range(rng.randrange(12))]
+        cases = [replace(it, scan=replace(it.scan, id=f"{n}-{it.sha256}")) for it in cases]
+        runs.append(contributed(cases, history, rng.choice(["abcd", "abcd", "ab"])))
+        assert runs[-1]
+    # A scan whose labels have changed since a sum without groups has a share in two sets of ten.
+    assert largest_share(runs, "ab") <= (0.2 if after_release_0_4 else 0.1) + 1e-9
+
+
+def test_a_group_is_fixed_by_its_images():
+    first, history = scans({"": 30, "a": 30}), []
+    assert contributed(first, history) == first
+    assert contributed(scans({"": 39, "a": 30}), [*history]) == first
+    assert kinds(contributed(scans({"": 40, "a": 30}), [*history])) == {"": 40, "a": 30}
+    refiled = scans({"": 30, "a": 29}, prefix="new")
+    assert kinds(contributed(refiled, [*history])) == {"": 30, "a": 20}
     corrected = replace(first[-1], labels=frozenset())
-    assert contributed([*first[:-1], corrected], first) == after_withdrawal
-    assert contributed(first, first, least=31) == []
+    assert kinds(contributed([*first[:-1], corrected], [*history])) == {"": 30, "a": 20}
+    assert contributed(first, [*history], least=11) == []
+    assert hidden(first, "a", history, 10).all()
+
+
+def recovered(difference, features):
+    """Returns the smallest relative error with which a difference of second moments gives an image."""
+    count, rng = len(features), np.random.default_rng(1)
+    # The difference fixes the images up to a rotation, and only one rotation has no negative value.
+    values, vectors = np.linalg.eigh(difference)
+    basis = vectors[:, -count:] * np.sqrt(values[-count:])
+    rotation = np.linalg.qr(rng.normal(size=(count, count)))[0]
+    ahead = rotation = rotation * np.sign(basis.sum(axis=0) @ rotation)
+    for _ in range(1500):
+        left, _, right = np.linalg.svd(basis.T @ np.maximum(basis @ ahead, 0))
+        rotation, ahead = left @ right, left @ right + 0.95 * (left @ right - rotation)
+    return min(
+        np.linalg.norm((basis @ rotation).T - it, axis=1).min() / np.linalg.norm(it) for it in features
+    )
+
+
+def test_the_totals_of_two_runs_do_not_determine_a_withdrawn_scan():
+    cases, history = scans({"": 20, "a": 20}), []
+    features = np.maximum(np.random.default_rng(1).normal(1, 1, (len(cases), 512)), 0)
+    truth = np.array([["a" in it.labels] for it in cases])
+    contributed(cases, history)
+    again = np.append(False, hidden(cases[1:], "a", history, 10))
+    lost = features[~again]
+    assert recovered(features.T @ features - features[again].T @ features[again], lost) < 0.01
+
+    # The totals give the diagonal and the means. The best guess of the other products is independence.
+    before, after = Sums.of(features, truth), Sums.of(features[again], truth[again])
+    sums = (before.first - after.first)[0]
+    products = np.outer(sums, sums) / len(lost)
+    np.fill_diagonal(products, before.second - after.second)
+    assert recovered(products, lost) > 0.4
+    # Quite different scans have the same totals: each feature's values can be exchanged within the group.
+    features[~again] = np.random.default_rng(2).permuted(lost, axis=0)
+    assert np.allclose(Sums.of(features, truth).share(), before.share(), rtol=0, atol=2**-28)
+
+
+def test_features_are_stored_by_the_pixels_of_an_image(tmp_path, capsys):
+    pixels = np.random.default_rng(1).integers(0, 255, (3, 40, 40), np.uint8)
+    for name, values in {
+        "a.png": pixels[0],
+        "a.tif": pixels[0],
+        "b.png": pixels[1],
+        "c.png": pixels[2],
+    }.items():
+        Image.fromarray(values).save(tmp_path / name)
+    backbone = SimpleNamespace(sha256="1", settings={}, features=lambda it: it.ravel()[:5])
+    file = tmp_path / "features.npz"
+
+    def computed(*names):
+        cases = [replace(scans({"": 1})[0], path=tmp_path / it) for it in names]
+        features = stored_features(file, [(content_of(it), it) for it in cases], backbone, 10_000)
+        assert np.allclose(features * 255, [pixels["abc".index(it[0]), 0, :5] for it in names])
+        return int(re.search(r"features of (\d+)", capsys.readouterr().err)[1])
+
+    assert computed("a.png", "b.png") == 2
+    assert computed("c.png", "a.tif") == 1
+    assert computed("b.png") == 1  # The file keeps no image that has left the set.
+    backbone.sha256 = "2"
+    assert computed("b.png") == 1
+    file.write_bytes(file.read_bytes()[:100])
+    assert computed("b.png") == 1
 
 
 def test_two_runs_cannot_both_follow_the_same_history(tmp_path):
@@ -103,6 +222,9 @@ def test_two_runs_cannot_both_follow_the_same_history(tmp_path):
         other.record({"scan/1": ()})
     History.read(tmp_path).record({"scan/0": ("a",)})
     assert History.read(tmp_path).earlier == [{"scan/0": ("a",)}]
+    (tmp_path / "contributions/1.json").rename(tmp_path / "contributions/2.json")
+    with pytest.raises(TrainingError, match="lacks a numbered file"):
+        History.read(tmp_path)
 
 
 # --- Rounds -------------------------------------------------------------------------------------------
@@ -133,9 +255,10 @@ def test_the_result_equals_a_fit_on_the_pooled_features(tmp_path, count):
     assert len({it.digest for it in outcomes}) == 1
     model, (features, truth) = outcomes[0].model, map(np.vstack, zip(*data, strict=True))
     assert model.labels == ["a", "b"]
-    scaled = features / with_floor(features.std(axis=0))
+    spread = features.std(axis=0)
     for logits, shows in zip(model.head.logits(features).T, truth.T, strict=False):
-        expected = Ridge(alpha=len(scaled)).fit(scaled, shows).predict(scaled)
+        difference = features[shows].mean(axis=0) - features[~shows].mean(axis=0)
+        expected = features @ (difference / (spread**2 + with_floor(spread) ** 2))
         assert np.corrcoef(logits, expected)[0, 1] > 0.999999
         assert logits[shows].mean() == pytest.approx(-logits[~shows].mean(), abs=1e-4)
 
@@ -158,7 +281,7 @@ def test_a_participant_sends_only_counts_keys_and_masked_sums(tmp_path, sent, mo
         "scans": 60,
         "natures": [60, 0, 0],
         "positives": [0, int(members_data(1)[0][1].sum()), 0],
-        "exponent": own.sums.exponent,
+        "exponent": 0,
         "bit_depths": [],
         "unreviewed": False,
         "research": False,
@@ -168,7 +291,7 @@ def test_a_participant_sends_only_counts_keys_and_masked_sums(tmp_path, sent, mo
     weight, values = map(bytes_to_ndarray, masked.pop("masked_params"))
     assert masked == {"num_examples": 1, "code": 0, "message": ""}
     # The size does not depend on the number of scans, and the values are spread over the whole modulus.
-    assert (weight.size, values.size) == (1, 4 * WIDTH + WIDTH * (WIDTH + 1) // 2)
+    assert (weight.size, values.size) == (1, 3 * 5 * WIDTH)
     assert abs(np.corrcoef(values, own.sums.share(outcome.totals))[0, 1]) < 0.25
     assert np.histogram(values, 4, (0, aggregation._MODULUS))[0].min() > values.size / 8
 
@@ -214,10 +337,36 @@ def test_only_the_keys_and_the_certificate_of_the_plan_connect(tmp_path):
 def test_the_coordinator_cannot_turn_the_masks_off(tmp_path):
     plan, keys = plan_of(tmp_path, "a", WIDTH)
     with serve(plan, keys[0], plan.address):
-        for asked in ({}, {"stage": "setup", "threshold": 1}, {"stage": "unmask", "dead_nids": [7]}):
+
+        def reply(asked):
             message = Message(RecordDict({aggregation.RECORD_KEY_CONFIGS: ConfigRecord(asked)}), 7, "train")
+            return aggregation.Addend(plan, np.zeros(5)).reply(message)
+
+        counts = {"sample_num": 3, "share_num": 3, "threshold": 3}
+        ranges = {"clipping_range": 1.0, "max_weight": 1.0, "target_range": 1 << 30, "mod_range": 1 << 35}
+        setup = {"stage": "setup", **counts, **ranges}
+        assert reply(setup).has_content()
+        for asked in (
+            {},
+            *({**setup, name: 2} for name in counts),
+            *({**setup, name: it * 10**6} for name, it in ranges.items()),
+            {"stage": "collect_masked_vectors", "srcs": [8, 8]},
+            {"stage": "unmask", "dead_nids": [7]},
+        ):
             with pytest.raises(TrainingError, match="without secure aggregation"):
-                aggregation.Addend(plan, np.zeros(5)).reply(message)
+                reply(asked)
+
+
+def test_a_participant_sends_nothing_to_a_coordinator_of_release_0_4(tmp_path, sent):
+    plan, keys = plan_of(tmp_path, "abc", WIDTH, MEMBERS[:2])
+    plan = replace(plan, format="precinto/federation-plan/1")
+    with serve(plan, keys[0], plan.address) as fleet, ThreadPoolExecutor(1) as pool:
+        run = pool.submit(contributor(plan, *members_data(1)[0]).run, keys[1], 60)
+        eventually("the participant", fleet.online)
+        content = RecordDict({"precinto": ConfigRecord({"counts": plan.digest.encode()})})
+        fleet.dismiss([Message(content, it, "query") for it in fleet.online()], 60)
+    assert "another release" in str(run.exception())
+    assert sent == []
 
 
 def test_a_plan_survives_mail_and_a_bad_one_names_its_cause(tmp_path):
@@ -344,6 +493,8 @@ def test_three_members_train_and_register_one_model(network, tmp_path, monkeypat
         assert {it.member for it in client.reference_data.find() if it.document} == {"uy-dna"}
         client.reference_data.withdraw(own[BAR], "mistake")
     assert own[BAR] in members.says(JOIN, 1)
+    assert "Scans of br-rfb, pe-sunat since then: unknown" in members.cli("model show images/1")
+    assert json.loads(members.cli("model show images/1 --json"))["changes_unknown"] == MEMBERS[:2]
     members.cli("agreement leave run", "pe-sunat", "supervisor")
     assert json.loads(members.cli("model show images/1 --json"))["agreement"] == "agreement-ended"
     assert "pe-sunat left" in members.says(JOIN, 1)
@@ -356,7 +507,9 @@ def approve(members):
         --labels {BAR} {BLOCK} --address {new_address()}:8790 --output plan.json"""
     assert main(plan.split()) == 0
     assert "no supervisor has proposed" in members.says(JOIN, 1)
-    proposal = members.says("review plan.json --public-key {0}/key/public.json").splitlines()[-1]
+    review = members.says("review plan.json --public-key {0}/key/public.json")
+    assert "joined or left" in review
+    proposal = review.splitlines()[-1]
     assert "no records" in command(members.network, *shlex.split(proposal)[1:], account="supervisor")
     members.cli("agreement sign run", "br-rfb", "supervisor")
     assert "lacks the signature of pe-sunat" in members.says(JOIN, 1)

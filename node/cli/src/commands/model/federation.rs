@@ -5,6 +5,7 @@ use precinto_analytics::classifier::Federation;
 use precinto_client::Client;
 use precinto_protocol::proof::trace::TrainingRecord;
 
+use super::data::Changes;
 use crate::{
     exit::Failure,
     output::{self, Table, plain, received::Receive},
@@ -80,11 +81,19 @@ pub(super) fn print(run: &Federation) {
     output::table(&table);
 }
 
-/// Prints the limits of what the node knows about the partners' data.
+/// Prints the changes to the member's own scans. The node does not know which scans the `partners` contributed.
+pub(super) fn print_changes(own: Option<Changes>, partners: &[String]) {
+    if let Some(Changes { unusable, corrected }) = own {
+        output::line(format_args!(
+            "Own scans since then: {unusable} withdrawn, {corrected} corrected."
+        ));
+    }
+    let partners = partners.join(", ");
+    output::line(format_args!("Scans of {partners} since then: unknown. Ask each partner."));
+}
+
+/// Warns if the run's agreement is no longer in force.
 pub(super) fn print_status(run: &Federation, status: &str) {
-    output::line(format_args!(
-        "Only your own scans are checked. Each partner sees the changes to its scans."
-    ));
     if status != IN_FORCE {
         output::line(format_args!("warning: {}.", not_approved(run, status)));
     }

@@ -51,6 +51,9 @@ pub(super) struct Life {
     /// For a federated model that is not withdrawn: `in-force`, or why its agreement does not bind all participants.
     #[serde(skip_serializing_if = "Option::is_none")]
     agreement: Option<String>,
+    /// The other participants of a federated model. Only they know the changes to their scans, which `changes` omits.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    changes_unknown: Vec<String>,
 }
 
 #[derive(Serialize)]
@@ -103,7 +106,11 @@ impl Show {
             }
             output::line(format_args!("\nRecord {}", model.id));
             output::table(&life.table());
-            life.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
+            if life.changes_unknown.is_empty() {
+                life.changes.inspect(|it| output::line(format_args!("{}", it.describe())));
+            } else {
+                federation::print_changes(life.changes, &life.changes_unknown);
+            }
             if let Some((run, status)) = model.card.federation().zip(life.agreement.as_ref()) {
                 federation::print_status(run, status);
             }
@@ -144,7 +151,13 @@ impl Life {
             }
         }
         if model.status == "withdrawn" {
-            return Ok(Life { history, changes: None, health: None, agreement: None });
+            return Ok(Life {
+                history,
+                changes: None,
+                health: None,
+                agreement: None,
+                changes_unknown: Vec::new(),
+            });
         }
         let records = model.manifest(client, json).await?.records;
         let changes = match model.card {
@@ -164,7 +177,11 @@ impl Life {
             Some(run) => Some(federation::status(client, run).await?),
             None => None,
         };
-        Ok(Life { history, changes, health: health::of(client, model).await?, agreement })
+        let participants = model.card.federation().into_iter().flat_map(|it| &it.participants);
+        let members = participants.map(|it| it.member.clone());
+        let changes_unknown = members.filter(|it| *it != model.member).collect();
+        let health = health::of(client, model).await?;
+        Ok(Life { history, changes, health, agreement, changes_unknown })
     }
 
     pub(super) fn table(&self) -> Table {

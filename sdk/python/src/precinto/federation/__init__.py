@@ -1,7 +1,7 @@
 """Trains one image classifier among members that share no scans (extra `precinto[federation]`).
 
 The interface is the command `python -m precinto.federation`. Supervisors approve a `plan` on the `ledger`.
-Each `participant` selects the scans that its sums hide (`hiding`), and the coordinator fits the classifier
+Each `participant` divides its scans into fixed groups (`hiding`), and the coordinator fits the classifier
 from the total of these `sums`. `rounds` is the order of the messages. Flower carries them (`server`,
 `connection`) and adds the sums (`aggregation`).
 """

@@ -10,6 +10,7 @@ import io
 import sys
 import warnings
 from collections.abc import Callable
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 
@@ -48,30 +49,14 @@ def _parser() -> argparse.ArgumentParser:
         return added.add_argument
 
     add = command("key", "create your member's key directory", of_plan=False)
-    add(
-        "directory", type=Path, metavar="DIR", help="new directory, which will also list your contributions"
-    )
+    add("directory", type=Path, metavar="DIR", help="new directory, which will also list your groups")
     add("--member", required=True, help="id of your member")
 
     plan = add = command("plan", "write the plan of a run that your member coordinates", of_plan=False)
     add("name", metavar="NAME", help="name of the run, and id of its agreement")
-    add(
-        "--participants",
-        required=True,
-        nargs="+",
-        action="extend",
-        type=Path,
-        metavar="FILE",
-        help="public.json of each partner",
-    )
-    add(
-        "--labels",
-        required=True,
-        nargs="+",
-        action="extend",
-        metavar="LABEL",
-        help="codes of the label table",
-    )
+    several = partial(add, required=True, nargs="+", action="extend")
+    several("--participants", type=Path, metavar="FILE", help="public.json of each partner")
+    several("--labels", metavar="LABEL", help="codes of the label table")
     add("--address", required=True, metavar="HOST:PORT", help="where participants reach the coordinator")
     add("--output", required=True, type=Path, metavar="FILE", help="new file for the plan")
     add(
@@ -79,7 +64,7 @@ def _parser() -> argparse.ArgumentParser:
         type=int,
         default=MIN_SCANS,
         metavar="N",
-        help=f"hide each scan among this many (default and minimum: {MIN_SCANS})",
+        help=f"smallest group of scans (default and minimum: {MIN_SCANS})",
     )
     add_features(add)
 
@@ -96,13 +81,7 @@ def _parser() -> argparse.ArgumentParser:
     add("--json", action="store_true", help="print the model card as JSON")
 
     add = command("verify", "check that all participants registered the same weights")
-    add(
-        "proofs",
-        type=Path,
-        nargs="+",
-        metavar="PROOF",
-        help="each one's file of `precinto model show --proof`",
-    )
+    add("proofs", type=Path, nargs="+", metavar="PROOF", help="files of `precinto model show --proof`")
 
     for add in (plan, coordinate, join):
         add("--key", required=True, type=Path, metavar="DIR", help="your member's key directory")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import hashlib
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from importlib import import_module
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 from flwr.app import ArrayRecord, ConfigRecord, Context, Message, MessageType, RecordDict
@@ -28,8 +28,6 @@ from precinto.training.fitting import Numbers
 if TYPE_CHECKING:
     from precinto.federation.server import Fleet
 
-_PART = 750_000
-"""Values of one round, 6 MB. Flower discards an upload that takes over three minutes."""
 _STEPS = 1 << 30
 """Flower rounds to signed integers of 32 bits."""
 _MODULUS = 2 * MAX_PARTICIPANTS * _STEPS
@@ -53,47 +51,49 @@ def _context() -> Context:
     return Context(run_id=0, node_id=0, node_config={}, state=RecordDict(), run_config={})
 
 
+def _is_agreed(asked: Mapping[str, Any], plan: Plan) -> bool:
+    """Whether a message keeps all masks, and gives every participant the same weight."""
+    count = len(plan.members)
+    match asked.get(Key.STAGE):
+        case Stage.SETUP:
+            counts = dict.fromkeys([Key.SAMPLE_NUMBER, Key.SHARE_NUMBER, Key.THRESHOLD], count)
+            ranges = {Key.TARGET_RANGE: _STEPS, Key.MOD_RANGE: _MODULUS, Key.CLIPPING_RANGE: 1.0}
+            return dict(asked) == {Key.STAGE: Stage.SETUP, Key.MAX_WEIGHT: 1.0, **counts, **ranges}
+        case Stage.COLLECT_MASKED_VECTORS:
+            # Flower only counts the list, so a repeated partner could replace another one's mask.
+            partners = asked.get(Key.SOURCE_LIST, ())
+            return len(set(partners)) == len(partners) == count - 1
+    # The key shares of a participant that is called dead would remove its masks.
+    return bool(asked) and not asked.get(Key.DEAD_NODE_ID_LIST)
+
+
 class Addend:
     """One participant's vector, between -1 and 1, which replies to the messages of `add`."""
 
     def __init__(self, plan: Plan, vector: Vector) -> None:
-        self._plan, self._context = plan, _context()
-        self._parts = [vector[it : it + _PART] for it in range(0, len(vector), _PART)]
+        self._plan = plan
+        self._context = _context()
+        self._unsent = [vector]
 
     def reply(self, message: Message) -> Message:
         """Returns the reply. The plan, not the coordinator, decides whether it is masked."""
         if not self._plan.is_secure:
-            return self._next_part(message, self._context)
-        asked, count = message.content.config_records.get(RECORD_KEY_CONFIGS, {}), len(self._plan.members)
-        agreed = {
-            Key.SHARE_NUMBER: count,
-            Key.THRESHOLD: count,
-            Key.TARGET_RANGE: _STEPS,
-            Key.MOD_RANGE: _MODULUS,
-        }
-        is_weaker = asked.get(Key.STAGE) == Stage.SETUP and any(
-            asked.get(it) != agreed[it] for it in agreed
-        )
-        # The key shares of a participant that is called dead would remove its masks.
-        if (
-            not asked
-            or is_weaker
-            or asked.get(Key.DEAD_NODE_ID_LIST)
-            or message.metadata.message_type != MessageType.TRAIN
-        ):
-            raise TrainingError(
-                "the coordinator asked for sums without secure aggregation among all participants"
-            )
-        return secaggplus_mod(message, self._context, self._next_part)
+            return self._result(message, self._context)
+        asked = message.content.config_records.get(RECORD_KEY_CONFIGS, {})
+        if message.metadata.message_type != MessageType.TRAIN or not _is_agreed(asked, self._plan):
+            raise TrainingError("the coordinator asked for sums without secure aggregation as planned")
+        return secaggplus_mod(message, self._context, self._result)
 
-    def _next_part(self, message: Message, _: Context) -> Message:
-        result = FitRes(Status(Code.OK, ""), ndarrays_to_parameters([self._parts.pop(0)]), 1, {})
+    def _result(self, message: Message, _: Context) -> Message:
+        if not self._unsent:
+            raise TrainingError("the coordinator asked for the sums twice")
+        result = FitRes(Status(Code.OK, ""), ndarrays_to_parameters([self._unsent.pop()]), 1, {})
         return Message(compat.fitres_to_recorddict(result, keep_input=False), reply_to=message)
 
 
 def add(fleet: Fleet, plan: Plan) -> Vector:
     """Returns the sum of all participants' vectors."""
-    count, parts = len(plan.members), []
+    count = len(plan.members)
     context = LegacyContext(_context(), strategy=FedAvg(min_fit_clients=count, min_available_clients=count))
     for node in fleet.members:
         context.client_manager.register(GridClientProxy(node, fleet, fleet.run_id))
@@ -102,16 +102,12 @@ def add(fleet: Fleet, plan: Plan) -> Vector:
         1.0, 1.0, max_weight=1.0, clipping_range=1.0, quantization_range=_STEPS, modulus_range=_MODULUS
     )
     workflow = secure if plan.is_secure else default_fit_workflow
-    for number in range(math.ceil(length(plan) / _PART)):
-        context.state[constant.MAIN_CONFIGS_RECORD] = ConfigRecord({constant.Key.CURRENT_ROUND: number + 1})
-        context.state[constant.MAIN_PARAMS_RECORD] = ArrayRecord()
-        workflow(fleet, context)
-        mean = compat.arrayrecord_to_parameters(context.state[constant.MAIN_PARAMS_RECORD], keep_input=True)
-        parts += parameters_to_ndarrays(mean)
-    total = np.concatenate([np.zeros(0), *parts]) * count
+    context.state[constant.MAIN_CONFIGS_RECORD] = ConfigRecord({constant.Key.CURRENT_ROUND: 1})
+    context.state[constant.MAIN_PARAMS_RECORD] = ArrayRecord()
+    workflow(fleet, context)
+    mean = compat.arrayrecord_to_parameters(context.state[constant.MAIN_PARAMS_RECORD], keep_input=True)
+    total = np.concatenate([np.zeros(0), *parameters_to_ndarrays(mean)]) * count
     # Masks that do not cancel leave values far outside the range.
     if total.shape != (length(plan),) or not (np.abs(total) <= 1 + 1e-6).all():
-        raise TrainingError(
-            "the participants' sums do not add up; all must use the same release of Precinto"
-        )
+        raise TrainingError("the participants' sums do not add up; all must use the same release")
     return total

@@ -13,6 +13,11 @@ from precinto.federation.plan import FORMAT, Plan, PlannedBackbone, split_addres
 from precinto.training import TrainingError
 from precinto.training.report import report
 
+_CAUTIONS = """The sums cannot be recalled (docs/using/FEDERATION.md):
+- If the participants differ from those of another run, the coordinator learns the sums of those who
+  joined or left, despite secure aggregation. It learns the averages of each label, but no single scan.
+- A member contributes scans only if {0} or more have the same labels. A label with fewer is not learnt."""
+
 
 def key(asked: Namespace) -> None:
     """Creates a key directory."""
@@ -59,7 +64,8 @@ def review(asked: Namespace) -> None:
     with _client(asked) as client:
         _check_member(client, run, own)
         agreement = ledger.agreement_of(client, run)
-    print(f"{run.describe()}\n\nThe plan has the key of {own.member}.")
+    print(f"{run.describe()}\n\n{_CAUTIONS.format(run.min_scans)}\n")
+    print(f"The plan has the key of {own.member}.")
     cause = ledger.obstacle(agreement)
     print(f"The run is not approved: {cause}." if cause else "All participants have approved the run.")
     if agreement is None:

@@ -1,94 +1,116 @@
-"""Selects the scans that a member's sums hide, also beside the sums of its earlier runs.
+"""Divides a member's scans into fixed groups, which hide each scan in all runs.
 
-A receiver can add and subtract sums. Two labels, or two runs, that differ in one scan would thus give that
-scan's features. A matrix says which image is in which sum. A row's leverage is the largest share
-of the squared weights that the image can have in any such combination: 1 if the image can be isolated, and
-1/n among n images that are in the same sums. A scan is hidden if its images' leverages add up to at most
-1/`min_scans`.
+A receiver can add and subtract the sums of all labels and of all runs. An image therefore belongs to one
+group permanently, and a group is contributed completely or not at all. The scans of a group have the same
+labels, so every combination of sums weighs them equally. A withdrawal removes only the scan's group.
 """
 
 from __future__ import annotations
 
 import json
 import os
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path
 
 import numpy as np
-from numpy.typing import NDArray
 
 from precinto.federation.documents import decode
 from precinto.training import TrainingError
-from precinto.training.dataset import Case
-from precinto.training.fitting import Flags, Numbers
+from precinto.training.dataset import Case, Scan
+from precinto.training.fitting import Flags
 
-MAX_EARLIER = 20
-"""Number of earlier contributions that are compared."""
+MAX_EARLIER = 10_000
+"""Largest number of contributions in a key directory."""
+_GROUP = "group:"
 
 Summed = dict[str, tuple[str, ...]]
-"""The labels of each image of a contribution, by `SCAN/SHA256`."""
+"""The labels of each image, by `group:NAME/CONTENT`; by `SCAN/SHA256` in a contribution without groups."""
+_Contents = Mapping[str, str]
 
 
 def summed(cases: Sequence[Case], labels: Sequence[str]) -> Summed:
-    """Describes a contribution of these images."""
-    return {f"{it.scan.id}/{it.sha256}": tuple(sorted(it.labels.intersection(labels))) for it in cases}
+    """Describes a contribution of these images without groups, as release 0.4 stored it."""
+    return {f"{it.scan.id}/{it.sha256}": _kind(it, labels) for it in cases}
 
 
 def hidden(
     cases: Sequence[Case], labels: Sequence[str], earlier: Sequence[Summed], min_scans: int
 ) -> Flags:
-    """Returns for each image whether the member contributes it."""
-    current = summed(cases, labels)
-    images = list(dict.fromkeys(name for it in (current, *earlier) for name in it))
-    scans = np.unique([it.split("/")[0] for it in images], return_inverse=True)[1]
-    now = _membership(images, current)
-    before = np.hstack([now[:, :0], *(_membership(images, it) for it in earlier)])
-    # An earlier plan may have allowed smaller groups. This run cannot undo that, and must not add to it.
-    limit = np.maximum(1 / min_scans, _leverage(before, scans) if earlier else 0) + 1e-9
-    while (included := now[:, 0]).any():
-        leverage = _leverage(np.hstack([before, now]), scans)
-        exposed = (leverage > limit) | (_leverage(now, scans) > 1 / min_scans + 1e-9)
-        if not exposed.any():
-            break
-        if (exposed & included).any():
-            # The most exposed scans go first, because the others may be hidden without them.
-            now[exposed & (leverage >= 0.9 * leverage[exposed & included].max())] = False
-        else:
-            # A scan has left the set. The most similar one leaves too, until their difference hides it.
-            distance = (before != before[exposed.argmax()]).sum(axis=1)
-            now[scans == scans[np.where(included, distance, np.inf).argmin()]] = False
-    return now[: len(cases), 0]
+    """Returns for each image whether the member contributes it. The file's digest identifies an image."""
+    files, _ = grouped(cases, labels, earlier, min_scans, {it.sha256: it.sha256 for it in cases})
+    return np.array([it.sha256 in files for it in cases], np.bool_)
 
 
-def _membership(images: Sequence[str], contribution: Summed) -> Flags:
-    """Returns whether each image is in the sum of all images, and in that of each label."""
-    labels = {label for it in contribution.values() for label in it}
-    columns = {label: n for n, label in enumerate(sorted(labels), 1)}
-    rows = np.zeros((len(images), 1 + len(labels)), np.bool_)
-    for row, name in zip(rows, images, strict=True):
-        if name in contribution:
-            row[[0, *(columns[it] for it in contribution[name])]] = True
-    return rows
+def grouped(
+    cases: Iterable[Case], labels: Sequence[str], earlier: Sequence[Summed], size: int, contents: _Contents
+) -> tuple[set[str], Summed]:
+    """Returns the files to contribute, and the new groups. Of files with equal `contents`, one counts."""
+    images = {contents[it.sha256]: it for it in cases}
+    groups: dict[str, Summed] = defaultdict(dict)
+    for name, kind in (it for part in earlier for it in part.items() if it[0].startswith(_GROUP)):
+        group, _, content = name.partition("/")
+        groups[group][content] = kind
+    whole = [
+        it for it in groups.values() if it.keys() <= images.keys() and _hides(it, images, labels, size)
+    ]
+    files = {images[content].sha256 for it in whole for content in it}
+
+    known = {content for it in groups.values() for content in it}
+    reserved = _reserved(earlier, size)
+    used = {it.scan for content, it in images.items() if content in known or it.sha256 in reserved}
+    free = [it for _, it in sorted(images.items()) if it.scan not in used and not it.scan.is_validation]
+    new: Summed = {}
+    for added in _divide(free, labels, size):
+        files.update(it.sha256 for it in added)
+        new |= {
+            f"{_GROUP}{contents[added[0].sha256]}/{contents[it.sha256]}": _kind(it, labels) for it in added
+        }
+    return files, new
 
 
-def _leverage(membership: Flags, scans: Numbers) -> NDArray[np.float64]:
-    """Returns for each image the leverage of its scan. Equal rows are computed once."""
-    packed = np.ascontiguousarray(np.packbits(membership, axis=1))
-    _, first, kinds, counts = np.unique(
-        packed.view(f"V{packed.shape[1]}").ravel(),
-        return_index=True,
-        return_inverse=True,
-        return_counts=True,
-    )
-    basis, singular, _ = np.linalg.svd(membership[first] * np.sqrt(counts)[:, None], full_matrices=False)
-    of_kind = (basis[:, singular > 1e-9 * singular[0]] ** 2).sum(axis=1) / counts
-    return np.asarray(np.bincount(scans, of_kind[kinds])[scans], dtype=np.float64)
+def _kind(case: Case, labels: Sequence[str]) -> tuple[str, ...]:
+    return tuple(sorted(case.labels.intersection(labels)))
+
+
+def _hides(group: Summed, images: dict[str, Case], labels: Sequence[str], size: int) -> bool:
+    """Whether the group's images that had the same labels still do, and are of enough scans."""
+    scans: dict[object, set[Scan]] = defaultdict(set)
+    for content, kind in group.items():
+        scans[kind, _kind(images[content], labels)].add(images[content].scan)
+    return len(scans) == len(set(group.values())) and min(map(len, scans.values())) >= size
+
+
+def _divide(cases: Sequence[Case], labels: Sequence[str], size: int) -> Iterator[list[Case]]:
+    """Yields groups of whole scans with the same labels, each smaller than twice `size`."""
+    views: dict[Scan, list[Case]] = defaultdict(list)
+    for it in cases:
+        views[it.scan].append(it)
+    alike: dict[object, list[list[Case]]] = defaultdict(list)
+    # In this order, most groups also suit a later plan with further labels.
+    for scan in sorted(views.values(), key=lambda scan: sorted(sorted(it.labels) for it in scan)):
+        alike[frozenset(_kind(it, labels) for it in scan)].append(scan)
+    for scans in alike.values():
+        count = len(scans) // size
+        for n in range(count):
+            part = scans[n * len(scans) // count : (n + 1) * len(scans) // count]
+            yield [it for scan in part for it in scan]
+
+
+def _reserved(earlier: Sequence[Summed], size: int) -> set[str]:
+    """Returns the files that no group may have, because they hide the rest of a sum without groups."""
+    alike: dict[object, dict[str, str]] = defaultdict(dict)
+    for name in sorted({name for it in earlier for name in it if not name.startswith(_GROUP)}):
+        scan, _, sha256 = name.partition("/")
+        alike[tuple(it.get(name) for it in earlier)].setdefault(scan, sha256)
+    return {sha256 for it in alike.values() for sha256 in islice(it.values(), size)}
 
 
 @dataclass(frozen=True, slots=True)
 class History:
-    """The numbered files in which a key directory lists the member's contributions."""
+    """The numbered files in which a key directory lists the member's groups."""
 
     directory: Path
     last: int
@@ -96,18 +118,20 @@ class History:
 
     @classmethod
     def read(cls, key: Path) -> History:
-        """Reads the newest contributions."""
+        """Reads all files."""
         directory = key / "contributions"
         numbers = sorted(int(it.stem) for it in directory.glob("*.json") if it.stem.isdecimal())
-        paths = [directory / f"{it}.json" for it in numbers[-MAX_EARLIER:]]
+        if numbers != list(range(1, min(len(numbers), MAX_EARLIER) + 1)):
+            raise TrainingError(f"{directory}: lacks a numbered file, or has over {MAX_EARLIER:,} files")
+        paths = [directory / f"{it}.json" for it in numbers]
         earlier = [
             decode(Summed, it.read_bytes(), f"{it}: is damaged; restore it from a backup") for it in paths
         ]
-        return cls(directory, max(numbers, default=0), earlier)
+        return cls(directory, len(numbers), earlier)
 
     def record(self, contribution: Summed) -> None:
-        """Stores a contribution before it is sent. Refuses if another run has contributed since `read`."""
-        if contribution in self.earlier:
+        """Stores new groups before they are sent. Refuses if another run has stored others since `read`."""
+        if not contribution or contribution in self.earlier:
             return
         self.directory.mkdir(exist_ok=True)
         try:

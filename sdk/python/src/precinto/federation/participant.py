@@ -5,22 +5,22 @@ from __future__ import annotations
 import os
 from collections.abc import Sequence
 from dataclasses import replace
-from itertools import compress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from precinto import Client
 from precinto.federation import ledger
 from precinto.federation.card import OwnData, baselines, card_of_run
-from precinto.federation.hiding import History, hidden, summed
+from precinto.federation.hiding import History, grouped
 from precinto.federation.keys import Key
 from precinto.federation.plan import Plan
 from precinto.federation.rounds import Contributor, Outcome
 from precinto.federation.sums import Counts, Sums
 from precinto.training import TrainingError, cautions, say
+from precinto.training._contents import content_of, stored_features
 from precinto.training.dataset import NATURES, Case, TrainingSet, read_set
 from precinto.training.evaluation import truth_of
-from precinto.training.train import check_empty, check_images, count, depths_of, features_of, write
+from precinto.training.train import CheckedImages, check_empty, check_images, count, depths_of, write
 
 if TYPE_CHECKING:
     from precinto.training.backbone import Backbone
@@ -39,13 +39,15 @@ def join(
 
     check()
     images = check_images(found.cases, plan.pixels)
-    training, _ = images.split()
+    contents = {it.sha256: content_of(it) for it in images.histograms}
+    history = History.read(key.directory)
+    files, new_groups = grouped(images.histograms, plan.labels, history.earlier, plan.min_scans, contents)
+    images = _with_training(images, files)
+    training, validation = images.split()
     if not training:
         raise TrainingError(f"the set has no usable training images of {found.member}")
-    history = History.read(key.directory)
-    chosen = hidden(training, plan.labels, history.earlier, plan.min_scans)
-    contributed = list(compress(training, chosen))
-    if left_out := list(compress(training, ~chosen)):
+    contributed = [it for it in training if it.sha256 in files]
+    if left_out := [it for it in training if it.sha256 not in files]:
         message = _describe_left_out(plan, left_out)
         if not contributed:
             raise TrainingError(f"no scan can be contributed. {message}")
@@ -56,15 +58,17 @@ def join(
     out.mkdir(parents=True, exist_ok=True)
     if not os.access(out, os.W_OK):
         raise TrainingError(f"{out}: is not writable")
-    known, unseen = features_of(images, backbone, plan.pixels)
-    sums = Sums.of(known[chosen], truth_of(contributed, plan.labels))
+    named = [(contents[it.sha256], it) for it in (*training, *validation)]
+    features = stored_features(key.directory / "features.npz", named, backbone, plan.pixels)
+    known, unseen = features[: len(training)], features[len(training) :]
+    sums = Sums.of(known[[it.sha256 in files for it in training]], truth_of(contributed, plan.labels))
     say("Fitting the local classifier and the baseline")
     own = OwnData(found, images, contributed, unseen, baselines(images, plan.labels, known, unseen))
     card: dict[str, Any] = {}
 
     def before_sending() -> None:
         check()
-        history.record(summed(contributed, plan.labels))
+        history.record(new_groups)
 
     def before_accepting(outcome: Outcome) -> None:
         card.update(card_of_run(plan, own, outcome))
@@ -74,7 +78,6 @@ def join(
         scans=len({it.scan for it in contributed}),
         natures=tuple(sum(it.scan.nature == nature for it in contributed) for nature in NATURES),
         positives=tuple(count(contributed, it) for it in plan.labels),
-        exponent=sums.exponent,
         bit_depths=tuple(depths_of(contributed)),
         unreviewed=found.unreviewed,
         research=found.research,
@@ -104,13 +107,21 @@ def _own_part(found: TrainingSet, plan: Plan, member: str) -> TrainingSet:
     return replace(found, cases=own)
 
 
+def _with_training(images: CheckedImages, files: set[str]) -> CheckedImages:
+    """Keeps the scans of a group for training, even if a later set has them for validation."""
+    rows = images.histograms
+    moved = {it.scan: replace(it.scan, is_validation=False) for it in rows if it.sha256 in files}
+    cases = [replace(it, scan=moved.get(it.scan, it.scan)) for it in rows]
+    return replace(images, histograms=dict(zip(cases, rows.values(), strict=True)))
+
+
 def _describe_left_out(plan: Plan, cases: Sequence[Case]) -> str:
     scans = {label: {it.scan for it in cases if label in it.labels} for label in plan.labels}
     scans["no label"] = {it.scan for it in cases if it.labels.isdisjoint(plan.labels)}
     kinds = cautions.listed([f"{len(it)} with {label}" for label, it in scans.items() if it])
     return (
-        f"Scans left out: {kinds}. The sums must hide each scan among {plan.min_scans}"
-        " with the same labels, and also each scan that was added or removed since an earlier run."
+        f"Scans left out: {kinds}. A scan needs a group of {plan.min_scans} with the same labels."
+        " A group that has lost a scan is left out, and so is a repeated image."
     )
 
 

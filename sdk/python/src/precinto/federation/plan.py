@@ -16,13 +16,13 @@ from precinto.federation.keys import Participant
 from precinto.training import TrainingError
 from precinto.training.images import MAX_SHRUNK_PIXELS, MIN_SIDE
 
-FORMAT = "precinto/federation-plan/1"
-"""Other messages or other sums need another number."""
+FORMAT = "precinto/federation-plan/2"
+"""Release 0.4, which sends sums of products, refuses this format. Its own plans run with today's sums."""
 MAX_PARTICIPANTS = 16
 """The limit of an agreement."""
 MAX_LABELS = 100
 MAX_FEATURES = 3200
-"""The sums grow with the square of this number, and stay below 50 MB."""
+"""With this limit, the sums stay below 8 MB."""
 _SECURE_FROM = 3
 _MAX_PORT = 65535
 
@@ -58,9 +58,11 @@ class Plan:
     """The only TLS certificate that participants trust."""
 
     def __post_init__(self) -> None:
-        members, labels, features = self.members, self.labels, self.backbone.features
+        members = self.members
+        labels = self.labels
+        features = self.backbone.features
         rules = {
-            f"the format must be {FORMAT}": self.format == FORMAT,
+            f"the format must be {FORMAT}": self.format in (FORMAT, "precinto/federation-plan/1"),
             "the name must be 1 to 32 lower-case letters, digits and hyphens": re.fullmatch(
                 r"[a-z0-9][a-z0-9-]{0,31}", self.name
             ),
@@ -68,17 +70,13 @@ class Plan:
             "each member must be listed once, in alphabetical order": members == sorted(set(members)),
             "two participants have the same key": len({it.key for it in self.participants}) == len(members),
             "the coordinator must be a participant": self.coordinator in members,
-            f"a run has 1 to {MAX_LABELS} different labels": 0
-            < len(set(labels))
-            == len(labels)
-            <= MAX_LABELS,
+            f"a run has 1 to {MAX_LABELS} labels": 0 < len(labels) <= MAX_LABELS,
+            "each label must be listed once": len(set(labels)) == len(labels),
             "a label must be a code of the label table": all(
                 re.fullmatch(r"[A-Za-z0-9./_:-]{1,64}", it) for it in labels
             ),
             f"a scan must be hidden among at least {MIN_SCANS}": self.min_scans >= MIN_SCANS,
-            f"the backbone has {features} features, and the limit is {MAX_FEATURES}": 0
-            < features
-            <= MAX_FEATURES,
+            f"the limit is {MAX_FEATURES} features, not {features}": 0 < features <= MAX_FEATURES,
             "the backbone's name is not plain text": (
                 self.backbone.name + self.backbone.sha256
             ).isprintable(),
@@ -131,7 +129,7 @@ class Plan:
             "Coordinator": f"{self.coordinator} at {self.address}",
             "Labels": ", ".join(self.labels),
             "Backbone": f"{self.backbone.name} ({self.backbone.sha256}), {self.pixels / 1e6:g} megapixels",
-            "Sums": f"over at least {self.min_scans} scans",
+            "Sums": f"of features and their squares, over fixed groups of {self.min_scans} scans or more",
             "Aggregation": "secure"
             if self.is_secure
             else "NOT secure: the coordinator sees its partner's sums",

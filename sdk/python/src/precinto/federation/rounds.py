@@ -2,9 +2,9 @@
 
 | Step | The coordinator sends | A participant replies |
 |---|---|---|
-| `counts` | the plan's digest | its `Counts` |
+| `counts` | the plan's digest, and the kind of sums | its `Counts` |
 | `totals` | all participants' counts | nothing, after its last checks |
-| | the rounds of `aggregation` | its share of the moments |
+| | the messages of `aggregation` | its sums |
 | `model` | the heads | the digest of its model file |
 | `end` | nothing, or the cause of a failure | |
 
@@ -35,6 +35,8 @@ from precinto.training.model import Model
 
 _RECORD = "precinto"
 _FAREWELL_SECONDS = 30
+_SUMS = " squares"
+"""Release 0.4 runs the same plans with sums of products, and must refuse before it sends those."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,11 +49,9 @@ class Outcome:
     @classmethod
     def of(cls, plan: Plan, totals: Totals, heads: bytes) -> Outcome:
         """Completes the heads, each of which is a label's weights and its bias."""
-        labels, backbone, values = (
-            list(totals.learnt(plan.labels)),
-            plan.backbone,
-            np.frombuffer(heads, "<f4"),
-        )
+        labels = list(totals.learnt(plan.labels))
+        backbone = plan.backbone
+        values = np.frombuffer(heads, "<f4")
         if len(values) != len(labels) * (backbone.features + 1) or not np.isfinite(values).all():
             raise TrainingError("the coordinator's weights are not valid")
         rows = values.reshape(len(labels), -1)
@@ -95,7 +95,7 @@ def _lead(fleet: Fleet, plan: Plan) -> Outcome:
         replies = fleet.send_and_receive(_messages(fleet.members, step, body))
         return dict(sorted((fleet.members[it.metadata.src_node_id], _body(it)) for it in replies))
 
-    declared = ask("counts", plan.digest.encode()).items()
+    declared = ask("counts", (plan.digest + _SUMS).encode()).items()
     totals = Totals(
         counts={member: decode(Counts, it, f"{member} sent invalid counts") for member, it in declared}
     )
@@ -147,8 +147,8 @@ class Contributor:
             connection.send(Message(_content("reply", body), reply_to=message))
             return _receive(connection)
 
-        if _body(message, "counts") != self.plan.digest.encode():
-            raise TrainingError("the coordinator runs another plan")
+        if _body(message, "counts") != (self.plan.digest + _SUMS).encode():
+            raise TrainingError("the coordinator runs another plan, or another release of Precinto")
         message = reply(encode(self.counts))
         totals = decode(Totals, _body(message, "totals"), "the coordinator sent invalid counts")
         _check_totals(self.plan, totals)
@@ -156,7 +156,7 @@ class Contributor:
             raise TrainingError("the coordinator has changed the counts")
         self.before_sending()
         say(f"Sending the sums of {self.counts.scans} scans")
-        addend = Addend(self.plan, self.sums.share(totals))
+        addend = Addend(self.plan, self.sums.share())
         message = reply(b"")
         while message.metadata.message_type == MessageType.TRAIN:
             connection.send(addend.reply(message))

@@ -72,11 +72,9 @@ class Fleet:
         task = state.get_run_info(run_ids=[self.run_id])[0].primary_task_id
         state.claim_task(task)
         state.activate_task(task)
-        TaskIdentity.task_id, TaskIdentity.run_id, TaskIdentity.node_id = (
-            task,
-            self.run_id,
-            SUPERLINK_NODE_ID,
-        )
+        TaskIdentity.task_id = task
+        TaskIdentity.run_id = self.run_id
+        TaskIdentity.node_id = SUPERLINK_NODE_ID
         self.heartbeat = HeartbeatSender(lambda: state.acknowledge_task_heartbeat(task))
 
     def online(self) -> set[int]:

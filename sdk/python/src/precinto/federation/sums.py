@@ -1,7 +1,7 @@
 """The sums that leave a member, and the classifier that follows from their total.
 
-The heads are linear discriminants with shrinkage, which need only the first and second moments of the
-features. Unlike a gradient, these weigh all images equally, and the coordinator cannot influence them.
+The heads are diagonal linear discriminants, which need only the features' sums and sums of squares.
+Sums of products are never computed: over fewer images than features, they determine each image.
 """
 
 from __future__ import annotations
@@ -26,9 +26,10 @@ _SHRINKAGE = 1.0
 """Added to the variance of each standardized feature."""
 _MAX_MARGIN = 8.0
 """Largest distance of the two classes' mean logits, so that scores do not round to 0 or 1."""
-_MAX_EXPONENT = 30
-_BLOCK = 2000
-"""Images that are held in double precision at a time."""
+_DIGIT, _PLACES = 2.0**24, 2.0 ** np.array([[22], [-2], [-26]])
+"""A sum is sent as three digits, so its scale depends on nothing that the coordinator says."""
+_STEP = 2.0**-29
+"""The smallest value that secure aggregation adds exactly. The digits of 16 members stay below 1."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -40,8 +41,8 @@ class Counts:
     """Images of each of the `NATURES`."""
     positives: tuple[int, ...]
     """Images of each label of the plan."""
-    exponent: int
-    """No mean or root mean square of a feature exceeds this power of two."""
+    exponent: int = 0
+    """Deprecated, and unused."""
     bit_depths: tuple[int, ...] = ()
     unreviewed: bool = False
     research: bool = False
@@ -57,7 +58,6 @@ class Counts:
             (len(self.natures), len(self.positives)) == (len(NATURES), len(plan.labels))
             and plan.min_scans <= self.scans <= self.images <= MAX_IMAGES
             and all(0 <= it <= self.images for it in (*self.natures, *self.positives))
-            and abs(self.exponent) <= _MAX_EXPONENT
             and all(BYTE_BITS < it <= WORD_BITS for it in self.bit_depths)
         )
 
@@ -76,7 +76,7 @@ class Totals:
 
     @property
     def unit(self) -> float:
-        """The bound of all participants' means."""
+        """Deprecated, and unused."""
         return math.ldexp(1, max(it.exponent for it in self.counts.values()))
 
     def learnt(self, labels: Sequence[str]) -> dict[str, int]:
@@ -92,55 +92,42 @@ class Sums:
     first: Vector
     """By feature: the sum over all images, and over those of each label."""
     second: Vector
-    """The sum of the products of every two features."""
-    exponent: int
+    """By feature: the sum of the squares over all images."""
+    exponent: int = 0
 
     @classmethod
     def of(cls, features: Floats, truth: Flags) -> Sums:
         """Adds up the images."""
-        if not np.isfinite(features).all():
-            raise TrainingError("the backbone's features of an image are not finite")
-        groups, width = np.column_stack([np.ones(len(truth)), truth]), features.shape[1]
-        first, second = np.zeros((groups.shape[1], width)), np.zeros((width, width))
-        for start in range(0, len(features), _BLOCK):
-            block = features[start : start + _BLOCK].astype(np.float64)
-            first += groups[start : start + _BLOCK].T @ block
-            second += block.T @ block
-        means = first / np.maximum(groups.sum(axis=0), 1)[:, None]
-        largest = max(np.abs(means).max(), math.sqrt(second.diagonal().max() / len(features)))
-        return cls(first, second, math.frexp(largest)[1])
+        squares = np.einsum("ij,ij->j", features, features, dtype=np.float64)
+        if not (squares < _DIGIT * _PLACES[0]).all():
+            raise TrainingError("the backbone's features of an image are too large, or not finite")
+        parts = (features[it] for it in (slice(None), *truth.T))
+        return cls(np.stack([it.sum(axis=0, dtype=np.float64) for it in parts]), squares)
 
-    def share(self, totals: Totals) -> Vector:
-        """Returns this member's share of the run's moments, between -1 and 1."""
-        first = self.first / np.maximum(totals.sizes, 1)[:, None] / totals.unit
-        second = self.second[np.triu_indices(len(self.second))] / totals.sizes[0] / totals.unit**2
-        return np.concatenate([first.ravel(), second])
+    def share(self, totals: Totals | None = None) -> Vector:  # noqa: ARG002 - a released parameter
+        """Returns the digits of the sums, between -1 and 1."""
+        digits = np.floor(np.append(self.first, self.second) / _PLACES)
+        digits[1:] %= _DIGIT
+        return np.asarray(digits.ravel() * _STEP)
 
 
 def length(plan: Plan) -> int:
     """Returns the number of values in a share."""
-    width = plan.backbone.features
-    return (1 + len(plan.labels)) * width + width * (width + 1) // 2
+    return len(_PLACES) * (2 + len(plan.labels)) * plan.backbone.features
 
 
 def fit(total: Vector, totals: Totals, width: int) -> Head:
     """Fits the `learnt` labels from the total of all shares. An image has `width` features."""
-    first, upper = np.split(total, [len(totals.sizes) * width])
-    means = first.reshape(-1, width) * totals.unit
-    covariance = np.zeros((width, width))
-    covariance[np.triu_indices(width)] = upper * totals.unit**2
-    covariance += np.triu(covariance, 1).T - np.outer(means[0], means[0])
-    spread = with_floor(np.sqrt(np.maximum(covariance.diagonal(), 0)))
-    covariance[np.diag_indices(width)] += _SHRINKAGE * spread**2
+    digits = np.round(total / _STEP).reshape(len(_PLACES), -1)
+    sums = (digits * _PLACES).sum(axis=0).reshape(-1, width)
+    means = sums[:-1] / np.maximum(totals.sizes, 1)[:, None]
+    variance = np.maximum(sums[-1] / totals.sizes[0] - means[0] ** 2, 0)
 
     prevalence = totals.sizes[1:] / totals.sizes[0]
     learnt = (prevalence > 0) & (prevalence < 1)
     prevalence, positive = prevalence[learnt], means[1:][learnt]
     difference = (positive - means[0]) / (1 - prevalence)[:, None]
-    weight = np.linalg.solve(covariance, difference.T).T
-    margin = (weight * difference).sum(axis=1)
-    # The covariance within the classes gives the same direction, divided by this share (Sherman-Morrison).
-    within = 1 - prevalence * (1 - prevalence) * margin
-    weight /= np.maximum(within, margin / _MAX_MARGIN)[:, None]
+    weight = difference / (variance + _SHRINKAGE * with_floor(np.sqrt(variance)) ** 2)
+    weight /= np.maximum(1, (weight * difference).sum(axis=1) / _MAX_MARGIN)[:, None]
     bias = -(weight * (positive - difference / 2)).sum(axis=1)
     return Head(np.ascontiguousarray(weight, np.float32), bias.astype(np.float32))

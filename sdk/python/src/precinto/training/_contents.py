@@ -1,0 +1,65 @@
+"""Identifies an image by its pixels, and stores its features under that identity."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+from zipfile import BadZipFile
+
+import numpy as np
+
+from precinto.library.pixels import open_picture
+from precinto.records.progress import shown
+from precinto.records.staging import staged
+from precinto.training import say
+from precinto.training.dataset import Case
+from precinto.training.images import Floats, read_image
+
+if TYPE_CHECKING:
+    from precinto.training.backbone import Backbone
+
+
+def content_of(case: Case) -> str:
+    """Returns a digest that depends neither on the record's id, nor on the file's format or metadata."""
+    picture = open_picture(case.path)
+    if picture.is_deep_grey:
+        values = np.asarray(picture.image).astype("<u2")
+        scale = (picture.levels().depth(case.bit_depth), picture.inverted)
+    else:
+        values = np.asarray(picture.plain_bytes().convert("RGB"))
+        scale = (8, False)
+    return hashlib.sha256(json.dumps([values.shape, scale]).encode() + values.tobytes()).hexdigest()
+
+
+def stored_features(
+    file: Path, images: Sequence[tuple[str, Case]], backbone: Backbone, pixels: int
+) -> Floats:
+    """Returns the features of images with their contents. Afterwards, `file` has these and no others."""
+    from precinto.training.backbone import ENGINE  # noqa: PLC0415 - takes seconds
+
+    method = json.dumps([ENGINE, backbone.sha256, backbone.settings, pixels], sort_keys=True)
+    rows = _read(file, method)
+    missing = {content: it for content, it in images if content not in rows}
+    say(f"Computing the features of {len(missing)} images, and reusing {len(images) - len(missing)}")
+    for content, it in shown("images", missing.items(), len(missing)):
+        rows[content] = backbone.features(read_image(it.path, pixels, it.bit_depth).pixels)
+    contents = [content for content, _ in images]
+    features = np.stack([rows[it] for it in contents])
+    with staged(file) as path:
+        np.savez(path, method=method, contents=contents, features=features)
+    return features
+
+
+def _read(file: Path, method: str) -> dict[str, Floats]:
+    try:
+        with file.open("rb") as opened, np.load(opened) as stored:
+            if stored["method"] == method:
+                return dict(zip(stored["contents"].tolist(), stored["features"], strict=True))
+    except FileNotFoundError:
+        pass
+    except (ValueError, KeyError, EOFError, BadZipFile):
+        say(f"warning: {file} is damaged, and will be replaced")
+    return {}
