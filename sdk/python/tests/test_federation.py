@@ -67,7 +67,7 @@ def scans(groups, views=1, prefix=""):
 def contributed(cases, history=None, labels="abcd", least=10):
     """Returns the images of one run, and adds its new groups to the history."""
     history = [] if history is None else history
-    files, new = grouped(cases, labels, history, least, {it.sha256: it.sha256 for it in cases})
+    files, new, _ = grouped(cases, labels, history, least, {it.sha256: it.sha256 for it in cases})
     history.append(new)
     return [it for it in cases if it.sha256 in files]
 
@@ -150,6 +150,15 @@ def test_a_group_is_fixed_by_its_images():
     assert kinds(contributed([*first[:-1], corrected], [*history])) == {"": 30, "a": 20}
     assert contributed(first, [*history], least=11) == []
     assert hidden(first, "a", history, 10).all()
+
+
+def test_a_copy_does_not_replace_the_contributed_record():
+    first, history = scans({"a": 10}), []
+    contributed(first, history)
+    copy = replace(scans({"a": 1}, prefix="copy")[0], sha256="other format")
+    contents = {it.sha256: it.sha256 for it in first} | {copy.sha256: first[0].sha256}
+    for cases in ([copy, *first], [*first, copy]):
+        assert grouped(cases, "a", history, 10, contents) == ({it.sha256 for it in first}, {}, set())
 
 
 def recovered(difference, features):

@@ -13,9 +13,10 @@ from precinto.federation.plan import FORMAT, Plan, PlannedBackbone, split_addres
 from precinto.training import TrainingError
 from precinto.training.report import report
 
-_CAUTIONS = """The sums cannot be recalled (docs/using/FEDERATION.md):
-- If the participants differ from those of another run, the coordinator learns the sums of those who
-  joined or left, despite secure aggregation. It learns the averages of each label, but no single scan.
+_CAUTIONS = """The sums cannot be recalled, and have no differential privacy (docs/using/FEDERATION.md):
+- Every participant sees your counts. The coordinator sees each label's average features.
+- The coordinator can test whether an image that it already has was used.
+- If the participants differ from another run's, the coordinator gets the sums of those who joined or left.
 - A member contributes scans only if {0} or more have the same labels. A label with fewer is not learnt."""
 
 
@@ -28,9 +29,7 @@ def key(asked: Namespace) -> None:
 def plan(asked: Namespace) -> None:
     """Writes a plan."""
     own = Key.read(asked.key)
-    participants = sorted(
-        {own.public, *map(Participant.read, asked.participants)}, key=lambda it: it.member
-    )
+    participants = {own.public, *map(Participant.read, asked.participants)}
     from precinto.training.backbone import load_backbone  # noqa: PLC0415 - takes seconds
 
     it = load_backbone(asked.backbone)
@@ -41,7 +40,7 @@ def plan(asked: Namespace) -> None:
         written = Plan(
             format=FORMAT,
             name=asked.name,
-            participants=tuple(participants),
+            participants=tuple(sorted(participants, key=lambda it: it.member)),
             labels=tuple(asked.labels),
             min_scans=asked.min_scans,
             backbone=backbone,

@@ -27,7 +27,7 @@ MAX_EARLIER = 10_000
 _GROUP = "group:"
 
 Summed = dict[str, tuple[str, ...]]
-"""The labels of each image, by `group:NAME/CONTENT`; by `SCAN/SHA256` in a contribution without groups."""
+"""The labels of each image, by `group:NAME/CONTENT/SHA256`; by `SCAN/SHA256` if there were no groups."""
 _Contents = Mapping[str, str]
 
 
@@ -40,35 +40,37 @@ def hidden(
     cases: Sequence[Case], labels: Sequence[str], earlier: Sequence[Summed], min_scans: int
 ) -> Flags:
     """Returns for each image whether the member contributes it. The file's digest identifies an image."""
-    files, _ = grouped(cases, labels, earlier, min_scans, {it.sha256: it.sha256 for it in cases})
+    files, *_ = grouped(cases, labels, earlier, min_scans, {it.sha256: it.sha256 for it in cases})
     return np.array([it.sha256 in files for it in cases], np.bool_)
 
 
 def grouped(
     cases: Iterable[Case], labels: Sequence[str], earlier: Sequence[Summed], size: int, contents: _Contents
-) -> tuple[set[str], Summed]:
-    """Returns the files to contribute, and the new groups. Of files with equal `contents`, one counts."""
-    images = {contents[it.sha256]: it for it in cases}
+) -> tuple[set[str], Summed, set[Scan]]:
+    """Returns the files to contribute, the new groups, and the scans that wait for a group."""
     groups: dict[str, Summed] = defaultdict(dict)
+    first_file = {}
     for name, kind in (it for part in earlier for it in part.items() if it[0].startswith(_GROUP)):
-        group, _, content = name.partition("/")
+        group, content, sha256 = name.split("/")
+        first_file[content] = sha256
         groups[group][content] = kind
+    # Of the files with equal contents, the one that was contributed first stays in the manifest.
+    ordered = sorted(cases, key=lambda it: it.sha256 == first_file.get(contents[it.sha256]))
+    images = {contents[it.sha256]: it for it in ordered}
     whole = [
         it for it in groups.values() if it.keys() <= images.keys() and _hides(it, images, labels, size)
     ]
     files = {images[content].sha256 for it in whole for content in it}
 
-    known = {content for it in groups.values() for content in it}
     reserved = _reserved(earlier, size)
-    used = {it.scan for content, it in images.items() if content in known or it.sha256 in reserved}
+    used = {it.scan for content, it in images.items() if content in first_file or it.sha256 in reserved}
     free = [it for _, it in sorted(images.items()) if it.scan not in used and not it.scan.is_validation]
     new: Summed = {}
     for added in _divide(free, labels, size):
         files.update(it.sha256 for it in added)
-        new |= {
-            f"{_GROUP}{contents[added[0].sha256]}/{contents[it.sha256]}": _kind(it, labels) for it in added
-        }
-    return files, new
+        group = _GROUP + contents[added[0].sha256]
+        new |= {f"{group}/{contents[it.sha256]}/{it.sha256}": _kind(it, labels) for it in added}
+    return files, new, {it.scan for it in free if it.sha256 not in files}
 
 
 def _kind(case: Case, labels: Sequence[str]) -> tuple[str, ...]:

@@ -65,11 +65,10 @@ class Key:
         private = ec.generate_private_key(ec.SECP384R1())
         encoded = private.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
         try:
-            key = cls(
-                directory, Participant(member=member, key=base64.b64encode(encoded).decode()), private
-            )
+            public = Participant(member=member, key=base64.b64encode(encoded).decode())
         except ValueError as error:
             raise TrainingError(str(error)) from None
+        key = cls(directory, public, private)
         if key.private_file.exists():
             raise TrainingError(f"{directory}: has a key already; use the same key for every run")
         directory.mkdir(mode=0o700, parents=True, exist_ok=True)

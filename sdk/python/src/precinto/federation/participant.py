@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
@@ -41,14 +42,15 @@ def join(
     images = check_images(found.cases, plan.pixels)
     contents = {it.sha256: content_of(it) for it in images.histograms}
     history = History.read(key.directory)
-    files, new_groups = grouped(images.histograms, plan.labels, history.earlier, plan.min_scans, contents)
+    cases = images.histograms
+    files, new_groups, waiting = grouped(cases, plan.labels, history.earlier, plan.min_scans, contents)
     images = _with_training(images, files)
     training, validation = images.split()
     if not training:
         raise TrainingError(f"the set has no usable training images of {found.member}")
     contributed = [it for it in training if it.sha256 in files]
-    if left_out := [it for it in training if it.sha256 not in files]:
-        message = _describe_left_out(plan, left_out)
+    if left_out := {it.scan for it in training if it.sha256 not in files}:
+        message = _describe_left_out(plan, [it for it in training if it.scan in waiting], len(left_out))
         if not contributed:
             raise TrainingError(f"no scan can be contributed. {message}")
         say(f"warning: {message}")
@@ -66,11 +68,11 @@ def join(
     own = OwnData(found, images, contributed, unseen, baselines(images, plan.labels, known, unseen))
     card: dict[str, Any] = {}
 
-    def before_sending() -> None:
+    def record() -> None:
         check()
         history.record(new_groups)
 
-    def before_accepting(outcome: Outcome) -> None:
+    def evaluate(outcome: Outcome) -> None:
         card.update(card_of_run(plan, own, outcome))
         check()
 
@@ -83,11 +85,7 @@ def join(
         research=found.research,
     )
     contributor = Contributor(
-        plan=plan,
-        counts=counts,
-        sums=sums,
-        before_sending=before_sending,
-        before_accepting=before_accepting,
+        plan=plan, counts=counts, sums=sums, before_sending=record, before_accepting=evaluate
     )
     write(out, contributor.run(key, wait).model, contributed, card)
     return card
@@ -111,18 +109,20 @@ def _with_training(images: CheckedImages, files: set[str]) -> CheckedImages:
     """Keeps the scans of a group for training, even if a later set has them for validation."""
     rows = images.histograms
     moved = {it.scan: replace(it.scan, is_validation=False) for it in rows if it.sha256 in files}
+    if kept := sum(it.is_validation for it in moved):
+        say(f"warning: {kept} validation scans stay in training, because an earlier run contributed them")
     cases = [replace(it, scan=moved.get(it.scan, it.scan)) for it in rows]
     return replace(images, histograms=dict(zip(cases, rows.values(), strict=True)))
 
 
-def _describe_left_out(plan: Plan, cases: Sequence[Case]) -> str:
-    scans = {label: {it.scan for it in cases if label in it.labels} for label in plan.labels}
-    scans["no label"] = {it.scan for it in cases if it.labels.isdisjoint(plan.labels)}
-    kinds = cautions.listed([f"{len(it)} with {label}" for label, it in scans.items() if it])
-    return (
-        f"Scans left out: {kinds}. A scan needs a group of {plan.min_scans} with the same labels."
-        " A group that has lost a scan is left out, and so is a repeated image."
-    )
+def _describe_left_out(plan: Plan, waiting: Sequence[Case], total: int) -> str:
+    scans = {it.scan: "+".join(sorted(it.labels.intersection(plan.labels))) or "no label" for it in waiting}
+    kinds = cautions.listed([f"{n} with {kind}" for kind, n in Counter(scans.values()).most_common()])
+    causes = {
+        f"wait for a group of {plan.min_scans} with the same labels ({kinds})": len(scans),
+        "are copies, or must hide a scan that left their group or a run of release 0.4": total - len(scans),
+    }
+    return f"Scans left out: {'; '.join(f'{n} {cause}' for cause, n in causes.items() if n)}."
 
 
 def _load_backbone(plan: Plan, source: str | None) -> Backbone:

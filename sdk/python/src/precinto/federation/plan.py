@@ -61,6 +61,7 @@ class Plan:
         members = self.members
         labels = self.labels
         features = self.backbone.features
+        backbone_text = self.backbone.name + self.backbone.sha256
         rules = {
             f"the format must be {FORMAT}": self.format in (FORMAT, "precinto/federation-plan/1"),
             "the name must be 1 to 32 lower-case letters, digits and hyphens": re.fullmatch(
@@ -77,19 +78,15 @@ class Plan:
             ),
             f"a scan must be hidden among at least {MIN_SCANS}": self.min_scans >= MIN_SCANS,
             f"the limit is {MAX_FEATURES} features, not {features}": 0 < features <= MAX_FEATURES,
-            "the backbone's name is not plain text": (
-                self.backbone.name + self.backbone.sha256
-            ).isprintable(),
+            "the backbone's name is not plain text": backbone_text.isprintable(),
             "the image size is out of range": MIN_SIDE**2 <= self.pixels <= MAX_SHRUNK_PIXELS,
         }
         if broken := [rule for rule, holds in rules.items() if not holds]:
             raise ValueError(broken[0])
         split_address(self.address)
         owner = self.participants[members.index(self.coordinator)]
-        if (
-            x509.load_pem_x509_certificate(self.certificate.encode("ascii")).public_key()
-            != owner.public_key()
-        ):
+        certificate = x509.load_pem_x509_certificate(self.certificate.encode("ascii"))
+        if certificate.public_key() != owner.public_key():
             raise ValueError("the certificate does not have the coordinator's key")
 
     @classmethod
@@ -130,9 +127,7 @@ class Plan:
             "Labels": ", ".join(self.labels),
             "Backbone": f"{self.backbone.name} ({self.backbone.sha256}), {self.pixels / 1e6:g} megapixels",
             "Sums": f"of features and their squares, over fixed groups of {self.min_scans} scans or more",
-            "Aggregation": "secure"
-            if self.is_secure
-            else "NOT secure: the coordinator sees its partner's sums",
+            "Aggregation": "secure" if self.is_secure else "NOT secure: the coordinator sees all sums",
             "Digest": self.digest,
         }
         return "\n".join(f"{name:<14}{value}" for name, value in rows.items())
