@@ -87,6 +87,9 @@ CREATE TABLE IF NOT EXISTS aeo_answer (
     PRIMARY KEY (member, number),
     FOREIGN KEY (member, number) REFERENCES aeo_authorization
 );
+-- The lookup tags of the operator and of its aliases; NULL until the feed has sent the row again.
+ALTER TABLE aeo_answer ADD COLUMN IF NOT EXISTS tags text[];
+CREATE INDEX IF NOT EXISTS aeo_answer_tags ON aeo_answer USING gin (tags);
 
 -- An earlier database computed the statuses. They serve until the feed has replaced them.
 DO $$ BEGIN
@@ -116,7 +119,8 @@ SELECT
     a.height,
     n.eligible AND lapse.standing IS NULL AS eligible,
     coalesce(lapse.standing, n.reason) AS reason,
-    CASE WHEN lapse.standing IS NULL THEN n.arrangements ELSE '[]' END AS arrangements
+    CASE WHEN lapse.standing IS NULL THEN n.arrangements ELSE '[]' END AS arrangements,
+    n.tags
 FROM aeo_authorization a
 JOIN aeo_answer n USING (member, number)
 LEFT JOIN LATERAL (
@@ -137,7 +141,7 @@ LEFT JOIN LATERAL (
 CREATE OR REPLACE VIEW aeo_in_force AS
 SELECT
     member, number, operator, identifier_scheme, identifier, types, roles, consent,
-    valid_from, valid_until, since, eligible, reason, arrangements
+    valid_from, valid_until, since, eligible, reason, arrangements, tags
 FROM aeo_standing
 WHERE standing = 'valid';
 

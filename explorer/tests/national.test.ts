@@ -78,6 +78,14 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await see(page, "Choose a reason.");
     await page.getByLabel("Reason for the changes").selectOption("criteria");
     await press(page, "Show the preview");
+    // A person suspended this row's operator, and the row has no date.
+    await see(page, "The row has no date, and would end a suspension");
+    const decision = page.getByLabel(`Decision on ${number(1)}`);
+    await decision.selectOption("keep_suspended");
+    await press(page, "Update the preview");
+    await see(page, "Stays suspended");
+    await decision.selectOption("reinstate");
+    await press(page, "Update the preview");
     const changes = page.getByRole("region", { name: "Changes of status" });
     await see(changes, "Ends the suspension of");
     assert.deepEqual(await changes.locator("tbody td:nth-child(2)").allInnerTexts(), [
@@ -166,6 +174,55 @@ story("the national list is imported with its statuses", async ({ open, step }) 
       .getByRole("link", { name: "Lanas" })
       .click();
     await page.waitForURL(`**/operators/pe-sunat/${number(0)}`);
+  });
+
+  await step("a new identifier holds back no suspension, and is resolved as a merger or a typing error", async () => {
+    const [headings, ...rows] = list(Array(8).fill("valid")).split("\n");
+    // Without a name, the node has no record of the second identifier.
+    const first = [headings, rows[5], rows[6].replace(/Lanas[^,]*/, "")].join("\n");
+    const later = first
+      .replace(duns(5), duns(8))
+      .replace(duns(6), duns(9))
+      .replaceAll(/,valid$/gm, ",suspended");
+    async function preview(text: string): Promise<void> {
+      await page.goto("/operators/import");
+      await choose(page, "list.csv", text);
+      await page.getByLabel("Apply the statuses of this list").check();
+      await page.getByLabel("Reason for the changes").selectOption("criteria");
+      await press(page, "Show the preview");
+    }
+    await preview(first);
+    await press(page, "Import 2 rows");
+    await see(page, "2 rows were imported.");
+    await preview(later);
+    await see(page, "Only suspensions can be recorded.");
+    await page.getByLabel("Skip the 2 rows").check();
+    await inspect(page, "import-identifiers");
+    await press(page, "Import 2 rows");
+    await see(page, "Suspended: 2.");
+
+    await preview(later);
+    const taken = page.getByRole("region", { name: "Numbers with another identifier" });
+    const merged = taken.getByRole("row", { name: number(5) });
+    const mistyped = taken.getByRole("row", { name: number(6) });
+    const dialog = page.getByRole("dialog");
+    await press(mistyped, "Same firm");
+    await dialog.getByLabel("Recorded identifier").fill(duns(5));
+    await press(dialog, "Add the identifier");
+    await see(dialog, `${number(6)} was not granted to this identifier.`);
+    await press(dialog, "Cancel");
+    await press(mistyped, "Mistyped identifier");
+    await press(dialog, "Propose annulment");
+    await dialog.waitFor({ state: "detached" });
+    const { pending } = await (await page.request.get("/v1/aeo/pending")).json();
+    const { proposal } = pending.find((it: { number: string }) => it.number === number(6));
+    await pe(`--account supervisor aeo approve ${number(6)} --proposal ${proposal}`);
+    await see(merged, duns(5));
+    await press(merged, "Same firm");
+    await press(dialog, "Add the identifier");
+    await see(page, `${number(6)} → ${number(6)}-R1`);
+    await press(page, "Import 2 rows");
+    await see(page, "Suspended: 1.");
   });
 
   await step("a form shows the cause at its field, and control results get the browser's zone", async () => {

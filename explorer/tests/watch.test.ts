@@ -103,7 +103,7 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
   await step("a chosen candidate is checked, and Back returns to the results", async () => {
     const sent: string[] = [];
     brazil.on("request", (it) => it.url().includes("/aeo/check") && sent.push(it.postData() ?? ""));
-    await press(results, "Review 1 unconfirmed row");
+    await press(results, "Review 1 unconfirmed firm");
     await inspect(brazil, "list-queue");
     await brazil.keyboard.press("x");
     await press(results, "61 Not found");
@@ -161,6 +161,43 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     const top = await row("ZZ1").evaluate((it) => it.getBoundingClientRect().top + scrollY);
     assert(top < 560, `the first row is ${top} pixels down`);
     await inspect(brazil, "list-manifest");
+  });
+
+  await step("the officer chooses a party, and decides once for each firm", async () => {
+    async function check(change: () => Promise<unknown>): Promise<void> {
+      await press(results, "Change the list or the question");
+      await change();
+      await press(brazil, "Check");
+    }
+    async function paste(): Promise<void> {
+      const shippers = ["Fachada Ltd", `Lamas ${word} SA`, `LAMAS ${word} S.A.`];
+      const rows = shippers.map((it, at) => `YY${at}\t${it}\tURUGUAY (UY)\t${at ? "" : dunsOf(1)}\tHilados SpA`);
+      await press(brazil, "Clear the list");
+      await brazil.getByLabel("Paste the list").fill(["B/L\tShipper\tCountry\tDUNS\tConsignee", ...rows].join("\n"));
+    }
+    await check(paste);
+    await see(brazil, "The list names several parties.");
+    await brazil.getByLabel("Party", { exact: true }).selectOption("Shipper");
+    await press(brazil, "Check");
+    await see(results, "Party: Shipper · Role: Exporter");
+    await press(results, "Review 2 unconfirmed firms");
+    await brazil.keyboard.press("1");
+    await see(results, "The decision applies to 2 rows.");
+    await brazil.keyboard.press("1");
+    await see(row("YY2"), "Accepted by the officer, and remembered");
+
+    await check(() => brazil.getByLabel("Role").selectOption("carrier"));
+    await see(results, "Role: Carrier");
+    await see(row("YY0"), "Accepted by the officer");
+
+    await check(async () => {
+      await paste();
+      await brazil.getByLabel("Role").selectOption("exporter");
+    });
+    await see(row("YY0"), "Unconfirmed");
+    await see(row("YY1"), `Spelling confirmed by ${account.name}`);
+    await press(row("YY1"), "Delete the decision");
+    await see(row("YY2"), "Unconfirmed");
   });
 
   const changes = brazil.getByRole("region", { name: "Changes and findings" });

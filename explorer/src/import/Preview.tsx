@@ -11,6 +11,7 @@ import { Dialog, Form } from "../ui/forms";
 import { Actions, Facts } from "../ui/layout";
 import { Day, Status, type Tone, Verdict } from "../ui/marks";
 import { errorsOf } from "./causes";
+import { Taken, Undated } from "./Conflicts";
 import { useIdentifier } from "./fields";
 import css from "./import.module.css";
 import { Missing } from "./Missing";
@@ -45,7 +46,7 @@ function changeOf(row: ReadRow): string {
 const COUNTED = [
   ...CHANGE_CODES,
   ...["new", "amend", "correction", "name", "unchanged", "earlier", "withdrawn"],
-  ...["proposal-pending", "already-recorded", "expired", "not-granted"],
+  ...["proposal-pending", "already-recorded", "kept", "expired", "not-granted"],
 ];
 
 type Count = [kind: string, rows: number];
@@ -124,7 +125,9 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
   return (
     <>
       <Verdict tone={good === 0 ? "ended" : good - omitted < total ? "suspended" : "valid"}>
-        {good === omitted ? t("noneGood") : t("summary", { good: good - omitted, total, list: list(taken) })}
+        {good === omitted
+          ? t(writes > 0 && good === 0 ? "onlySuspensions" : "noneGood")
+          : t("summary", { good: good - omitted, total, list: list(taken) })}
       </Verdict>
       {left.length > 0 && <p>{t("summarySkipped", { list: list(left) })}</p>}
       {statuses && <StatusPreview rows={rows} reason={statuses} />}
@@ -133,6 +136,8 @@ export function Preview({ kind, reading, statuses, answers, onSettle, onBack, on
       {unread.length > 0 && <Note>{t("unread", { list: format.list(unread) })}</Note>}
       {nameless > 0 && <Note tone="suspended">{t("namesNotSaved", { count: nameless })}</Note>}
       <Notices notices={notices} />
+      <Taken rows={rows} onResolved={() => onSettle(changes ?? {})} />
+      <Undated rows={rows} answers={{ ...answers, ...changes }} onChange={(it) => setChanges({ ...changes, ...it })} />
       <Remedies
         {...{ reading, answers, changes, setChanges }}
         onSettle={(it) => {
@@ -201,9 +206,9 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
   const [onlyBad, setOnlyBad] = useState(false);
   const [onlyChanged, setOnlyChanged] = useState(false);
   const changed = props.rows.filter(
-    (it) => ["amend", "correction", "earlier", "withdrawn"].includes(changeOf(it)) || it.status_change,
+    (it) => ["amend", "correction", "earlier", "withdrawn", "conflict"].includes(changeOf(it)) || it.status_change,
   );
-  const filtered = [...(onlyBad ? props.bad : []), ...(onlyChanged ? changed : [])];
+  const filtered = [...new Set([...(onlyBad ? props.bad : []), ...(onlyChanged ? changed : [])])];
   const status = (row: ReadRow): ReactElement =>
     isBad(row) ? (
       <Status tone="ended">{t(row.verdict === "conflict" ? "row.conflict" : "row.bad")}</Status>
@@ -236,11 +241,13 @@ export function ReadRows(props: { rows: ReadRow[]; bad: ReadRow[]; columns: Unde
 
 /** The errors of a row. A row that the node could read, but that contradicts the ledger, also shows whose it is. */
 function Refused({ row }: { row: ReadRow }): ReactElement {
+  const t = useText("importStatuses");
   const { name, number } = row.understood ?? {};
   return (
     <>
       {name} {number && <code>{number}</code>}
       <Errors {...row} />
+      {row.status_change && <strong>{t("suspendsAnyway")}</strong>}
     </>
   );
 }

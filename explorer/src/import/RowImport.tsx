@@ -32,6 +32,9 @@ interface Switches {
   /** The reason with which the authorizations that the list lacks are suspended. */
   suspend_missing?: string;
   expect_missing?: number;
+  /** The numbers of the undated rows that end a suspension, and of those that do not. */
+  reinstate?: string[];
+  keep_suspended?: string[];
 }
 
 interface Settings extends Switches {
@@ -47,7 +50,14 @@ interface Read extends Settings {
 }
 
 const SWITCHES = ["accept_irregular_rfc", "restore"] as const;
-const OF_REQUEST: string[] = [...SWITCHES, "first_day", "suspend_missing", "expect_missing"];
+const OF_REQUEST: string[] = [
+  ...SWITCHES,
+  "first_day",
+  "suspend_missing",
+  "expect_missing",
+  "reinstate",
+  "keep_suspended",
+];
 const INITIAL = { mapping: {} as Mapping };
 
 /** Divides answers into those of the request and those of the mapping. */
@@ -134,7 +144,10 @@ export default function RowImport({ kind, list }: { kind: RowKind; list: string 
     const lacks = statuses === "" || switches.suspend_missing === "";
     setLacksReason(lacks);
     if (!file || reader.isPending || lacks) return;
-    preview({ file, ...switches, statuses, mapping: confirmed(shown) });
+    // Other columns may give other rows, so the user decides the rows again.
+    const undecided = { ...switches, reinstate: undefined, keep_suspended: undefined };
+    setSwitches(undecided);
+    preview({ file, ...undecided, statuses, mapping: confirmed(shown) });
   }
   /** Repeats a preview with further answers. A draft that has arrived since adds nothing unconfirmed. */
   function settle({ file, mapping, statuses }: Read, answers: Answers): void {

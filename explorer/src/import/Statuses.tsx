@@ -8,7 +8,7 @@ import { Row, Section } from "../ui/layout";
 import { Status, type Tone } from "../ui/marks";
 import { useIdentifier } from "./fields";
 import { Rows } from "./parts";
-import type { ReadRow } from "./reading";
+import { changedNumber, type ReadRow } from "./reading";
 import type { Task } from "./writing";
 
 /** The codes of the changes that an import makes, in the order of the preview. */
@@ -74,7 +74,7 @@ export function StatusPreview({ rows, reason }: { rows: ReadRow[]; reason: strin
         columns={[
           { title: c("change"), cell: ({ code }) => <Status tone={statusTone(code)}>{i.code("row", code)}</Status> },
           { title: c("operator"), text: (it) => it.understood?.name || identifier(it) },
-          { title: i("field.number"), cell: (it) => <code>{it.understood?.number}</code> },
+          { title: i("field.number"), cell: (it) => <code>{changedNumber(it)}</code> },
           { title: o("effective"), text: (it) => (it.effective_ms ? format.day(it.effective_ms) : t("now")) },
           changes.some((it) => it.undoes) && {
             title: t("check"),

@@ -63,6 +63,10 @@ export async function preview(
   return { ...reading, absence: await ok(api.POST("/v1/aeo/authorizations/missing", { body })) };
 }
 
+/** Returns the number of the authorization whose status a row changes, which may differ from the row's number. */
+export const changedNumber = (row: ReadRow): string =>
+  (row.status_change?.request as { number?: string } | undefined)?.number ?? "";
+
 export const isBad = (row: ReadRow): boolean => row.errors.length > 0;
 
 /** Counts the file's rows. A record may be merged from several. */

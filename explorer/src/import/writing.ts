@@ -1,6 +1,6 @@
 /** Writes the rows of an import in batches. An interrupted import continues with the rows that are not confirmed. */
 import { api, ApiError, ok, type Schemas, WAIT } from "../api/client";
-import { isBad, type Reading, type ReadRow, type RowError, type RowKind } from "./reading";
+import { changedNumber, isBad, type Reading, type ReadRow, type RowError, type RowKind } from "./reading";
 
 export type Outcome = "imported" | "proposed" | "unchanged" | "refused" | "skipped";
 
@@ -12,8 +12,8 @@ interface StatusChange extends Pick<Schemas["ImportStatusAnswer"], "code" | "req
   isMade?: boolean;
   /** Whether the row's own request was committed before the row was refused. */
   isGranted?: boolean;
-  /** The cause of the conflict that keeps the row's terms out, but not its suspension. */
-  conflict?: string | null;
+  /** The cause or code of the conflict that keeps the row's terms out, but not its suspension. */
+  conflict?: string;
 }
 
 /** One authorization or record. Its `request` and its `document` are removed when their outcome is known. */
@@ -51,11 +51,13 @@ export const plan = ({ rows, absence }: Reading, restore: boolean): Task[] => [
   ),
 ];
 
+const conflictOf = ({ errors }: ReadRow): string | undefined => errors[0]?.cause ?? errors[0]?.code;
+
 const planRows = (rows: ReadRow[], restore: boolean): Task[] =>
   rows.map((row) => {
     const { lines, position, errors, request, comparison, status_change: change } = row;
     const status = change?.request
-      ? { code: change.code, request: change.request, number: row.understood?.number ?? "", conflict: errors[0]?.cause }
+      ? { code: change.code, request: change.request, number: changedNumber(row), conflict: conflictOf(row) }
       : undefined;
     if (isBad(row)) return { lines, position, errors, status, outcome: "skipped" };
     if (change?.code === "not-granted") return { lines, position, errors, outcome: "skipped", omitted: "not-granted" };
@@ -88,7 +90,7 @@ export function compare(tasks: Task[], { rows, problem, absence }: Reading): voi
       task.doubtful = false;
       continue;
     }
-    if (isBad(row) && !(task.status?.conflict && task.status.conflict === row.errors[0]?.cause)) {
+    if (isBad(row) && !(task.status?.conflict && task.status.conflict === conflictOf(row))) {
       // The grant that precedes a suspension may be on the ledger.
       if (task.status && task.request && task.doubtful) task.outcome = "imported";
       refuse(task, row.errors);

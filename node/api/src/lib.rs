@@ -41,6 +41,7 @@ mod model;
 mod ports;
 pub mod problems;
 mod routes;
+mod spellings;
 mod state;
 mod training;
 pub mod trust;

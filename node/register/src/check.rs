@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use precinto_protocol::{
     aeo::{
-        Scheme, StandingAuthorization,
+        Scheme, Standing, StandingAuthorization,
         establishment::{decides_alone, head_office},
         verdict::Inquiry,
     },
@@ -19,9 +19,10 @@ use precinto_protocol::{
 use crate::{
     Checked, Entry, Flaw, Grade, Match, NameIndex, NameQuery, OperatorDetails, Part, Readings,
     Register,
-    checked::{MAX_OTHERS, valid_first},
-    entry::{has_digit, split_last, take_codes},
+    checked::MAX_OTHERS,
+    entry::{Country, has_digit, split_last, take_codes},
     names::is_longer,
+    register::succeeds,
 };
 
 /// Characters of a cell: the longest name of an `aeo` record, with room for an identifier.
@@ -35,6 +36,8 @@ pub(crate) struct Hit {
     subjects: Vec<(Hash, Option<(Scheme, String)>)>,
     /// The authorizations that the verdict considers.
     authorizations: Vec<StandingAuthorization>,
+    /// Whether the reading added a check digit to digits that may be a complete identifier of another register.
+    is_completed: bool,
 }
 
 impl Hit {
@@ -61,8 +64,7 @@ struct Parts<'a> {
     named: Vec<Hit>,
     /// Whether the name is only the rest of a line, which may be any text.
     is_rest: bool,
-    /// The country's code; `Some(None)` for a text that is no country.
-    country: Option<Option<&'static str>>,
+    country: Country,
 }
 
 /// Checks entries against one state of the ledger.
@@ -100,7 +102,23 @@ impl Checker<'_> {
         if !cells[..3].iter().any(|it| is_filled(it)) {
             return invalid("empty", "the entry has no letter or digit".into());
         }
-        let mut parts = self.read(entry, scheme, inquiry);
+        let parts = self.read(entry, scheme, inquiry);
+        let country = parts.country;
+        let is_only_name = parts.name.is_some()
+            && parts.codes.is_empty()
+            && parts.unknown_part.is_none()
+            && parts.unknown.as_ref().is_none_or(|it| it.1.root.is_none());
+        let mut checked = self.resolve(parts, scheme, inquiry);
+        checked.unreadable_country = country == Country::Unrecognized;
+        let is_open = matches!(checked.matched, Match::Similar | Match::Ambiguous);
+        if is_only_name && is_open && checked.differs.is_none() {
+            checked.open_name = self.open_name(entry.text(), country);
+        }
+        checked
+    }
+
+    /// Finds the operator that fits all parts of an entry.
+    fn resolve(&self, mut parts: Parts<'_>, scheme: Option<Scheme>, inquiry: &Inquiry) -> Checked {
         let by_name = parts.codes.is_empty();
         let mut hits = if by_name { parts.named.clone() } else { parts.codes.remove(0) };
         if hits.is_empty() {
@@ -108,8 +126,9 @@ impl Checker<'_> {
         }
         let has_more = !parts.codes.is_empty()
             || parts.name.is_some()
-            || parts.country.is_some()
-            || parts.unknown_part.is_some();
+            || parts.country != Country::Absent
+            || parts.unknown_part.is_some()
+            || hits.iter().any(|it| it.is_completed);
         let found = if has_more { hits.clone() } else { Vec::new() };
         match self.narrow(&mut hits, &parts, by_name) {
             Ok(evidence) => {
@@ -132,8 +151,9 @@ impl Checker<'_> {
             (Part::Name, entry.name),
         ];
         let is_single = cells.iter().filter(|it| is_filled(it.1)).count() == 1;
-        let country = is_filled(entry.country).then(|| (self.country)(entry.country.trim()));
-        let (mut parts, mut name) = (Parts { country, ..Parts::default() }, entry.name);
+        let country = Country::read(entry.country, self.country);
+        let mut parts = Parts { country, ..Parts::default() };
+        let mut name = entry.name;
         for (part, text) in
             cells.into_iter().filter(|it| is_filled(it.1) && (is_single || it.0 != Part::Name))
         {
@@ -142,7 +162,7 @@ impl Checker<'_> {
                 || Readings::of(text, self.countries),
                 |it| Readings::in_scheme(text, it),
             );
-            let hits = self.lookup(&readings, inquiry);
+            let hits = self.lookup_completed(&readings, inquiry);
             if !hits.is_empty() {
                 parts.codes.push(hits);
                 name = if is_single { "" } else { name };
@@ -163,7 +183,7 @@ impl Checker<'_> {
             let hits = if is_whole(text) {
                 Vec::new()
             } else {
-                self.lookup(&Readings::of(text, &[]), inquiry)
+                self.lookup_completed(&Readings::of(text, &[]), inquiry)
             };
             Some(hits).filter(|it| !it.is_empty())
         };
@@ -176,11 +196,11 @@ impl Checker<'_> {
                 return parts;
             }
         }
-        if let Some((rest, Some(country))) =
-            split_last(&rest).map(|it| (it.0, (self.country)(it.1)))
-            && parts.country.is_none_or(|it| it == Some(country))
+        if let Some((rest, last)) = split_last(&rest)
+            && let Some(country) = (self.country)(last).map(Country::Code)
+            && [Country::Absent, country].contains(&parts.country)
         {
-            parts.country = Some(Some(country));
+            parts.country = country;
             self.read_name(rest, &mut parts, inquiry);
         }
         parts
@@ -234,9 +254,12 @@ impl Checker<'_> {
             }
         }
         match parts.country {
-            Some(Some(country)) => keep(hits, Part::Country, &|it| self.is_in(it, country))?,
-            Some(None) if by_name => return Err(Some(Part::Country)),
+            Country::Code(country) => keep(hits, Part::Country, &|it| self.is_in(it, country))?,
+            Country::Unrecognized if by_name => return Err(Some(Part::Country)),
             _ => {}
+        }
+        if evidence.is_empty() && hits.iter().all(|it| it.is_completed) {
+            return Err(None);
         }
         Ok(evidence)
     }
@@ -247,7 +270,7 @@ impl Checker<'_> {
     }
 
     /// Whether a country is that of the operator's registered address or, without one, that of the issuer.
-    fn is_in(&self, hit: &Hit, country: &str) -> bool {
+    pub(crate) fn is_in(&self, hit: &Hit, country: &str) -> bool {
         hit.authorizations.iter().map(|it| &it.authorization).any(|it| {
             let registered = self
                 .names
@@ -299,6 +322,16 @@ impl Checker<'_> {
         Checked { subjects, flaw: readings.flaw, ..Checked::without_verdict(matched, Vec::new()) }
     }
 
+    /// Like [`Checker::lookup`], and also finds a NIT that lacks its check digit.
+    fn lookup_completed(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
+        let mut hits = self.lookup(readings, inquiry);
+        if let Some(nit) = &readings.completed {
+            let completed = self.lookup(&Readings::in_scheme(nit, Scheme::CoNit), inquiry);
+            hits.extend(completed.into_iter().map(|it| Hit { is_completed: true, ..it }));
+        }
+        hits
+    }
+
     /// Looks up the identifiers and the number on the ledger, or else the identifiers in the private records.
     pub(crate) fn lookup(&self, readings: &Readings, inquiry: &Inquiry) -> Vec<Hit> {
         let mut hits = Vec::new();
@@ -319,6 +352,7 @@ impl Checker<'_> {
             part: Part::Number,
             subjects: vec![(it.authorization.operator, None)],
             authorizations: vec![it],
+            is_completed: false,
         }));
         let Some(names) = self.names.filter(|_| hits.is_empty()) else { return hits };
         let all = || readings.identifiers.iter().flatten();
@@ -345,6 +379,7 @@ impl Checker<'_> {
             part,
             subjects: Vec::new(),
             authorizations: Vec::new(),
+            is_completed: false,
         };
         for identifier in identifiers {
             let tag = (self.tag)(identifier.0, &identifier.1);
@@ -358,20 +393,31 @@ impl Checker<'_> {
     }
 
     /// Returns a hit for each operator that has one of the records.
-    fn of_records<'r>(
+    pub(crate) fn of_records<'r>(
         &self,
         (matched, part): (Match, Part),
         records: impl Iterator<Item = &'r OperatorDetails>,
         Inquiry { party, as_of, .. }: &Inquiry,
     ) -> Vec<Hit> {
-        let found =
-            records.filter_map(|it| self.register.authorization(&it.member, &it.number, *as_of));
-        let operators: BTreeSet<Hash> = found.map(|it| it.authorization.operator).collect();
+        let granted =
+            |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
+        let found: Vec<_> = records.filter_map(granted).collect();
+        // After a mistyped identifier, the successor's record has the same name as the annulled one.
+        let is_succeeded = |old: &StandingAuthorization| {
+            old.standing == Standing::Annulled
+                && found.iter().any(|it| {
+                    it.standing != Standing::Annulled
+                        && succeeds(&it.authorization, &old.authorization)
+                })
+        };
+        let current = found.iter().filter(|it| !is_succeeded(it));
+        let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
         let hit = |tag| Hit {
             matched,
             part,
             subjects: vec![(tag, None)],
             authorizations: self.register.reach(tag, party, *as_of),
+            is_completed: false,
         };
         // Another part may choose among these, so a cut would hide a namesake.
         operators.into_iter().map(hit).collect()
@@ -379,7 +425,7 @@ impl Checker<'_> {
 
     /// Gives the verdict of the first hit, unless another hit leads to an operator that the first does not. `name` is
     /// present if it found the hits.
-    fn decide(
+    pub(crate) fn decide(
         &self,
         mut hits: Vec<Hit>,
         mut evidence: Vec<Part>,
@@ -394,7 +440,7 @@ impl Checker<'_> {
             let candidates = hits.into_iter().flat_map(|it| it.authorizations).collect();
             return Checked::without_verdict(Match::Ambiguous, candidates);
         }
-        let Hit { matched, part, subjects, authorizations } = hits.swap_remove(0);
+        let Hit { matched, part, subjects, authorizations, .. } = hits.swap_remove(0);
         let verdict = inquiry.verdict(&authorizations, self.register.mras(), self.removals);
         let mut others = match matched {
             Match::Number => self.register.reach(subjects[0].0, &inquiry.party, inquiry.as_of),
@@ -414,15 +460,7 @@ impl Checker<'_> {
         evidence.push(part);
         evidence.sort();
         evidence.dedup();
-        Checked {
-            matched,
-            verdict,
-            others: valid_first(others),
-            subjects,
-            flaw: None,
-            evidence,
-            differs: None,
-        }
+        Checked { verdict, subjects, evidence, ..Checked::without_verdict(matched, others) }
     }
 }
 

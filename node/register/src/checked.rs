@@ -7,7 +7,7 @@ use precinto_protocol::{
     hash::Hash,
 };
 
-use crate::Flaw;
+use crate::{Flaw, OpenName};
 
 /// Other authorizations that one result names.
 pub(crate) const MAX_OTHERS: usize = 10;
@@ -94,6 +94,10 @@ pub struct Checked {
     pub evidence: Vec<Part>,
     /// With [`Match::Similar`], the part that contradicts the others.
     pub differs: Option<Part>,
+    /// Whether the entry has a country that is no known name or code.
+    pub unreadable_country: bool,
+    /// Present if the entry is only a name, among whose candidates an officer may decide or has decided.
+    pub open_name: Option<OpenName>,
 }
 
 impl Checked {
@@ -106,6 +110,8 @@ impl Checked {
             flaw: None,
             evidence: Vec::new(),
             differs: None,
+            unreadable_country: false,
+            open_name: None,
         }
     }
 
@@ -118,6 +124,7 @@ impl Checked {
                 Some(Part::Identifier | Part::Branch) => "identifier-differs",
                 Some(Part::Number) => "number-differs",
                 Some(Part::Name) => "name-differs",
+                Some(Part::Country) if self.unreadable_country => "country-unreadable",
                 Some(Part::Country) => "country-differs",
                 None => "similar",
             },

@@ -64,7 +64,8 @@ impl Rows {
         number: u64,
     ) -> impl Iterator<Item = (u64, Verdict, usize)> + 'a {
         let passed = view.shared_points().range(..=view.now.effective_ms).count();
-        let context = Some(fingerprint(&(view.register.mras(), view.removals, passed)));
+        let aliases = view.register.aliases_set;
+        let context = Some(fingerprint(&(view.register.mras(), view.removals, passed, aliases)));
         if std::mem::replace(&mut self.context, context) != context {
             self.stamps.clear();
         }
@@ -109,7 +110,19 @@ impl<'a> View<'a> {
         let results = results
             .map(|it| (&it.query.mra, it.answer.reason, it.answer.since_ms, &it.types, &it.roles));
         let status = self.removals.authorization(&verdict.authorization, self.now);
-        fingerprint(&(entry.key(), entry.stamp(), status, Vec::from_iter(results)))
+        fingerprint(&(
+            entry.key(),
+            entry.stamp(),
+            status,
+            Vec::from_iter(results),
+            self.tags(verdict),
+        ))
+    }
+
+    /// Returns the lookup tags under which the member finds the authorization of a verdict.
+    pub fn tags(&self, verdict: &Verdict) -> Vec<Hash> {
+        let authorization = &verdict.authorization.authorization;
+        self.register.tags_of(authorization, self.party, self.now.recorded_ms)
     }
 
     /// Returns the times at which many authorizations can change together.

@@ -42,6 +42,35 @@ impl<'a> Entry<'a> {
     }
 }
 
+/// The country that an entry states.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) enum Country {
+    #[default]
+    Absent,
+    /// A text that names no single country.
+    Unrecognized,
+    /// An ISO 3166-1 code.
+    Code(&'static str),
+}
+
+impl Country {
+    /// Reads a name, a code, or a name beside its own code, as in `BRAZIL (BR)`.
+    pub(crate) fn read(cell: &str, code_of: fn(&str) -> Option<&'static str>) -> Country {
+        let is_sign = |it: char| !it.is_alphanumeric();
+        let text = cell.trim_matches(is_sign);
+        if text.is_empty() {
+            return Country::Absent;
+        }
+        let agreed = |(first, second): (&str, &str)| {
+            let code = code_of(first.trim_matches(is_sign))?;
+            (code_of(second.trim_matches(is_sign)) == Some(code)).then_some(code)
+        };
+        let mut halves = text.rsplit_once(is_sign).into_iter().chain(text.split_once(is_sign));
+        let code = code_of(text).or_else(|| halves.find_map(agreed));
+        code.map_or(Country::Unrecognized, Country::Code)
+    }
+}
+
 pub(crate) fn has_digit(text: &str) -> bool {
     text.contains(char::is_numeric)
 }

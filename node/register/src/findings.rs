@@ -14,7 +14,7 @@ use precinto_protocol::{
 use precinto_records::{Facts, parse_time};
 use serde_json::Value;
 
-use crate::{Checker, Journal, fingerprint};
+use crate::{Checker, Firm, Journal, fingerprint};
 
 /// Age up to which a serious finding matches a declaration of the same firm.
 const FIRM_WINDOW_MS: u64 = 90 * DAY_MS;
@@ -171,8 +171,8 @@ pub struct FindingLinks {
 }
 
 impl FindingLinks {
-    /// FindingLinks the findings that changed, or all of them if identifiers may lead to other operators than before.
-    pub fn follow(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str, now: AsOf) {
+    /// Links the findings that changed, or all of them if identifiers may lead to other operators than before.
+    pub fn follow(&mut self, findings: &Findings, checker: &Checker<'_>, party: &str) {
         let identities =
             (checker.register.identities(), checker.names.map_or(0, |it| it.revision()));
         let is_same = std::mem::replace(&mut self.identities, identities) == identities;
@@ -185,7 +185,7 @@ impl FindingLinks {
                     self.by_container.remove(&(container.clone(), key.clone()));
                 }
             }
-            let linked = findings.all.get(key).map(|it| link(it, checker, party, now));
+            let linked = findings.all.get(key).map(|it| link(it, checker, party));
             let naming = linked.as_ref().filter(|it| !it.named.is_empty());
             self.journal.set(key.clone(), naming.map(|it| fingerprint(&(&it.finding, &it.named))));
             let Some(linked) = linked else { continue };
@@ -214,6 +214,17 @@ impl FindingLinks {
         self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
+    /// Returns the identifiers with which findings name a firm. These may be the only source of an unpublished one.
+    pub fn identifiers(&self, firm: &Firm, checker: &Checker<'_>) -> BTreeSet<(Scheme, String)> {
+        let names = |it: &&Linked| it.named.iter().any(|it| firm.tags.contains(&it.operator));
+        let operators =
+            self.all.values().filter(names).flat_map(|it| &it.finding.shipment.operators);
+        operators
+            .filter(|it| firm.has(it.1, &it.2, checker.tag))
+            .map(|it| (it.1, it.2.clone()))
+            .collect()
+    }
+
     fn since<'a>(
         &self,
         keys: impl IntoIterator<Item = &'a FindingKey>,
@@ -237,7 +248,7 @@ impl FindingLinks {
             let role = TRADERS.into_iter().find(|it| it == role)?;
             Some((
                 role,
-                self.of_firm(&checker.firm(*scheme, identifier, party, now), now.effective_ms),
+                self.of_firm(&checker.firm(*scheme, identifier, party).tags, now.effective_ms),
             ))
         });
         let from_ms = now.effective_ms.saturating_sub(CONTAINER_WINDOW_MS);
@@ -269,10 +280,11 @@ fn under<'a, T: Ord + Clone>(
     index.range(first..).take_while(move |it| it.0 == value).map(|it| &it.1)
 }
 
-fn link(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str, now: AsOf) -> Linked {
-    let (mut named, mut traders) = (BTreeSet::new(), BTreeSet::new());
+fn link(finding: &Arc<Finding>, checker: &Checker<'_>, party: &str) -> Linked {
+    let mut named = BTreeSet::new();
+    let mut traders = BTreeSet::new();
     for (role, scheme, identifier) in &finding.shipment.operators {
-        let tags = checker.firm(*scheme, identifier, party, now);
+        let tags = checker.firm(*scheme, identifier, party).tags;
         named.extend(tags.iter().flat_map(|tag| checker.register.held_by(tag)).map(|it| Named {
             member: it.member.clone(),
             number: it.number.clone(),

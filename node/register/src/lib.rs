@@ -11,7 +11,8 @@
 //!
 //! # Invariants
 //! * Statuses and eligibility come from the functions of `precinto_protocol`, which verifiers use too.
-//! * An entry gets no verdict if it only resembles a name, fits several operators, or has contradictory parts.
+//! * An entry gets no verdict if it only resembles a name, fits several operators, or has contradictory parts. Only an
+//!   officer's decision ([`Checker::confirmed`]) settles a name that is similar or ambiguous.
 //!
 //! # What this crate must never depend on
 //! Storage, network, clocks and randomness.
@@ -20,6 +21,7 @@
 mod changes;
 mod check;
 mod checked;
+mod confirmed;
 mod eligibility;
 mod entry;
 mod findings;
@@ -34,11 +36,13 @@ mod register;
 pub use changes::{Cause, Change};
 pub use check::Checker;
 pub use checked::{Checked, Match, Part};
+pub use confirmed::OpenName;
 pub use eligibility::{ArrangementChange, Benefits, Rows, View};
 pub use entry::Entry;
 pub use findings::{
     Finding, FindingKey, FindingLinks, Findings, Linked, Matching, Named, Shipment,
 };
+pub use firm::Firm;
 pub use journal::{Fingerprint, Journal, fingerprint};
 pub use links::Links;
 pub use listing::{Filter, Order, Page, SortKey};

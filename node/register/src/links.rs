@@ -11,7 +11,7 @@ use precinto_protocol::{
 };
 use precinto_records::firm::{canonical, spellings};
 
-use crate::{Checker, Register};
+use crate::Register;
 
 /// Returns the lookup tag of a normalized identifier.
 type Tagger<'a> = &'a dyn Fn(Scheme, &str) -> Hash;
@@ -38,8 +38,13 @@ impl Links {
         tags.filter_map(|it| self.firms.get(&it).copied()).min()
     }
 
+    /// Returns a value that a tag shares with all tags that are linked with it.
+    pub(crate) fn id(&self, tag: Hash) -> Hash {
+        self.firms.get(&tag).copied().unwrap_or(tag)
+    }
+
     /// Returns a tag and all tags that are linked with it.
-    fn around(&self, tag: Hash) -> impl Iterator<Item = Hash> {
+    pub(crate) fn around(&self, tag: Hash) -> impl Iterator<Item = Hash> {
         let linked = self.firms.get(&tag).map(|firm| &self.tags[firm]);
         linked.into_iter().flatten().copied().chain([tag])
     }
@@ -85,38 +90,13 @@ impl Register {
     }
 
     /// Returns the identifier behind a tag, if an authorization or a declaration publishes it.
-    fn published(&self, tag: Hash) -> Option<(Scheme, String)> {
+    pub(crate) fn published(&self, tag: Hash) -> Option<(Scheme, String)> {
         let of_aliases = self.declarations(&tag).filter_map(|it| it.identifier.as_ref());
         let granted = self.held_by(&tag).filter_map(|it| it.terms.identifier.as_ref());
         of_aliases.chain(granted).find_map(read)
     }
 }
 
-impl Checker<'_> {
-    /// Returns the canonical identifiers of a firm, as far as the ledger and the issuers' records spell them out.
-    pub fn identifiers(
-        &self,
-        scheme: Scheme,
-        identifier: &str,
-        party: &str,
-        as_of: AsOf,
-    ) -> BTreeSet<(Scheme, String)> {
-        let links = self.register.links(party, self.tag);
-        let tags = self.firm(scheme, identifier, party, as_of).into_iter();
-        let mut found = BTreeSet::from([canonical(scheme, identifier)]);
-        for tag in BTreeSet::from_iter(tags.flat_map(|it| links.around(it))) {
-            let authorizations = self.register.held_by(&tag);
-            let records =
-                authorizations.filter_map(|it| self.names?.details(&it.member, &it.number));
-            let listed = records.flat_map(|it| &it.identifiers).filter_map(read);
-            found.extend(
-                listed.chain(self.register.published(tag)).map(|it| canonical(it.0, &it.1)),
-            );
-        }
-        found
-    }
-}
-
-fn read(identifier: &PublicIdentifier) -> Option<(Scheme, String)> {
+pub(crate) fn read(identifier: &PublicIdentifier) -> Option<(Scheme, String)> {
     Some((identifier.scheme.parse().ok()?, identifier.value.clone()))
 }

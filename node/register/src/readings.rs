@@ -38,6 +38,8 @@ pub struct Readings {
     pub flaw: Option<Flaw>,
     /// The CNPJ of a head office, if the text may be the start of a CNPJ, which has no check digits.
     pub root: Option<String>,
+    /// The complete NIT, if a text without a label may be a Colombian company's NIT that lacks its check digit.
+    pub completed: Option<String>,
 }
 
 impl Readings {
@@ -46,7 +48,7 @@ impl Readings {
     pub fn of(text: &str, countries: &[String]) -> Readings {
         let text = &with_ascii_digits(text);
         let mut readings = Readings { number: normalize_number(text), ..Readings::default() };
-        Scheme::ALL.iter().for_each(|scheme| readings.add(*scheme, text));
+        Scheme::ALL.iter().for_each(|scheme| readings.add(*scheme, text, false));
         let named = text.split_once([' ', ':']).and_then(|(scheme, rest)| {
             Some((vec![scheme.to_ascii_lowercase().parse().ok()?], rest.trim()))
         });
@@ -54,12 +56,13 @@ impl Readings {
         let named = named.filter(|it| it.1.contains(|it: char| it.is_ascii_digit()));
         match labelled(text).or(named) {
             Some((schemes, rest)) => {
-                schemes.iter().for_each(|scheme| readings.add(*scheme, rest));
+                schemes.iter().for_each(|it| readings.add(*it, rest, true));
                 readings.judge(&schemes, rest, true);
                 readings.root = root(rest).filter(|_| schemes.contains(&Scheme::BrCnpj));
             }
             None => {
                 readings.root = root(text);
+                readings.completed = completed_nit(text);
                 // A text that begins with a plus sign is more likely a telephone number.
                 let is_near = |it: &Scheme| {
                     !text.starts_with('+') && countries.iter().any(|country| is_of(*it, country))
@@ -71,7 +74,7 @@ impl Readings {
                 );
                 // The scheme `mx-rfc` is the only one whose identifiers begin with letters.
                 if let Some(("MX" | "mx", rest)) = text.split_at_checked(2) {
-                    readings.add(Scheme::MxRfc, rest);
+                    readings.add(Scheme::MxRfc, rest, true);
                 }
             }
         }
@@ -85,15 +88,19 @@ impl Readings {
         let mut readings = Readings { number, ..Readings::default() };
         let unlabelled = labelled(text).filter(|it| it.0.contains(&scheme)).map(|it| it.1);
         let text = unlabelled.filter(|_| normalize(scheme, text).is_err()).unwrap_or(text);
-        readings.add(scheme, text);
+        readings.add(scheme, text, true);
         readings.judge(&[scheme], text, true);
         readings.root = root(text).filter(|_| scheme == Scheme::BrCnpj);
         readings
     }
 
-    fn add(&mut self, scheme: Scheme, text: &str) {
-        let Ok(value) = normalize(scheme, text) else { return };
-        let (equivalent, identifier) = (equivalent_identifier(scheme, &value), (scheme, value));
+    fn add(&mut self, scheme: Scheme, text: &str, is_stated: bool) {
+        let Ok(value) = normalize_or_complete(scheme, text, is_stated) else { return };
+        // A TIN whose NIT lacks its check digit is not the shorter NIT that has the same digits.
+        let digits = || text.trim_start_matches(|it: char| !it.is_ascii_digit());
+        let equivalent = equivalent_identifier(scheme, &value)
+            .filter(|it| it.0 != Scheme::CoNit || completed_nit(digits()).is_none());
+        let identifier = (scheme, value);
         if !self.identifiers.iter().any(|group| group.contains(&identifier)) {
             self.identifiers.push([identifier].into_iter().chain(equivalent).collect());
         }
@@ -106,7 +113,7 @@ impl Readings {
         // Without a label, a short number is not taken for a CNPJ or a NIT that lost its zeros.
         let is_padded = |it: Scheme| (it == Scheme::BrCnpj && digits < 14) || digits < 7;
         for &scheme in schemes.iter().filter(|it| is_stated || !is_padded(**it)) {
-            match normalize(scheme, text) {
+            match normalize_or_complete(scheme, text, is_stated) {
                 Ok(value) => valid.push((scheme, value)),
                 Err(IdentifierError::CheckDigit { .. }) => mistyped.push(scheme),
                 Err(error) if is_stated => {
@@ -121,6 +128,9 @@ impl Readings {
         {
             damaged =
                 Some((Vec::new(), format!("{text:?} is not an identifier: expected {expected}")));
+        }
+        if text.strip_suffix('-').is_some_and(|it| it.ends_with(|it: char| it.is_ascii_digit())) {
+            damaged = Some((Vec::new(), format!("{text:?} lacks its check digit")));
         }
         if !valid.is_empty() {
             self.likely = valid.pop().filter(|_| valid.is_empty());
@@ -144,6 +154,30 @@ fn normalize(scheme: Scheme, text: &str) -> Result<String, IdentifierError> {
         true => scheme.normalize_lenient(&text.replace(is_other, ".")),
         false => Err(error),
     })
+}
+
+/// Like [`normalize`], and also completes a NIT if a label or the caller states its register.
+fn normalize_or_complete(
+    scheme: Scheme,
+    text: &str,
+    is_stated: bool,
+) -> Result<String, IdentifierError> {
+    let is_nit = is_stated && scheme == Scheme::CoNit;
+    normalize(scheme, text)
+        .or_else(|error| is_nit.then(|| completed_nit(text)).flatten().ok_or(error))
+}
+
+/// Appends the check digit to a Colombian company's NIT, which has nine digits and begins with 8 or 9. Other NITs vary in
+/// length, so their text does not show whether the digit is missing.
+fn completed_nit(text: &str) -> Option<String> {
+    let text = text.starts_with(['8', '9']).then(|| text.trim_end_matches('-'))?;
+    let groups = || text.split(['.', ',', ' ']);
+    let body: String = groups().collect();
+    let is_body = body.len() == 9
+        && body.bytes().all(|it| it.is_ascii_digit())
+        && groups().all(|it| it.len() % 3 == 0);
+    let complete = |digit| Scheme::CoNit.normalize_stored(&format!("{body}{digit}")).ok();
+    is_body.then(|| (0..10).find_map(complete))?
 }
 
 /// Returns the CNPJ of the head office, if a text is the root of a CNPJ, with or without the establishment.

@@ -9,7 +9,7 @@ use std::{
 
 use precinto_protocol::{
     aeo::{
-        Alias, AsOf, Authorization, Date, Moment, Mra, StandingAuthorization,
+        AeoStatus, Alias, AsOf, Authorization, Date, Moment, Mra, StandingAuthorization,
         standing::{Deciding, Recorded},
     },
     hash::Hash,
@@ -37,6 +37,15 @@ impl Entry {
     /// Returns the issuer and the number.
     pub(crate) fn key(&self) -> (&str, &str) {
         (&self.present.authorization.member, &self.present.authorization.number)
+    }
+
+    /// Returns the last recorded version.
+    fn newest(&self) -> &Authorization {
+        &self.versions[self.versions.len() - 1]
+    }
+
+    fn is_annulled(&self) -> bool {
+        self.newest().status == AeoStatus::Annulled
     }
 
     /// Returns the length of the history.
@@ -96,16 +105,39 @@ fn stand(
     )
 }
 
+fn bare(number: &str) -> String {
+    number.replace('-', "")
+}
+
+/// Returns `T-1` for `T-1-R2`, which an issuer grants after the annulment of `T-1`.
+fn predecessor(number: &str) -> Option<&str> {
+    let (first, count) = number.rsplit_once("-R")?;
+    count.parse::<u8>().is_ok().then_some(first)
+}
+
+/// Whether `new` has the number of a successor of `old`, or of the authorization that `old` succeeded.
+pub(crate) fn succeeds(new: &Authorization, old: &Authorization) -> bool {
+    let first = predecessor(&old.number).unwrap_or(&old.number);
+    new.member == old.member && predecessor(&new.number) == Some(first)
+}
+
 /// The state of the contract `aeo` at one height.
 #[derive(Default)]
 pub struct Register {
     pub(crate) entries: Vec<Entry>,
     by_operator: HashMap<Hash, Vec<usize>>,
     by_number: HashMap<String, Vec<usize>>,
+    /// The entries by their number without hyphens, as the scheme `aeo` spells it. A successor is also listed under the
+    /// number of its predecessor.
+    by_bare_number: HashMap<String, Vec<usize>>,
+    /// The aliases that were ever declared for each operator.
+    aliases_of: HashMap<Hash, BTreeSet<Hash>>,
+    /// See [`Register::identities`].
+    identities: u64,
     /// The declarations of each alias, by member and operator.
     pub(crate) aliases: HashMap<Hash, BTreeMap<(MemberId, Hash), Alias>>,
     /// Number of calls of [`Register::set_alias`].
-    aliases_set: u64,
+    pub(crate) aliases_set: u64,
     /// See [`Register::links`].
     pub(crate) links: Mutex<Option<Arc<crate::Links>>>,
     /// Sorted by id.
@@ -130,10 +162,16 @@ impl Register {
         if at.is_none() {
             self.by_operator.entry(grant.operator).or_default().push(self.entries.len());
             self.by_number.entry(grant.number.clone()).or_default().push(self.entries.len());
+            for number in [&*grant.number].into_iter().chain(predecessor(&grant.number)) {
+                self.by_bare_number.entry(bare(number)).or_default().push(self.entries.len());
+            }
         }
         let name_key = authorization_key(&grant.member, &grant.number);
         let entry =
             Entry { moments, versions, present, name_key, stable_ms: 0..0, changed_ms: None };
+        let identity = |it: &Entry| (it.is_annulled(), it.newest().terms.identifier.clone());
+        self.identities +=
+            u64::from(at.is_none_or(|at| identity(&self.entries[at]) != identity(&entry)));
         match at {
             Some(at) => self.entries[at] = entry,
             None => self.entries.push(entry),
@@ -146,6 +184,7 @@ impl Register {
     pub fn set_alias(&mut self, alias: Alias) {
         self.links = Mutex::default();
         self.aliases_set += 1;
+        self.aliases_of.entry(alias.operator).or_default().insert(alias.alias);
         self.aliases
             .entry(alias.alias)
             .or_default()
@@ -224,7 +263,47 @@ impl Register {
 
     /// Returns a number that changes whenever an identifier may lead to other authorizations.
     pub(crate) fn identities(&self) -> u64 {
-        self.entries.len() as u64 + self.aliases_set
+        self.identities + self.aliases_set
+    }
+
+    /// Whether a tag ever was that of an operator or of an alias.
+    pub(crate) fn knows(&self, tag: &Hash) -> bool {
+        self.has_operator(tag) || self.aliases.contains_key(tag)
+    }
+
+    /// Returns the operator of an authorization. An annulled one has none, because its identifier may be a stranger's.
+    pub(crate) fn holder(&self, member: &str, number: &str) -> Option<Hash> {
+        let entry = &self.entries[self.position(member, number)?];
+        (!entry.is_annulled()).then_some(entry.newest().operator)
+    }
+
+    /// Returns an authorization's number without hyphens, and that of the annulled authorization that it succeeds.
+    pub(crate) fn bare_numbers<'a>(
+        &'a self,
+        of: &'a Authorization,
+    ) -> impl Iterator<Item = String> {
+        let is_annulled = |it: &&str| {
+            self.position(&of.member, it).is_some_and(|at| self.entries[at].is_annulled())
+        };
+        [&*of.number].into_iter().chain(predecessor(&of.number).filter(is_annulled)).map(bare)
+    }
+
+    /// Returns the operators that have one of those numbers.
+    pub(crate) fn holders_of(&self, bare_number: &str) -> Vec<Hash> {
+        let entries = self.by_bare_number.get(bare_number).into_iter().flatten();
+        let entries = entries.map(|at| &self.entries[*at]).filter(|it| !it.is_annulled());
+        let has_number = |it: &&Authorization| self.bare_numbers(it).any(|it| it == bare_number);
+        entries.map(Entry::newest).filter(has_number).map(|it| it.operator).collect()
+    }
+
+    /// Returns the tags with which `viewer` [reaches](Register::reach) an authorization: its operator's, then its aliases'.
+    pub fn tags_of(&self, it: &Authorization, viewer: &str, recorded_ms: u64) -> Vec<Hash> {
+        let leads =
+            |alias: &Alias| alias.reaches(it.operator, &it.member, Some(viewer), recorded_ms);
+        let aliases = self.aliases_of.get(&it.operator).into_iter().flatten().copied();
+        let aliases =
+            aliases.filter(|tag| *tag != it.operator && self.declarations(tag).any(leads));
+        [it.operator].into_iter().chain(aliases).collect()
     }
 
     /// Returns the authorizations of an operator.

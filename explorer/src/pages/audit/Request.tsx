@@ -68,15 +68,18 @@ export function Request(): ReactElement {
         </Row>
       </Form>
       {isCancelled && <Note tone="suspended">{t("cancelled")}</Note>}
-      {asked && (
-        <Search key={asked.at} asked={asked} onCancel={() => start(undefined)} onRepeat={() => start(asked.person)} />
-      )}
+      {asked && <Search key={asked.at} asked={asked} onStart={start} />}
     </>
   );
 }
 
-function Search(props: { asked: Asked; onCancel: () => void; onRepeat: () => void }): ReactElement {
-  const [t, { asked, onCancel, onRepeat }] = [useText("request"), props];
+/** Appends identifiers to a parameter. */
+const withIdentifiers = (listed: string | undefined, more: string[]): string | undefined =>
+  [...(listed ? [listed] : []), ...more].join(", ") || undefined;
+
+function Search({ asked, onStart }: { asked: Asked; onStart: (person?: Person) => void }): ReactElement {
+  const t = useText("request");
+  const { person } = asked;
   const [progress, setProgress] = useState({ pages: 0, count: 0 });
   const { data, error, isFetching } = useQuery({
     ...useListQuery([KEY, asked]),
@@ -89,7 +92,7 @@ function Search(props: { asked: Asked; onCancel: () => void; onRepeat: () => voi
   });
   if (error && !isFetching) {
     const { field, cause } = error instanceof ApiError ? error.mistake : {};
-    if (field !== "identifier") return <ErrorNote error={error} retry={onRepeat} />;
+    if (field !== "identifier") return <ErrorNote error={error} retry={() => onStart(person)} />;
     // The node would refuse the same identifiers again.
     if (cause !== "unknown-value") return <ErrorNote error={error} />;
     return (
@@ -105,20 +108,50 @@ function Search(props: { asked: Asked; onCancel: () => void; onRepeat: () => voi
     return (
       <Actions>
         <Progress label={t("searching", progress)} />
-        <Button onClick={onCancel}>{t("cancel")}</Button>
+        <Button onClick={() => onStart()}>{t("cancel")}</Button>
       </Actions>
     );
   }
+  // An erasure can destroy the link to an added identifier, so the next search names those itself.
+  const afterErasure = { ...person, identifier: withIdentifiers(person.identifier, data.added.flat()) };
   return (
     <Stack>
       <Outdated list={[KEY, asked]} />
-      <Result found={data} person={asked.person} onErased={onRepeat} />
+      <Result found={data} person={person} onErased={() => onStart(afterErasure)}>
+        <Added
+          firms={data.added}
+          onExclude={(firm) => onStart({ ...person, exclude: withIdentifiers(person.exclude, firm.slice(0, 1)) })}
+        />
+      </Result>
     </Stack>
   );
 }
 
-function Result({ found, person, onErased }: { found: Found; person: Person; onErased: () => void }): ReactElement {
-  const [t, c, format, { can }] = [useText("request"), useText("common"), useFormat(), useSession()];
+function Added({ firms, onExclude }: { firms: string[][]; onExclude: (firm: string[]) => void }): ReactNode {
+  const t = useText("request");
+  return (
+    firms.length > 0 && (
+      <div className={css.lines}>
+        <small>{t("added")}</small>
+        {firms.map((firm) => (
+          <p key={firm.join()} className={css.value}>
+            {firm.join(", ")}{" "}
+            <Button kind="link" onClick={() => onExclude(firm)}>
+              {t("exclude")}
+            </Button>
+          </p>
+        ))}
+      </div>
+    )
+  );
+}
+
+function Result(props: { found: Found; person: Person; onErased: () => void; children: ReactNode }): ReactElement {
+  const { found, person, onErased, children } = props;
+  const t = useText("request");
+  const c = useText("common");
+  const format = useFormat();
+  const { can } = useSession();
   const [shown, setShown] = useState(STEP);
   const { mentions, damaged, recovering } = found;
   const isWhole = damaged === 0 && !recovering;
@@ -130,6 +163,8 @@ function Result({ found, person, onErased }: { found: Found; person: Person; onE
         {t(mentions.length > 0 ? "found" : isWhole ? "nothing" : "nothingYet", counts)}
       </Verdict>
       <small className={css.value}>{t("searched", { text: format.list(searched) })}</small>
+      {person.exclude && <small className={css.value}>{t("excluded", { text: person.exclude })}</small>}
+      {children}
       {damaged > 0 && <Note tone="ended">{t("damaged", { count: damaged })}</Note>}
       {recovering && <Note tone="suspended">{t("recovering")}</Note>}
       {mentions.length > 0 && (

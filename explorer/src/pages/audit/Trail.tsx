@@ -26,6 +26,8 @@ const ACTS = Object.entries({
   newAccount: /\/users$/,
   saveMapping: /\/mappings\/\{kind\}$/,
   deleteMapping: /\/mappings\/.*\/delete$/,
+  confirmSpelling: /\/spellings$/,
+  deleteSpelling: /\/spellings\/delete$/,
   eligibility: /\/(benefit(\/proof)?|eligibility)$/,
   proposals: /\/pending$/,
   decline: /\/decline$/,

@@ -5,11 +5,13 @@ import type { Cell } from "../../ui/files";
 import { pagesOf } from "../../ui/paging";
 
 export type Mention = Schemas["MentionAnswer"];
-export type Person = { text?: string; identifier?: string };
+export type Person = { text?: string; identifier?: string; exclude?: string };
 
 export interface Found extends Kept {
   /** Sorted by record, and then newest version first. */
   mentions: Mention[];
+  /** The identifiers that the node has added, by firm. */
+  added: string[][];
   /** The number of documents that the node could not examine. */
   damaged: number;
   /** Whether the node was still fetching its own records from other nodes. */
@@ -29,11 +31,12 @@ export async function findMentions(
   { signal, tooLong }: { signal: AbortSignal; tooLong: string },
   onProgress: (pages: number, count: number) => void,
 ): Promise<Found> {
-  const found: Found = { mentions: [], damaged: 0, recovering: await isRecovering() };
+  const found: Found = { mentions: [], added: [], damaged: 0, recovering: await isRecovering() };
   async function load(cursor: string | undefined): Promise<{ rows: Mention[]; next?: string | null }> {
     const params = { query: { ...person, cursor } };
     const page = await ok(api.GET("/v1/mentions", { params, signal, cache: "no-store" }));
     found.damaged += page.damaged;
+    found.added = page.added ?? [];
     found.cutOffSince ??= cutOffSince;
     return { rows: page.mentions, next: page.next };
   }

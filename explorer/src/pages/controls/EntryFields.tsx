@@ -6,6 +6,7 @@ import { useWords } from "../../records/words";
 import { useText } from "../../text";
 import { Section, Stack } from "../../ui/layout";
 import { Choices, Entries, Grid, Item, More, useEditor } from "./inputs";
+import { OperatorField } from "./OperatorField";
 
 const below = (at: string, names: string): string[] => names.split(" ").map((name) => `${at}/${name}`);
 const items = (at: string, names: string): ReactElement[] => below(at, names).map((it) => <Item key={it} at={it} />);
@@ -45,7 +46,7 @@ export function EntryFields({ correcting }: { correcting: boolean }): ReactEleme
               </Grid>
             )}
           </Entries>
-          <Entries at="/operators">{(at) => <Grid>{items(at, "role scheme value")}</Grid>}</Entries>
+          <Entries at="/operators">{(at) => <OperatorField at={at} />}</Entries>
         </More>
       </Section>
       <Section title={t("control")}>

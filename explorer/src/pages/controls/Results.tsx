@@ -41,12 +41,10 @@ function withScheme(typed: string): string {
 const hasScheme = (operator: string): boolean => new RegExp(`^\\s*(${SCHEMES.join("|")})[ :]`, "i").test(operator);
 
 export function Results(): ReactElement {
-  const [t, c, l, members] = [
-    useText("controls", "resultFields", "codes"),
-    useText("common"),
-    useText("resultLinks"),
-    useMembers(),
-  ];
+  const t = useText("controls", "resultFields", "codes");
+  const c = useText("common");
+  const l = useText("resultLinks");
+  const members = useMembers();
   const [filters, schemes] = [useFilters(...FILTERS, "subjects"), useSchemeOptions()];
   const { identifier, operator, hs, withdrawn, subjects, ...others } = filters.value;
   // Other lists always include withdrawn results.

@@ -139,6 +139,7 @@ export function Operator(path: Id): ReactElement {
               <CompanyFacts query={record} member={path.member} id={details?.record} />
               {named.data && (
                 <OperatorResults
+                  number={path.number}
                   of={[...(details?.identifiers ?? []), published, ...others.map((it) => it.identifier)]}
                 />
               )}

@@ -121,11 +121,11 @@ impl Linker {
             country: precinto_import::country,
         };
         let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
-        links.follow(&findings, &checker, &party, now);
+        links.follow(&findings, &checker, &party);
         Ok(read(&Linking { links: &links, checker: &checker, party: &party, now }))
     }
 
-    /// Counts the recent serious findings on the firm of each entry, and reports them as reads. A name never matches.
+    /// Counts the recent serious findings on the firm of each entry, and reports them as reads. A name needs confirmation.
     pub(crate) async fn count(
         &self,
         caller: &Caller,
@@ -136,11 +136,10 @@ impl Linker {
         let counts = self.read(INDEX_WAIT, |it| {
             let count = |entry: &Checked| {
                 let mut tags = BTreeSet::new();
-                for (tag, identifier) in
-                    entry.subjects.iter().filter(|_| entry.matched != Match::Name)
-                {
+                let is_certain = entry.matched != Match::Name || entry.open_name.is_some();
+                for (tag, identifier) in entry.subjects.iter().filter(|_| is_certain) {
                     tags.insert(*tag);
-                    let firm = |of: &(_, String)| it.checker.firm(of.0, &of.1, it.party, it.now);
+                    let firm = |of: &(_, String)| it.checker.firm(of.0, &of.1, it.party).tags;
                     tags.extend(identifier.iter().flat_map(firm));
                 }
                 let found = it.links.of_firm(&tags, it.now.effective_ms);

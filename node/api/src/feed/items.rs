@@ -1,6 +1,6 @@
 //! The pages and items of the feed.
 
-use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef};
+use precinto_protocol::{aeo::verdict::Verdict, agreements::RecordRef, hash::Hash};
 use precinto_register::{Finding, FindingKey, Named};
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -83,6 +83,10 @@ struct FeedAuthorization {
     consent: bool,
     /// Number of entries in the authorization's history.
     transitions: usize,
+    /// The lookup tags under which this node finds the authorization: `operator`, and the aliases in force for the node's
+    /// member. Compare them with `lookups` of `/v1/aeo/tags`.
+    #[schema(required = false)]
+    tags: Vec<String>,
 }
 
 /// The use of a record for one purpose.
@@ -125,11 +129,18 @@ impl FeedItem {
         FeedItem { kind, key, item_type: Some(of), ..FeedItem::default() }
     }
 
-    pub(super) fn authorization(rows: &Rows, verdict: Verdict, transitions: usize) -> FeedItem {
+    pub(super) fn authorization(
+        rows: &Rows,
+        verdict: Verdict,
+        transitions: usize,
+        tags: &[Hash],
+    ) -> FeedItem {
         let of = &verdict.authorization.authorization;
         let item = FeedItem::keyed(AUTHORIZATION, AUTHORIZATION, &of.member, &of.number);
-        let (consent, (row, decision)) = (of.terms.consent, rows.verdict(verdict));
-        let authorization = Some(FeedAuthorization { row, decision, consent, transitions });
+        let consent = of.terms.consent;
+        let (row, decision) = rows.verdict(verdict);
+        let tags = tags.iter().map(|it| it.to_hex()).collect();
+        let authorization = Some(FeedAuthorization { row, decision, consent, transitions, tags });
         FeedItem { authorization, ..item }
     }
 

@@ -143,7 +143,8 @@ impl StateFeed {
         let view = View { register: &register, removals: &rows.removals, party: &party, now };
         let mut journal = self.authorizations.lock().unwrap_or_else(PoisonError::into_inner);
         for (number, verdict, transitions) in journal.after(&view, page.place.authorizations) {
-            if !page.add(|| FeedItem::authorization(&rows, verdict, transitions)) {
+            let tags = view.tags(&verdict);
+            if !page.add(|| FeedItem::authorization(&rows, verdict, transitions, &tags)) {
                 break;
             }
             page.place.authorizations = number;

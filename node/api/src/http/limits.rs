@@ -67,6 +67,9 @@ pub const CHECK_SLICE: Duration = Duration::from_millis(20);
 /// Operators on an account's watch list: two full list checks.
 pub const MAX_WATCHED: usize = 20_000;
 
+/// Confirmed spellings of a channel. A check with a similar name reads their file, which then has about 2 MiB.
+pub const MAX_SPELLINGS: usize = 5_000;
+
 /// How long a request waits for the register or the names after a start, before it fails with `index-incomplete`.
 pub const INDEX_WAIT: Duration = Duration::from_secs(20);
 

@@ -216,6 +216,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(aeo::tags::tags))
         .routes(routes!(register::watch::show, register::watch::change))
         .routes(routes!(register::dismissing::dismiss))
+        .routes(routes!(register::spellings::list, register::spellings::confirm))
+        .routes(routes!(register::spellings::delete))
         .routes(routes!(documents::commands::revoke))
         .routes(routes!(documents::commands::cancel_movement))
         .routes(routes!(agreements::propose, agreements::list))

@@ -2,11 +2,7 @@
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
-    aeo::{
-        self, Scheme, StandingAuthorization,
-        establishment::head_office,
-        query::{FindAnswer, FindQuery, NumberQuery},
-    },
+    aeo::{self, Scheme, StandingAuthorization, query::NumberQuery},
     agreements::RecordRef,
     documents::{self, DocumentAnswer, DocumentQuery},
     hash::Hash,
@@ -16,7 +12,7 @@ use precinto_protocol::{
     records::{ConsignmentScheme, RecordId},
     transaction::TransactionId,
 };
-use precinto_records::{Facts, NOTARIZED, RecordType, Terms, firm};
+use precinto_records::{NOTARIZED, RecordType, Terms};
 use precinto_register::Readings;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -288,66 +284,30 @@ struct Search<'a> {
 impl Search<'_> {
     /// Finds authorizations by number, identifier and name.
     async fn operators(&mut self) -> Result<Vec<StandingAuthorization>, ApiError> {
-        let (node, mut found) = (&*self.state.node, Vec::new());
+        let mut found = Vec::new();
         if let Some(number) = &self.number {
             for member in &self.members {
                 found.extend(self.authorization(member.clone(), number.clone()).await?);
             }
         }
-        let heads =
-            self.identifiers.iter().filter_map(|it| Some((it.0, head_office(it.0, &it.1)?)));
         let root = self.root.clone().map(|it| (Scheme::BrCnpj, it));
-        let identifiers: Vec<_> =
-            self.identifiers.iter().cloned().chain(heads).chain(root).collect();
-        for (scheme, identifier) in &identifiers {
-            let tag = node.lookup_tag(*scheme, identifier);
-            let query = FindQuery { tag, viewer: Some(node.member()), as_of: None };
-            let answer: Option<(FindAnswer, _)> = optional(ask(node, "find", &query, Local).await)?;
-            let operators = answer.into_iter().flat_map(|it| it.0.operators);
-            found.extend(operators.flat_map(|it| it.authorizations));
+        let identifiers = self.identifiers.iter().cloned().chain(root).collect();
+        let (mut keys, has_names) =
+            firms::authorizations(self.state, self.caller, identifiers).await?;
+        if may_read(self.state, self.caller, RecordType::Aeo).await {
+            let named = self.state.search.find_names(self.text.into(), self.limit).await?;
+            self.more |= named.more;
+            self.indexing |= named.indexing || !has_names;
+            self.similar = named.similar;
+            keys.extend(named.authorizations);
+        } else {
+            self.indexing = !self.state.search.is_ready().await;
         }
-        for (member, number) in self.in_details(&identifiers).await? {
+        // One more than the limit shows that there are more.
+        for (member, number) in distinct(keys, Clone::clone).into_iter().take(self.limit + 1) {
             found.extend(self.authorization(member, number).await?);
         }
         Ok(distinct(found, |it| key(&it.authorization)))
-    }
-
-    /// Finds the authorizations whose private record has one of the identifiers, or a matching name.
-    async fn in_details(
-        &mut self,
-        identifiers: &[(Scheme, String)],
-    ) -> Result<Vec<(MemberId, String)>, ApiError> {
-        if !may_read(self.state, self.caller, RecordType::Aeo).await {
-            self.indexing = !self.state.search.is_ready().await;
-            return Ok(Vec::new());
-        }
-        let mut found = Vec::new();
-        for (scheme, identifier) in identifiers {
-            let mut terms = Terms::default();
-            terms.operator(*scheme, identifier);
-            let records = self.find(RecordType::Aeo, terms).await?.into_iter();
-            let keys = records.filter_map(|it| match it.version.facts {
-                Facts::Details(facts) => Some((it.version.member, facts.number)),
-                _ => None,
-            });
-            // The vault also holds records that the member may no longer use.
-            let usable = self.state.search.details(keys.collect()).await?.into_iter();
-            // The index also leads to other branches, whose authorizations do not cover this one.
-            let spellings = firm::spellings(*scheme, identifier);
-            let is_spelling = |it: &aeo::PublicIdentifier| {
-                spellings
-                    .iter()
-                    .any(|(scheme, value)| it.scheme == scheme.name() && it.value == *value)
-            };
-            let usable = usable.filter(|it| it.identifiers.iter().any(is_spelling));
-            found.extend(usable.map(|it| (it.member, it.number)));
-        }
-        let named = self.state.search.find_names(self.text.into(), self.limit).await?;
-        self.more |= named.more;
-        self.indexing |= named.indexing;
-        found.extend(named.authorizations);
-        self.similar = named.similar;
-        Ok(found)
     }
 
     async fn authorization(

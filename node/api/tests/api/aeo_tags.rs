@@ -17,7 +17,18 @@ async fn tags_come_in_the_order_of_their_identifiers() {
     let answer = api().post(PATH, json!({ "identifiers": identifiers })).await.json();
     let tags = [(Scheme::Duns, "150483782"), (Scheme::UyRut, "214033020011")]
         .map(|(scheme, identifier)| lookup_tag(&LOOKUP_KEY, scheme, identifier).to_hex());
-    assert_eq!(answer, json!({ "tags": tags }));
+    assert_eq!(answer["tags"], json!(tags));
+}
+
+#[tokio::test]
+async fn a_lookup_has_the_tin_and_the_head_office() {
+    let identifiers = [written("br-cnpj", "47.318.265/0002-87"), written("duns", "150483782")];
+    let answer = api().post(PATH, json!({ "identifiers": identifiers })).await.json();
+    let tag = |scheme, identifier: &str| lookup_tag(&LOOKUP_KEY, scheme, identifier).to_hex();
+    let both = |cnpj| [tag(Scheme::BrCnpj, cnpj), tag(Scheme::Tin, &format!("BR{cnpj}"))];
+    let branch = json!({ "own": both("47318265000287"), "head_office": both("47318265000104") });
+    let plain = json!({ "own": [tag(Scheme::Duns, "150483782")], "head_office": [] });
+    assert_eq!(answer["lookups"], json!([branch, plain]));
 }
 
 #[tokio::test]

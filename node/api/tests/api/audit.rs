@@ -18,6 +18,7 @@ const NOT_RECORDS: &[&str] = &[
     "/v1/agreements",
     "/v1/exchange",
     "/v1/aeo/mras",
+    "/v1/aeo/spellings",
     "/v1/aeo/watch",
     "/v1/aeo/mras/abababababababababababababababababababababababababababababababab",
     "/v1/analytics/tables",

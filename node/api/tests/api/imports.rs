@@ -181,6 +181,7 @@ async fn columns_that_do_not_fit_come_with_samples_and_can_be_mapped() {
 #[tokio::test]
 async fn authorizations_are_compared_with_the_ledger() {
     let api = api();
+    aeo_changes::record(&api, &[]);
     api.node.answer("number", &None::<StandingAuthorization>);
     let padded = aeo_queries::authorization("UY-007", "2028-12-31");
     let found = FoundOperator {
@@ -244,12 +245,13 @@ async fn a_status_that_differs_becomes_a_guarded_request() {
             format!("uy-rut,214033020011,UY-1,AEOC,importer,2026-01-01,{until},yes,no,{status}");
         let mut form = form(&format!("{LIST},status\n{row}\n"));
         form["statuses"] = json!("criteria");
+        form["reinstate"] = json!(["UY-1"]);
         preview(&api, "authorizations", form).await.json()["rows"][0].clone()
     };
     aeo_changes::record(&api, &[]);
     let suspended = row_of("2028-12-31", "suspended").await;
     assert_eq!((&suspended["verdict"], suspended.get("request")), (&json!("status"), None));
-    let request = json!({ "action": "suspend", "number": "UY-1", "class": "criteria", "reference": "", "follows": 1 });
+    let request = json!({ "action": "suspend", "number": "UY-1", "class": "criteria", "reference": "from-list", "follows": 1 });
     assert_eq!(suspended["status_change"]["request"], request);
     let batch = json!({ "rows": [request] });
     assert_eq!(api.post("/v1/aeo/authorizations/batch", batch).await.json()["accepted"], 1);
@@ -382,6 +384,16 @@ async fn any_account_reads_the_entries_of_a_list() {
     let answer = api.post_as(ADMIN, "/v1/imports/entries", list.clone()).await.json();
     assert_eq!((&answer["problem"]["code"], &answer["rows"]), (&json!("bad-columns"), &json!([])));
     assert_eq!(answer["columns"][1], json!({ "heading": "Consignee", "samples": ["Hilos"] }));
+    let mut by_role = list.clone();
+    by_role["role"] = json!("importer");
+    let answer = api.post("/v1/imports/entries", by_role.clone()).await.json();
+    let parties = json!([
+        { "column": "Consignor", "role": "exporter", "chosen": false },
+        { "column": "Consignee", "role": "importer", "chosen": true },
+    ]);
+    assert_eq!((&answer["parties"], &answer["rows"][0]["entry"]), (&parties, &json!("Hilos")));
+    by_role["role"] = json!("pilot");
+    api.post("/v1/imports/entries", by_role).await.problem(400, "invalid-field");
     list["column"] = json!("Consignor");
     let answer = api.post_as(AUDITOR, "/v1/imports/entries", list.clone()).await.json();
     let (understood, cells) = (json!({ "identifier": "Lanas, S.A." }), ["Lanas, S.A.", "Hilos"]);
@@ -390,6 +402,7 @@ async fn any_account_reads_the_entries_of_a_list() {
         json!([{ "lines": [2], "errors": [], "entry": cells[0], "understood": understood, "cells": cells }])
     );
     assert_eq!(answer["fields"][0]["column"], "Consignor");
+    assert_eq!(answer["role"], "exporter");
     preview(&api, "authorizations", list).await.problem(400, "invalid-field");
     preview(&api, "entries", form(&"21\n".repeat(10_001))).await.problem(413, "too-many-items");
 }

@@ -40,6 +40,8 @@ pub(crate) struct FakeKeeper {
     received: watch::Sender<u64>,
     /// What owners are told of.
     pub(crate) reads: Mutex<Vec<Content>>,
+    /// The numbers and legal names of Uruguay's authorizations, for the index of names.
+    pub(crate) names: Mutex<Vec<(&'static str, &'static str)>>,
 }
 
 impl FakeKeeper {
@@ -50,6 +52,7 @@ impl FakeKeeper {
             pending: Mutex::default(),
             received: watch::Sender::new(0),
             reads: Mutex::default(),
+            names: Mutex::default(),
         }
     }
 
@@ -472,7 +475,12 @@ impl SearchPort for FakeKeeper {
     }
 
     fn names(&self, _: Duration) -> PortFuture<'_, Held<NameIndex>> {
-        Box::pin(async { Ok(Box::new(Box::<NameIndex>::default()) as Held<NameIndex>) })
+        let mut index = NameIndex::default();
+        for (at, (number, name)) in (0..).zip(self.names.lock().unwrap().iter()) {
+            let document = serde_json::json!({ "names": [{ "kind": "legal", "name": name }] });
+            index.insert("uy-dna", number, RecordId([at; 16]), &document);
+        }
+        Box::pin(async { Ok(Box::new(Box::new(index)) as Held<NameIndex>) })
     }
 
     fn findings(&self, _: Duration) -> PortFuture<'_, Held<precinto_register::Findings>> {

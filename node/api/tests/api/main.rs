@@ -36,6 +36,7 @@ mod proofs;
 mod records;
 mod session;
 mod shedding;
+mod spellings;
 mod sso;
 mod sso_provider;
 mod support;

@@ -91,25 +91,169 @@ async fn granted(count: usize, until: &str) -> (Api, Vec<Value>) {
 
 #[tokio::test]
 async fn a_conflict_in_the_terms_holds_back_no_suspension() {
-    let (api, _) = granted(3, "2029-03-31").await;
+    let (api, _) = granted(8, "2029-03-31").await;
+    let period = (day("2023-04-01"), day("2029-03-31"));
     let moved = (day("2023-05-01"), day("2029-03-31"));
-    let mut stranger = row(2, moved, "suspended");
-    stranger["identifier"] = "150483782".into();
-    let plans = import(
+    import(&api, &[with(row(8, period, "valid"), "number", "N-007")], json!({})).await;
+    let mut unreadable = row(5, period, "suspended");
+    unreadable["status"]["since_unreadable"] = true.into();
+    let rows = [
+        row(0, moved, "suspended 2026-06-10"),
+        row(1, moved, "ended"),
+        with(row(2, moved, "suspended"), "identifier", &duns(NEW)),
+        with(row(3, period, "ended"), "identifier", &duns(NEW)),
+        with(row(4, period, "suspended"), "operator", &"07".repeat(32)),
+        unreadable,
+        row(6, moved, "suspended 2062-06-10"),
+        // Without its zeros, the number is that of operator 7.
+        with(row(8, period, "suspended"), "number", "N-7"),
+    ];
+    let plans = import(&api, &rows, json!({})).await;
+    assert_eq!(
+        Vec::from_iter(plans.iter().map(outcome)),
+        [
+            "other-start suspend",
+            "other-start revoke",
+            "number-taken suspend",
+            "number-taken revoke",
+            "other-tag suspend",
+            "bad-status-date suspend",
+            "other-start suspend",
+            "similar-number suspend",
+        ]
+    );
+    assert_eq!(reason(&api, 0, day("2026-06-09")).await, "due");
+    assert_eq!(reason(&api, 0, day("2026-06-10")).await, "suspended");
+    for operator in 1..=8 {
+        let expected = if operator == 7 { "due" } else { "suspended" };
+        assert_eq!(reason(&api, operator, day("2026-07-01")).await, expected, "{operator}");
+    }
+}
+
+/// The operator whose identifier replaces another in a list.
+const NEW: usize = 50;
+
+fn with(mut row: Value, field: &str, value: &str) -> Value {
+    row[field] = value.into();
+    row
+}
+
+/// Returns the row of a [`granted`] authorization, with the identifier of `holder`.
+fn held(number: usize, holder: usize, status: &str) -> Value {
+    with(row(number, (day("2023-04-01"), day("2029-03-31")), status), "identifier", &duns(holder))
+}
+
+/// Returns the cause or code of a plan's error, or else its verdict, and then its change of status.
+fn outcome(plan: &Value) -> String {
+    let error = &plan["errors"][0];
+    let first = error["cause"].as_str().or(error["code"].as_str()).or(plan["verdict"].as_str());
+    Vec::from_iter(first.into_iter().chain(plan["status_change"]["code"].as_str())).join(" ")
+}
+
+async fn imported(api: &Api, row: Value) -> String {
+    outcome(&import(api, &[row], json!({})).await[0])
+}
+
+#[tokio::test]
+async fn a_merger_is_resolved_by_an_alias_that_partners_follow() {
+    let (api, _) = granted(1, "2029-03-31").await;
+    let mut published = held(0, 0, "valid");
+    published["publish"] = true.into();
+    imported(&api, published).await;
+    let plan = &import(&api, &[held(0, NEW, "valid")], json!({})).await[0];
+    assert_eq!(
+        plan["errors"][0]["reason"],
+        "N-0 is recorded for duns 000000001, but the row has duns 000000051; \
+         the recorded identifier stays eligible whenever N-0 is valid"
+    );
+    assert_eq!(plan["recorded"]["identifier"], "duns 000000001");
+
+    let [alias, operator] = [NEW, 0].map(|it| json!({ "scheme": "duns", "identifier": duns(it) }));
+    let declare = async |mode: &str| {
+        let form = json!({ "alias": alias, "operator": operator, "mode": mode });
+        api.post("/v1/aeo/aliases?wait=committed", form).await;
+    };
+    declare("receiver").await;
+    assert_eq!(imported(&api, held(0, NEW, "valid")).await, "number-taken");
+    let retired = json!({ "alias": alias, "operator": operator });
+    api.post("/v1/aeo/aliases/retire?wait=committed", retired).await;
+    declare("sender").await;
+    assert_eq!(imported(&api, held(0, NEW, "valid")).await, "unchanged");
+    assert_eq!(reason(&api, NEW, day("2026-07-01")).await, "due");
+
+    let later = with(held(0, NEW, "suspended"), "valid_until", "2030-03-31");
+    assert_eq!(imported(&api, later.clone()).await, "amend suspend");
+    assert_eq!(imported(&api, later).await, "unchanged");
+    for operator in [0, NEW] {
+        assert_eq!(reason(&api, operator, day("2026-07-01")).await, "suspended");
+    }
+}
+
+#[tokio::test]
+async fn a_successor_takes_the_place_of_a_mistyped_authorization() {
+    let (api, _) = granted(3, "2029-03-31").await;
+    send(&api, &json!({ "action": "suspend", "number": "N-2", "class": "security" })).await;
+    for (number, class) in
+        [("N-0", "correction"), ("N-1", "false-information"), ("N-2", "correction")]
+    {
+        send(&api, &json!({ "action": "annul", "number": number, "class": class })).await;
+    }
+    assert_eq!(imported(&api, held(0, NEW, "valid")).await, "number-taken");
+    executing::approve_all();
+
+    // Only a correction without a person's suspension lets the import grant the successor.
+    let rows = [0, 1, 2].map(|it| held(it, NEW + it, "valid"));
+    let plans = import(&api, &rows, json!({})).await;
+    assert_eq!(Vec::from_iter(plans.iter().map(outcome)), ["new", "number-taken", "number-taken"]);
+    assert_eq!(plans[0]["request"]["number"], "N-0-R1");
+    assert_eq!(plans[0]["differences"][0]["to"], "N-0-R1");
+    send(
         &api,
-        &[row(0, moved, "suspended 2026-06-10"), row(1, moved, "ended"), stranger],
-        json!({}),
+        &with(with(plans[0]["request"].clone(), "number", "N-1-R1"), "identifier", &duns(NEW + 1)),
     )
     .await;
-    let causes = plans.iter().map(|it| it["errors"][0]["cause"].as_str().unwrap());
-    assert_eq!(Vec::from_iter(causes), ["other-start", "other-start", "number-taken"]);
-    for (operator, on, expected) in [
-        (0, "2026-06-09", "due"),
-        (0, "2026-06-10", "suspended"),
-        (1, "2026-07-01", "suspended"),
-        (2, "2026-07-01", "due"),
-    ] {
-        assert_eq!(reason(&api, operator, day(on)).await, expected, "{operator} {on}");
+    for row in &rows[..2] {
+        assert_eq!(imported(&api, row.clone()).await, "unchanged");
+    }
+    assert_eq!(suspend_missing(&api, &rows, json!({})).await["authorizations"], json!([]));
+    let lacking = api.post(&format!("{PATH}/missing"), json!({ "numbers": ["N-1"] })).await.json();
+    assert_eq!(lacking["authorizations"][0]["number"], "N-0-R1");
+
+    // An export has the annulled authorization too.
+    assert_eq!(imported(&api, held(0, 0, "ended")).await, "unchanged");
+    assert_eq!(reason(&api, NEW, day("2026-07-01")).await, "due");
+    assert_eq!(imported(&api, held(0, NEW, "suspended")).await, "status suspend");
+    assert_eq!(imported(&api, held(1, 1, "suspended")).await, "number-taken suspend");
+    for operator in [NEW, NEW + 1] {
+        assert_eq!(reason(&api, operator, day("2026-07-01")).await, "suspended");
+    }
+}
+
+#[tokio::test]
+async fn an_undated_row_ends_only_a_suspension_that_an_import_made() {
+    let (api, rows) = granted(4, "2029-03-31").await;
+    let suspension = json!({ "action": "suspend", "number": "N-0", "class": "security" });
+    send(&api, &suspension).await;
+    send(&api, &with(suspension.clone(), "number", "N-1")).await;
+    // The import replaces this scheduled suspension, which must not make it an import's.
+    send(&api, &with(with(suspension, "number", "N-2"), "effective", "2026-08-01")).await;
+    import(&api, &[2, 3].map(|it| held(it, it, "suspended")), json!({})).await;
+    executing::pass_to(day("2026-07-02"));
+
+    let plans = import(&api, &rows, json!({})).await;
+    assert_eq!(
+        Vec::from_iter(plans.iter().map(outcome)),
+        ["status-undated", "status-undated", "status-undated", "status reinstate"]
+    );
+    let longer = with(held(0, 0, "valid"), "valid_until", "2030-03-31");
+    assert_eq!(imported(&api, with(longer, "decision", "keep-suspended")).await, "amend kept");
+    assert_eq!(
+        imported(&api, with(held(1, 1, "valid"), "decision", "reinstate")).await,
+        "status reinstate"
+    );
+    assert_eq!(imported(&api, held(2, 2, "valid 2026-07-02")).await, "status reinstate");
+    for (operator, expected) in ["suspended", "due", "due", "due"].into_iter().enumerate() {
+        assert_eq!(reason(&api, operator, day("2026-07-02")).await, expected, "{operator}");
     }
 }
 

@@ -111,6 +111,7 @@ impl Checker {
                 terms: shared(&mut self.terms, terms),
                 status: status.map(|it| shared(&mut self.statuses, it)),
                 since,
+                decision: None,
                 omissions,
                 name,
                 address: address.map(|it| shared(&mut self.addresses, it)),

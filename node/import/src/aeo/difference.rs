@@ -70,6 +70,8 @@ pub enum Verdict {
     Unchanged,
     /// To be amended: these fields differ.
     Amend(Vec<Change>, Amendment),
+    /// Recorded for another operator.
+    OtherOperator,
     /// Cannot be done: why, and what to do.
     Conflict {
         /// Stable name of the cause. docs/using/IMPORT.md lists the names.
@@ -194,8 +196,7 @@ impl Verdict {
             );
         };
         if operator != Some(recorded.operator) {
-            let hint = "authorization numbers must be unique: choose another number";
-            return Verdict::conflict("number-taken", "another operator has this number", hint);
+            return Verdict::OtherOperator;
         }
         Self::of_known(row, recorded, first_day)
     }
@@ -416,7 +417,7 @@ mod tests {
             (there(Standing::Valid), there(Standing::Revoked), there(Standing::Expired));
         assert_eq!(reason(&row, revoked), "the authorization is revoked");
         let other = Recorded { operator: Hash([8; 32]), ..valid.clone() };
-        assert_eq!(reason(&row, other), "another operator has this number");
+        assert_eq!(verdict(&row, other), Verdict::OtherOperator);
         let earlier = Recorded { valid_from: Date(0), ..valid.clone() };
         assert_eq!(reason(&row, earlier), "valid_from on the ledger is 1970-01-01");
         Arc::make_mut(&mut row.terms).publish ^= true;

@@ -1,12 +1,15 @@
 //! Recorded authorizations that are missing from an import file, and their suspension.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use precinto_protocol::aeo::{Action, ReasonClass, Standing, StandingAuthorization};
 use precinto_tabular::{Error, Remedy};
 use serde_json::{Value, json};
 
-use super::ledger::without_zeros;
+use super::{
+    ledger::without_zeros,
+    succession::{is_in_force, successor},
+};
 
 /// The reference of a suspension for an absence. A later list that has the authorization again reinstates it.
 pub(super) const NOT_LISTED: &str = "not-listed";
@@ -48,19 +51,31 @@ impl Missing {
         issued: impl Iterator<Item = (&'a StandingAuthorization, usize)>,
         list: Completeness,
     ) -> Missing {
-        let counts = |it: &StandingAuthorization| {
-            matches!(it.standing, Standing::Valid | Standing::NotYetValid)
-        };
+        let counts = |it: &StandingAuthorization| is_in_force(it.standing);
         let mut unknown: BTreeSet<&str> = numbers.iter().map(String::as_str).collect();
         let (mut absent, mut in_force) = (Vec::new(), 0);
+        let mut replaceable = Vec::new();
+        let mut unlisted = BTreeMap::new();
         for (it, versions) in issued {
             in_force += usize::from(counts(it));
-            if !unknown.remove(it.authorization.number.as_str())
-                && (counts(it) || it.standing == Standing::Suspended)
-            {
+            if unknown.remove(it.authorization.number.as_str()) {
+                replaceable.extend((!counts(it)).then_some(it));
+                continue;
+            }
+            unlisted.insert(it.authorization.number.as_str(), it);
+            if counts(it) || it.standing == Standing::Suspended {
                 absent.push((it, versions));
             }
         }
+        // A row also lists the successor of its authorization.
+        while let Some(StandingAuthorization { authorization: old, .. }) = replaceable.pop() {
+            let next = successor(&old.number).and_then(|it| unlisted.get(it.as_str()).copied());
+            if let Some(next) = next.filter(|it| it.authorization.operator != old.operator) {
+                unlisted.remove(next.authorization.number.as_str());
+                replaceable.extend((!counts(next)).then_some(next));
+            }
+        }
+        absent.retain(|it| unlisted.contains_key(it.0.authorization.number.as_str()));
         // A spreadsheet may have dropped the zeros of a number. Its row is then in conflict, but not absent.
         let unpadded: BTreeSet<_> = unknown.into_iter().map(without_zeros).collect();
         absent.retain(|it| !unpadded.contains(&without_zeros(&it.0.authorization.number)));

@@ -18,6 +18,7 @@ mod proposing;
 mod remarks;
 mod row;
 mod status;
+mod succession;
 #[cfg(test)]
 mod tests;
 mod transition;
@@ -39,7 +40,7 @@ pub use naming::{NameRefusal, NamedRecord, Naming};
 pub use plan::{Facts, Plan, PlanOptions, Refusal};
 pub(crate) use proposing::Lists;
 pub use row::{ListedTerms, Omissions, Row};
-pub use status::{Listed, Since, Status, disagreement};
+pub use status::{Decision, Listed, Since, Status, disagreement};
 pub use transition::{StatusChange, Statuses, Timeline};
 pub use unread::UnknownColumn;
 pub use wire::ListedRow;

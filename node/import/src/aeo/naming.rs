@@ -1,8 +1,9 @@
 //! The decision on an imported company name: whether the operator's `aeo` record is filed, and why not.
 
-use serde_json::Value;
+use precinto_protocol::aeo::Scheme;
+use serde_json::{Value, json};
 
-use super::{details::renamed, row::Row};
+use super::{Holder, details::renamed, row::Row};
 
 /// What the node has of an operator's `aeo` record.
 #[derive(Clone, Copy, Debug)]
@@ -36,6 +37,8 @@ pub enum Naming {
         /// The record with the row's name.
         document: Value,
     },
+    /// This document replaces the record, and only adds an identifier.
+    Merged(Value),
 }
 
 /// The reason why a name is not filed. The row's authorization is imported nevertheless.
@@ -87,6 +90,30 @@ impl Naming {
                 "add scheme and identifier",
             ),
         }
+    }
+
+    /// Has the record of a merged operator list all these identifiers.
+    #[must_use]
+    pub fn merging(mut self, record: NamedRecord<'_>, identifiers: &[(Scheme, String)]) -> Naming {
+        let add = |document: &mut Value| {
+            let known = Holder::of(document).identifiers;
+            let new = identifiers.iter().filter(|it| !known.contains(it));
+            if let Some(all) = document["identifiers"].as_array_mut() {
+                all.extend(new.map(|(scheme, it)| json!({ "scheme": scheme.name(), "value": it })));
+            }
+        };
+        match (&mut self, record) {
+            (Naming::New(document) | Naming::Renamed { document, .. }, _) => add(document),
+            (Naming::Unchanged, NamedRecord::Filed(filed)) => {
+                let mut document = filed.clone();
+                add(&mut document);
+                if document != *filed {
+                    return Naming::Merged(document);
+                }
+            }
+            _ => {}
+        }
+        self
     }
 }
 

@@ -2,8 +2,10 @@
 
 use precinto_protocol::{
     aeo::{
-        self, AsOf, Date, Moment, ReasonClass, Standing, StandingAuthorization,
-        schedule::deciding_at, standing,
+        self, AsOf, Date, Moment, ReasonClass, Scheme, Standing, StandingAuthorization,
+        query::FoundOperator,
+        schedule::{deciding_at, statuses_after},
+        standing,
     },
     hash::Hash,
     identity::MemberId,
@@ -12,8 +14,8 @@ use precinto_tabular::Remedy;
 use serde_json::Value;
 
 use super::{
-    Amendment, Change, FirstDay, Ledger, Listed, Recorded, Row, StatusChange, Statuses, Timeline,
-    Verdict, disagreement, missing::NOT_LISTED,
+    Amendment, Change, FirstDay, Ledger, Listed, Recorded, Row, Since, StatusChange, Statuses,
+    Timeline, Verdict, disagreement, missing::NOT_LISTED, transition::FROM_LIST,
 };
 use crate::RowError;
 
@@ -35,11 +37,21 @@ pub struct PlanOptions {
 /// What the ledger says about one row.
 #[derive(Debug)]
 pub struct Facts {
+    /// The number to which the row applies: its own, or that of a successor.
+    pub number: String,
+    /// The operator of the authorization with that number.
+    pub operator: Option<Hash>,
+    /// That operator's identifier, if the row has another one and the caller may know it.
+    pub identifier: Option<(Scheme, String)>,
+    /// The operators of which the member has declared the row's identifier an alias.
+    pub(super) aliased: Vec<Hash>,
+    /// Whether the authorization was annulled as a correction, while no person had suspended it.
+    pub(super) was_mistyped: bool,
     /// The lookup tag of the row's identifier.
     pub tag: Option<Hash>,
     /// The member's authorization with the row's number, or else those of the row's operator.
     pub ledger: Ledger,
-    /// The versions of the authorization with the row's number.
+    /// The versions of the authorization with the row's number, or else of its [`Facts::twin`].
     pub timeline: Option<Timeline>,
     /// The ledger's day.
     pub today: Date,
@@ -51,8 +63,13 @@ pub struct Facts {
 
 impl Facts {
     /// Creates the facts of a row that the ledger does not have.
-    pub fn new(tag: Option<Hash>, now_ms: u64, renews: bool) -> Facts {
+    pub fn new(number: String, tag: Option<Hash>, now_ms: u64, renews: bool) -> Facts {
         Facts {
+            number,
+            operator: None,
+            identifier: None,
+            aliased: Vec::new(),
+            was_mistyped: false,
             tag,
             ledger: Ledger::new(),
             timeline: None,
@@ -62,15 +79,21 @@ impl Facts {
         }
     }
 
-    /// Adds the history of the member's authorization with the row's number, as far as it was recorded by `now_ms`.
-    pub fn add_history(&mut self, history: &[standing::Recorded], now_ms: u64, has_proposal: bool) {
+    /// Adds the history of one of the member's authorizations, as far as it was recorded by `now_ms`.
+    pub fn add_history(
+        &mut self,
+        row: &Row,
+        history: &[standing::Recorded],
+        now_ms: u64,
+        has_proposal: bool,
+    ) {
         let history = &history[..history.partition_point(|it| it.recorded_ms <= now_ms)];
         let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
         let Some(present) = standing(history, AsOf { effective_ms: now_ms, recorded_ms: now_ms })
         else {
             return;
         };
-        let mut recorded = Recorded::from(&present);
+        let mut recorded = self.recorded(row, &present);
         let versions = history.iter().map(|it| &it.transition.authorization);
         recorded.versions = versions.map(|it| (it.valid_from, (&it.terms).into())).collect();
         let last = &recorded.versions[deciding_at(&moments, u64::MAX).terms];
@@ -79,25 +102,52 @@ impl Facts {
         let status =
             &history[deciding_at(&moments, now_ms.max(moments[0].effective_ms)).status].transition;
         let was_missing = status.action == aeo::Action::Suspend && status.reference == NOT_LISTED;
-        self.timeline = Some(Timeline { moments, now_ms, has_proposal, was_missing });
+        self.was_mistyped = history.iter().enumerate().any(|(at, it)| {
+            it.transition.action == aeo::Action::Annul
+                && it.transition.class == Some(ReasonClass::Correction)
+                && !is_manual(&history[..at], it.recorded_ms)
+        });
+        let is_manual = is_manual(history, now_ms);
+        self.timeline = Some(Timeline { moments, now_ms, has_proposal, was_missing, is_manual });
         self.ledger.insert(present.authorization.number, recorded);
     }
 
-    /// Adds the authorizations of the operator of a row whose number `member` has not used.
-    pub fn add_others<'a>(
-        &mut self,
-        member: &str,
-        row: &Row,
-        all: impl Iterator<Item = &'a StandingAuthorization>,
-    ) {
-        for it in all {
-            match (it.authorization.member == member, it.authorization.number == row.number) {
-                (true, false) => self.ledger.insert(it.authorization.number.clone(), it.into()),
-                (false, true) => self.partner = Some(it.authorization.member.clone()),
+    /// Adds the operators to which the row's identifier leads. Call this before [`Facts::add_history`].
+    pub fn add_operators(&mut self, member: &str, row: &Row, found: &[FoundOperator]) {
+        let aliased = found.iter().filter(|it| it.via.iter().any(|via| via.member == member));
+        self.aliased = aliased.map(|it| it.operator).collect();
+        for it in found.iter().flat_map(|it| &it.authorizations) {
+            match (it.authorization.member == member, it.authorization.number == self.number) {
+                (true, false) => {
+                    let recorded = self.recorded(row, it);
+                    self.ledger.insert(it.authorization.number.clone(), recorded);
+                }
+                (false, true) if self.operator.is_none() => {
+                    self.partner = Some(it.authorization.member.clone());
+                }
                 _ => {}
             }
         }
     }
+
+    /// Returns an authorization for the comparison with a row, in which an alias counts as the operator.
+    fn recorded(&self, row: &Row, authorization: &StandingAuthorization) -> Recorded {
+        let recorded = Recorded::from(authorization);
+        let alias = self.listed(row).filter(|_| self.aliased.contains(&recorded.operator));
+        Recorded { operator: alias.unwrap_or(recorded.operator), ..recorded }
+    }
+}
+
+/// Whether a suspension that applies at `now_ms`, or is scheduled then, lacks the reference of an import.
+fn is_manual(history: &[standing::Recorded], now_ms: u64) -> bool {
+    let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
+    let Some(first) = moments.first() else { return false };
+    let at_ms = now_ms.max(first.effective_ms);
+    let mut relevant = statuses_after(&moments, at_ms);
+    relevant.push(deciding_at(&moments, at_ms).status);
+    relevant.into_iter().map(|at| &history[at].transition).any(|it| {
+        it.action == aeo::Action::Suspend && ![FROM_LIST, NOT_LISTED].contains(&&*it.reference)
+    })
 }
 
 /// What an import does with a row.
@@ -126,7 +176,7 @@ pub struct Refusal {
     pub error: RowError,
     /// The kind of conflict, or `rejected` if the contract would refuse the row's request.
     pub cause: Option<&'static str>,
-    /// The suspension that the import records although the row's terms are refused.
+    /// The suspension that the import records although the row is refused.
     pub status: Option<StatusChange>,
 }
 
@@ -164,10 +214,8 @@ impl Refusal {
     /// Adds the suspension that a row states, if the row names an authorization of the ledger.
     #[must_use]
     pub fn with_suspension(self, row: &Row, facts: &Facts, options: PlanOptions) -> Refusal {
-        let is_same = |it: &&Recorded| {
-            [facts.tag, row.operator].iter().flatten().all(|tag| *tag == it.operator)
-        };
-        let known = facts.ledger.get(&row.number).filter(is_same).zip(facts.timeline.as_ref());
+        let number = facts.twin(row).unwrap_or(&facts.number);
+        let known = facts.ledger.get(number).zip(facts.timeline.as_ref());
         let is_out = row
             .status
             .as_ref()
@@ -175,10 +223,25 @@ impl Refusal {
         let Some(reason) = options.statuses.filter(|_| is_out && known.is_some()) else {
             return self;
         };
-        match (Statuses { reason, today: facts.today, renews: facts.renews })
-            .decide(row, known, false)
+        let rules = Statuses { reason, today: facts.today, renews: facts.renews };
+        let mut row = Row { number: number.clone(), ..row.clone() };
+        let mut decided = rules.decide(&row, known, false);
+        // Without a usable date, the suspension counts from its recording.
+        if decided
+            .as_ref()
+            .is_err_and(|it| ["bad-status-date", "status-in-future"].contains(&&*it.code))
         {
+            row.since = Since::Unstated;
+            decided = rules.decide(&row, known, false);
+        }
+        match decided {
             Ok(status) => Refusal { status: status.filter(StatusChange::suspends), ..self },
+            // The status of an authorization that may be another firm's explains nothing.
+            Err(_)
+                if matches!(self.cause, Some("number-taken" | "other-tag" | "similar-number")) =>
+            {
+                self
+            }
             Err(error) => error.into(),
         }
     }
@@ -188,8 +251,23 @@ impl Plan {
     /// Plans a row. The caller then has the contract try [`Plan::first_request`].
     ///
     /// # Errors
-    /// If the row's status or terms contradict the ledger.
+    /// If the row's status or terms contradict the ledger. No such refusal holds back the row's suspension.
     pub fn of(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
+        let mut plan = Plan::compare(&facts.row(row), facts, options)
+            .map_err(|it| it.with_suspension(row, facts, options))?;
+        if facts.number != row.number && plan.first_request().is_some() {
+            let to = facts.number.clone();
+            plan.changes.push(Change { field: "number", from: row.number.clone(), to });
+        }
+        // An alias selects no authorization, so the number alone does.
+        let request = plan.request.as_mut().and_then(Value::as_object_mut);
+        if let Some(request) = request.filter(|_| facts.is_merged()) {
+            request.retain(|field, _| field != "scheme" && field != "identifier");
+        }
+        Ok(plan)
+    }
+
+    fn compare(row: &Row, facts: &Facts, options: PlanOptions) -> Result<Plan, Refusal> {
         let Facts { tag, today, renews, .. } = *facts;
         let known = facts.ledger.get(&row.number).zip(facts.timeline.as_ref());
         // Only the earlier versions show that a row would undo an amendment.
@@ -219,11 +297,13 @@ impl Plan {
         if let Some(error) = disagreement(row, standing, today).filter(|_| reason.is_none()) {
             return Err(error.into());
         }
-        let conflict = |cause, reason, hint| {
-            Refusal::conflict(row, cause, reason, hint).with_suspension(row, facts, options)
-        };
+        let conflict = |cause, reason, hint: &str| Refusal::conflict(row, cause, reason, hint);
         let (verdict, mut changes) = match verdict {
             Verdict::Conflict { cause, reason, hint } => return Err(conflict(cause, reason, hint)),
+            Verdict::OtherOperator => {
+                let (reason, hint) = facts.other_operator(row);
+                return Err(conflict("number-taken", reason, &hint));
+            }
             Verdict::Amend(..) if !renews && amends.is_some_and(|it| it.name().is_some()) => {
                 let reason = "this channel's aeo contract cannot renew an authorization, correct a first day, or amend after the end";
                 let hint = "the members must upgrade the contract aeo by a proposal (docs/operating/UPGRADING.md)";

@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use super::{
     details::Address,
     difference::{Amendment, Recorded, texts},
-    status::{Since, Status},
+    status::{Decision, Since, Status},
     wire::ListedRow,
 };
 use crate::Place;
@@ -65,6 +65,8 @@ pub struct Row {
     pub status: Option<Arc<Status>>,
     /// The time since which that status applies.
     pub since: Since,
+    /// The user's decision on the row's status.
+    pub decision: Option<Decision>,
     /// What the file cannot say.
     pub omissions: Omissions,
     /// The operator's legal name.

@@ -1,7 +1,9 @@
 //! Statuses in an import file. A row whose status disagrees with the ledger is invalid, unless the user has the import
 //! apply statuses.
 
-use precinto_protocol::aeo::{Date, Standing};
+use std::collections::BTreeSet;
+
+use precinto_protocol::aeo::{Date, Standing, normalize_number};
 use precinto_tabular::Remedy;
 use serde::{Deserialize, Serialize};
 
@@ -56,6 +58,33 @@ impl Since {
             Since::Second(time_ms) => Some((time_ms, time_ms + 999)),
             Since::Unstated | Since::Unreadable => None,
         }
+    }
+}
+
+/// The user's decision on a row that lists a suspended authorization as valid.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Decision {
+    /// The row ends the suspension, although the row has no date.
+    Reinstate,
+    /// The suspension continues, and the rest of the row is imported.
+    KeepSuspended,
+}
+
+impl Decision {
+    /// Sets this decision in the rows with these numbers.
+    ///
+    /// # Errors
+    /// If no row has one of the numbers, or that row has the other decision.
+    pub fn set(self, rows: &mut [Row], numbers: &[String]) -> Result<(), String> {
+        let normal = |it: &String| normalize_number(it).unwrap_or_else(|| shortened(it));
+        let mut open: BTreeSet<String> = numbers.iter().map(normal).collect();
+        for row in rows.iter_mut().filter(|it| open.remove(&it.number)) {
+            if row.decision.replace(self).is_some_and(|it| it != self) {
+                return Err(format!("{} cannot be both reinstated and kept suspended", row.number));
+            }
+        }
+        open.first().map_or(Ok(()), |it| Err(format!("no valid row has the number {it:?}")))
     }
 }
 

@@ -248,6 +248,31 @@ fn a_name_becomes_a_record_and_changes_nothing_else_of_an_existing_one() {
     assert_eq!(row(GOOD).details(), None);
 }
 
+#[test]
+fn the_record_of_a_merged_operator_keeps_both_identifiers() {
+    let old = only_row(&csv(",Name", &format!("{GOOD},Lanas SA")));
+    let filed = old.details().unwrap();
+    let new = Row { identifier: Some((Scheme::Duns, "150483782".into())), ..old.clone() };
+    let both = [old.identifier.unwrap(), new.identifier.clone().unwrap()];
+    let naming = |record| Naming::of(&new, record).unwrap().merging(record, &both);
+    let Naming::Merged(merged) = naming(NamedRecord::Filed(&filed)) else { panic!("not merged") };
+    assert_eq!(Holder::of(&merged).identifiers, both);
+    assert_eq!(naming(NamedRecord::Filed(&merged)), Naming::Unchanged);
+    let Naming::New(first) = naming(NamedRecord::Absent { is_behind: false }) else {
+        panic!("not new")
+    };
+    assert_eq!(Holder::of(&first).identifiers.len(), 2);
+}
+
+#[test]
+fn a_decision_needs_its_row_and_excludes_the_other_decision() {
+    let mut rows = [row(GOOD)];
+    let mut set = |decision: Decision, number: &str| decision.set(&mut rows, &[number.into()]);
+    assert!(set(Decision::Reinstate, "UY-2").unwrap_err().contains("no valid row"));
+    assert_eq!(set(Decision::Reinstate, "uy 1"), Ok(()));
+    assert!(set(Decision::KeepSuspended, "UY-1").unwrap_err().contains("both"));
+}
+
 proptest! {
     /// The terms that an export writes are read back unchanged, with each separator and with quotes.
     #[test]

@@ -12,11 +12,14 @@ use serde_json::{Value, json};
 
 use super::{
     Recorded, Row,
-    status::{Listed, Since, disagreement, status_error},
+    status::{Decision, Listed, Since, disagreement, status_error},
 };
 use crate::RowError;
 
 const NOT_GRANTED: &str = "not-granted";
+
+/// The reference of a change that a row's status causes. A row without a date may end such a suspension.
+pub(super) const FROM_LIST: &str = "from-list";
 
 /// The versions of an authorization, as far as a change of status depends on them.
 #[derive(Clone, Debug)]
@@ -29,13 +32,15 @@ pub struct Timeline {
     pub has_proposal: bool,
     /// Whether the authorization is suspended only because an earlier list lacked it.
     pub was_missing: bool,
+    /// Whether a person, and no import, made the present suspension or a scheduled one.
+    pub is_manual: bool,
 }
 
 /// What an import does about a row whose status differs from the ledger.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 pub struct StatusChange {
     /// With a request: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without one: `proposal-pending`,
-    /// `already-recorded`, `expired` or `not-granted`.
+    /// `already-recorded`, `kept`, `expired` or `not-granted`.
     pub code: &'static str,
     /// The change, or the reason why none is due, for people.
     pub detail: String,
@@ -113,7 +118,8 @@ impl Statuses {
     /// a known one the row's terms. Returns `None` if the row's status agrees with the ledger.
     ///
     /// # Errors
-    /// If no change leads to the row's status, the list is older than the ledger, or a scheduled change contradicts it.
+    /// If no change leads to the row's status, the list is older than the ledger, a scheduled change contradicts it, or a
+    /// row without a date would end a suspension that a person made.
     pub fn decide(
         self,
         row: &Row,
@@ -162,7 +168,7 @@ impl Statuses {
                 self.due(
                     row,
                     change,
-                    (Action::Suspend, 1),
+                    (Action::Suspend, 1, FROM_LIST),
                     self.effective_ms(row, row.valid_from.start_ms())?,
                 )
             }
@@ -205,6 +211,9 @@ impl Statuses {
             Listed::Valid | Listed::Suspended if present == wanted => {
                 return recorded(&timeline.present());
             }
+            Listed::Valid if row.decision == Some(Decision::KeepSuspended) => {
+                return Ok(Some(StatusChange::new("kept", "stays suspended, as you decided")));
+            }
             _ => {}
         }
         // The row would undo this change. Its date says nothing about a suspension for its absence.
@@ -232,12 +241,14 @@ impl Statuses {
             |it: &&Moment| effective_ms.is_some_and(|time_ms| it.effective_ms <= time_ms);
         let is_scheduled = others.first().filter(|it| it.status == Some(wanted)).filter(is_by_then);
         let (began, follows) = (Date::of_ms(began_ms), moments.len() + usize::from(amends));
+        // A suspension that replaces a person's suspension remains that person's decision.
+        let reference = if timeline.is_manual { "" } else { FROM_LIST };
         let due = |code, action, detail: String| {
             let change = StatusChange {
                 undoes: undone_ms.map(|_| began.to_string()),
                 ..StatusChange::new(code, detail)
             };
-            Ok(Some(self.due(row, change, (action, follows), effective_ms)))
+            Ok(Some(self.due(row, change, (action, follows, reference), effective_ms)))
         };
         let is_out = present == AeoStatus::Suspended || is_scheduled.is_some();
         match (listed, ends.first(), is_scheduled) {
@@ -269,6 +280,13 @@ impl Statuses {
                         format!("contradicts a change that is scheduled for {}", day(next));
                     let hint = "correct the status, or reinstate the authorization separately";
                     return Err(status_error(row, "status-scheduled", reason, hint));
+                }
+                if timeline.is_manual && row.since == Since::Unstated && row.decision.is_none() {
+                    let reason = format!(
+                        "has no date, and would end the suspension of {began}, which is not marked as an import's"
+                    );
+                    let hint = "the list may be older than the suspension: add status_since, or decide this row";
+                    return Err(status_error(row, "status-undated", reason, hint));
                 }
                 let cause = if *was_missing { ", when a list lacked it" } else { "" };
                 due(
@@ -319,14 +337,14 @@ impl Statuses {
         self,
         row: &Row,
         mut change: StatusChange,
-        (action, follows): (Action, usize),
+        (action, follows, reference): (Action, usize, &str),
         effective_ms: Option<u64>,
     ) -> StatusChange {
         let mut request = json!({
             "action": action.name(),
             "number": row.number,
             "class": self.reason.name(),
-            "reference": "",
+            "reference": reference,
             "follows": follows,
         });
         if action == Action::Revoke && self.renews {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     details::Address,
     row::{ListedTerms, Omissions, Row},
-    status::{Listed, Since, Status},
+    status::{Decision, Listed, Since, Status},
 };
 use crate::Place;
 
@@ -39,6 +39,8 @@ pub struct ListedRow {
     publish: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     status: Option<ListedStatus>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    decision: Option<Decision>,
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -88,6 +90,7 @@ impl From<Row> for ListedRow {
             consent: (!row.omissions.consent).then_some(row.terms.consent),
             publish: (!row.omissions.publish).then_some(row.terms.publish),
             status: row.status.map(Arc::unwrap_or_clone).map(status),
+            decision: row.decision,
             name: row.name,
             name_may_be_cut: row.omissions.end_of_name,
             address: row.address.map(Arc::unwrap_or_clone),
@@ -147,6 +150,7 @@ impl TryFrom<ListedRow> for Row {
             }),
             status: row.status.map(status).transpose()?.map(Arc::new),
             since,
+            decision: row.decision,
             omissions: Omissions {
                 consent: row.consent.is_none(),
                 publish: row.publish.is_none(),

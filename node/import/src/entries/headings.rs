@@ -1,5 +1,6 @@
 //! Interprets the heading of a manifest's column: the kind of its values, and the party that they describe.
 
+use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::fold;
 
 /// Folded words of headings in English, Spanish, Portuguese and French.
@@ -7,11 +8,6 @@ const IDENTIFIERS: &str = "identifier identifiers identificador identificadores 
     identificacion identificacao taxid tin eori duns rut ruc cnpj cuit nit rfc nif siren siret cedula";
 const AUTHORIZATIONS: &str = "authorization authorizations authorisation authorisations certificate autorizacion \
     autorizacao autorisation certificado certificat";
-const PARTIES: &str = "operator company consignor consignee shipper exporter importer supplier trader holder seller buyer \
-    manufacturer carrier operador empresa exportador importador remitente consignador consignatario expedidor embarcador \
-    remetente destinatario proveedor fornecedor titular vendedor comprador fabricante transportista transportador \
-    operateur entreprise societe exportateur importateur expediteur destinataire chargeur fournisseur titulaire vendeur \
-    acheteur fabricant transporteur";
 const NAMES: &str =
     "name names nombre nombres nome nomes nom noms razon razao raison denominacion denomination";
 const CODES: &str = "id number numero no n nro num code codigo";
@@ -23,6 +19,26 @@ const COUNTRIES: &str = "country countries pais paises pays";
 /// Words for a party that do not say which party of a consignment it is.
 const ANY_PARTY: &str =
     "operator company holder trader operador empresa titular operateur entreprise societe";
+
+/// Words for the parties, by their role in the supply chain. A seller or a buyer may have any role.
+const PARTIES: [(Option<SupplyChainRole>, &str); 6] = [
+    (
+        Some(SupplyChainRole::Exporter),
+        "exporter shipper consignor exportador remitente consignador expedidor embarcador remetente exportateur expediteur \
+        chargeur",
+    ),
+    (
+        Some(SupplyChainRole::Importer),
+        "importer consignee importador consignatario destinatario importateur destinataire",
+    ),
+    (Some(SupplyChainRole::Manufacturer), "manufacturer fabricante fabricant"),
+    (Some(SupplyChainRole::Carrier), "carrier transportista transportador transporteur"),
+    (
+        None,
+        "supplier seller buyer proveedor fornecedor vendedor comprador fournisseur vendeur acheteur",
+    ),
+    (None, ANY_PARTY),
+];
 
 /// What a heading says about its column, from the best source of entries to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -75,9 +91,14 @@ pub(super) fn party(heading: &str) -> Option<&'static str> {
     words(heading).iter().filter_map(|it| party_of(it)).find(|it| !is_in(ANY_PARTY, it))
 }
 
+/// Returns the role of a [`party`].
+pub(super) fn role(party: &str) -> Option<SupplyChainRole> {
+    PARTIES.iter().find(|it| is_in(it.1, party))?.0
+}
+
 fn party_of(word: &str) -> Option<&'static str> {
     let forms = [Some(word), word.strip_suffix('s'), word.strip_suffix("es")];
-    PARTIES.split(' ').find(|it| forms.contains(&Some(it)))
+    PARTIES.iter().flat_map(|it| it.1.split(' ')).find(|it| forms.contains(&Some(it)))
 }
 
 fn words(heading: &str) -> Vec<String> {

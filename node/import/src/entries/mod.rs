@@ -5,19 +5,22 @@
 //! unless the file is evidently delimited text.
 
 mod headings;
+mod parties;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
     io::Cursor,
 };
 
+use precinto_protocol::aeo::SupplyChainRole;
 use precinto_tabular::{Cell, Error, Format, Head, Options, Remedy, ascii};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::headings::{Content, content};
-use self::headings::{is_country, party};
+pub use self::parties::Party;
+use self::{headings::is_country, parties::with_check_digit};
 use crate::{
-    Notice, aeo,
+    Notice,
     mapping::{is_same, label},
     problem::{Examples, shortened},
     sheets,
@@ -65,6 +68,10 @@ pub struct Entries {
     pub column: usize,
     /// The position of each part's column, in the order of [`PARTS`].
     pub columns: Columns,
+    /// The party that these columns describe, if their headings name one.
+    pub party: Option<Party>,
+    /// The role to check: the requested one, or else that of the party.
+    pub role: Option<SupplyChainRole>,
     /// Facts about the reading that the user should check.
     pub notices: Vec<Notice>,
 }
@@ -74,7 +81,7 @@ pub struct Entries {
 /// # Errors
 /// See [`Sheet::read`] and [`Sheet::entries`].
 pub fn read(file: &[u8], column: Option<&str>) -> Result<Entries, Error> {
-    Sheet::read(file, column, &Options::default())?.entries(&BTreeMap::new())
+    Sheet::read(file, column, &Options::default())?.entries(&BTreeMap::new(), None)
 }
 
 /// Whether a text is a code with many digits, which neither a heading nor a part of a name is.
@@ -224,31 +231,39 @@ impl Sheet {
         self.rows().iter().map(move |it| it.cell(column)).filter(|it| !it.is_empty())
     }
 
-    /// Returns the entries of the column that the user named, or else of the only or best column, with the other columns
-    /// about the same party. `parts` has the user's column for a part, or an empty text if none is to be read.
+    /// Returns the entries of one party: that of the column that the user named, or else the only party, or the one with
+    /// `role`. `parts` has the user's column for a part, or an empty text if none is to be read.
     ///
     /// # Errors
-    /// `bad-columns`, with the choices, if the named column does not exist or no single column is best.
-    pub fn entries(&self, parts: &BTreeMap<String, String>) -> Result<Entries, Error> {
+    /// `bad-columns`, with the choices, if the named column does not exist, or no single party or column is best.
+    pub fn entries(
+        &self,
+        parts: &BTreeMap<String, String>,
+        role: Option<SupplyChainRole>,
+    ) -> Result<Entries, Error> {
         let named = PARTS[..3].iter().filter_map(|it| parts.get(*it)).find(|it| !it.is_empty());
-        let column = self.choose(self.named.as_ref().or(named).map(String::as_str))?;
+        let named = self.named.as_ref().or(named).map(String::as_str);
+        let owners = self.owners();
+        let chosen = if named.is_some() { None } else { self.choose_party(role)? };
+        let column =
+            self.choose(named, |at| chosen.is_none_or(|it| owners[at] == Some(it.word)))?;
         let (columns, unclear) = self.companions(column, parts)?;
+        let owner = owners[column].or_else(|| columns.iter().find_map(|it| owners[it.1]));
+        let party = self.parties().into_iter().find(|it| Some(it.word) == owner);
+        let own_role = owner.and_then(headings::role);
+        let mut other_role = Examples::default();
+        if let Some(own) = own_role.filter(|own| role.is_some_and(|it| it != *own)) {
+            other_role.add(format_args!("{own}"));
+        }
         let headings = self.heading.map(|at| self.lines[at].cells.clone()).unwrap_or_default();
-        // Without its check digit, an identifier can be another operator's.
-        let has_digit = |at: usize| {
-            headings.get(at).and_then(|it| content(it)) == Some(Content::Identifier)
-                && headings.get(at + 1).and_then(|it| aeo::field(it)).as_deref()
-                    == Some("check_digit")
-        };
-        let split: Vec<usize> = columns.iter().map(|it| it.1).filter(|at| has_digit(*at)).collect();
+        let identifiers = columns.iter().find(|it| it.0 == PARTS[0]).map(|it| it.1);
+        let split = identifiers
+            .filter(|at| self.values(*at).any(is_code))
+            .and_then(|at| Some((at, self.check_digits(at)?)));
         let entry = |row: &Line| {
-            let value = |at: usize| {
-                let (text, digit) = (row.cell(at), row.cell(at + 1));
-                let is_split = split.contains(&at)
-                    && !text.is_empty()
-                    && !digit.is_empty()
-                    && !text.contains('-');
-                if is_split { format!("{text}-{digit}") } else { text.to_owned() }
+            let value = |at: usize| match split.filter(|it| it.0 == at) {
+                Some((_, digits)) => with_check_digit(row.cell(at), row.cell(digits)),
+                None => row.cell(at).to_owned(),
             };
             let parts = columns
                 .iter()
@@ -281,6 +296,7 @@ impl Sheet {
             sheets::notice(&self.head),
             titles.notice("titles", "skipped the lines above the headings"),
             decoded.notice("guessed-encoding", &guess),
+            other_role.notice("other-role", "checked another role than the headings name"),
             unclear
                 .notice(
                     "unclear-columns",
@@ -293,6 +309,8 @@ impl Sheet {
             headings,
             column,
             columns,
+            party,
+            role: role.or(own_role),
             notices: notices.into_iter().flatten().collect(),
         })
     }
@@ -308,16 +326,10 @@ impl Sheet {
             let message = format!("{:?} is not one of {}", shortened(other), PARTS.join(", "));
             return Err(Error::new("bad-columns", message, "name a part of an entry"));
         }
-        let part_of = |at: usize| match content(&headings[at]) {
-            _ if is_country(&headings[at]) => Some("country"),
-            Some(Content::Identifier) => Some("identifier"),
-            Some(Content::Number) if !self.counts_rows(at) => Some("number"),
-            Some(Content::Name) => Some("name"),
-            _ => None,
-        };
+        let part_of = |at: usize| self.part_of(at);
         let mut columns = BTreeMap::new();
         for (part, name) in named.iter().filter(|it| !it.1.is_empty()) {
-            columns.insert(part.as_str(), self.choose(Some(name))?);
+            columns.insert(part.as_str(), self.choose(Some(name), |_| true)?);
         }
         if !columns.values().any(|at| *at == column) {
             // Any part takes the only cell of a row, so the order matters only beside other columns.
@@ -331,26 +343,15 @@ impl Sheet {
             columns.extend(free.next().map(|it| (it, column)));
         }
         let known: Vec<usize> = (0..headings.len()).filter(|at| part_of(*at).is_some()).collect();
-        let parties: BTreeSet<&str> = known.iter().filter_map(|at| party(&headings[*at])).collect();
-        // Columns without a party that stand between two parties' columns describe the party before them.
-        let named_by = |at: usize| party(&headings[at]).filter(|_| known.contains(&at));
-        let before = |at: usize| (0..at).rev().find_map(named_by);
-        let is_between = |at: &usize| {
-            named_by(*at).is_none()
-                && before(*at)
-                    .zip((*at..headings.len()).find_map(named_by))
-                    .is_some_and(|it| it.0 != it.1)
-        };
-        let is_grouped = known.iter().any(is_between);
-        let party_at =
-            |at: usize| party(&headings[at]).or_else(|| before(at).filter(|_| is_grouped));
-        let own = party_at(column).or(parties.first().copied().filter(|_| parties.len() == 1));
+        let owners = self.owners();
+        let parties: BTreeSet<&str> = known.iter().filter_map(|at| owners[*at]).collect();
+        let own = owners[column].or(parties.first().copied().filter(|_| parties.len() == 1));
         for part in PARTS.into_iter().filter(|it| !named.contains_key(*it)) {
             let is_free =
                 |at: &usize| part_of(*at) == Some(part) && !columns.values().any(|it| it == at);
             let of = |whose| {
                 Vec::from_iter(
-                    known.iter().copied().filter(is_free).filter(|at| party_at(*at) == whose),
+                    known.iter().copied().filter(is_free).filter(|at| owners[*at] == whose),
                 )
             };
             let (mut found, is_clear) = (of(own), own.is_some() || parties.is_empty());
@@ -381,12 +382,29 @@ impl Sheet {
         Ok((columns, unclear))
     }
 
+    /// Returns the part of an entry that a column's heading names.
+    fn part_of(&self, at: usize) -> Option<&'static str> {
+        let heading = &self.head.headings[at];
+        match content(heading) {
+            _ if is_country(heading) => Some("country"),
+            Some(Content::Identifier) => Some("identifier"),
+            Some(Content::Number) if !self.counts_rows(at) => Some("number"),
+            Some(Content::Name) => Some("name"),
+            _ => None,
+        }
+    }
+
     /// Whether a column numbers the rows, or is empty.
     fn counts_rows(&self, at: usize) -> bool {
         self.values(at).zip(1_u64..).all(|it| it.0 == it.1.to_string())
     }
 
-    fn choose(&self, named: Option<&str>) -> Result<usize, Error> {
+    /// Returns the `named` column, or else the best of those that are `eligible`.
+    fn choose(
+        &self,
+        named: Option<&str>,
+        eligible: impl Fn(usize) -> bool,
+    ) -> Result<usize, Error> {
         let headings = &self.head.headings;
         let used = used_columns(&self.lines[self.heading.unwrap_or(0)..]);
         let (found, cause): (Vec<usize>, String) = match named {
@@ -402,7 +420,7 @@ impl Sheet {
             None => {
                 let rank = |at: usize| {
                     content(&headings[at])
-                        .filter(|it| *it != Content::Vague && !self.counts_rows(at))
+                        .filter(|it| *it != Content::Vague && eligible(at) && !self.counts_rows(at))
                 };
                 let best = used.iter().filter_map(|at| rank(*at)).min();
                 let found = used.iter().copied().filter(|at| best.is_some() && rank(*at) == best);

@@ -1,6 +1,9 @@
 //! Lists of operators to check.
 
-use precinto_import::entries::{MAX_ENTRIES, read};
+use std::collections::BTreeMap;
+
+use precinto_import::entries::{MAX_ENTRIES, Sheet, read};
+use precinto_tabular::Options;
 
 use crate::sheets::workbook;
 
@@ -54,6 +57,67 @@ fn the_best_column_is_chosen_and_no_row_is_dropped() {
 }
 
 #[test]
+fn a_party_selects_its_columns_and_sets_the_role() {
+    const INBOUND: &str = "B/L,Shipper,Shipper country,Consignee,Consignee tax ID";
+    for (headings, column, role, expected) in [
+        ("B/L,Exporter,Exporter ID", None, None, "Exporter as exporter: Exporter ID, Exporter"),
+        ("B/L,Exporter", None, Some("importer"), "Exporter as importer: Exporter, other-role"),
+        ("RUT,Razón social", None, None, "- as any: RUT, Razón social"),
+        ("Seller,Weight", None, None, "Seller as any: Seller"),
+        (INBOUND, None, None, "role? exporter, importer"),
+        (INBOUND, None, Some("exporter"), "Shipper as exporter: Shipper, Shipper country"),
+        (INBOUND, None, Some("importer"), "Consignee as importer: Consignee tax ID, Consignee"),
+        (INBOUND, Some("Shipper"), None, "Shipper as exporter: Shipper, Shipper country"),
+        (INBOUND, None, Some("carrier"), "column? Shipper, Consignee"),
+        ("Shipper,Exporter ID", None, Some("exporter"), "column? Shipper, Exporter ID"),
+        ("RUT,Razón social,Carrier", None, None, "column? RUT, Carrier"),
+        (
+            "Exportador,NIT,Importador,RUC",
+            None,
+            Some("importer"),
+            "Importador as importer: RUC, Importador",
+        ),
+    ] {
+        let file = format!("{headings}\n{}", headings.replace(|it| it != ',', "x"));
+        let sheet = Sheet::read(file.as_bytes(), column, &Options::default()).unwrap();
+        let outcome = match sheet.entries(&BTreeMap::new(), role.map(|it| it.parse().unwrap())) {
+            Ok(found) => {
+                let party = found.party.map_or("-", |it| &found.headings[it.column]);
+                let columns = found.columns.iter().map(|it| &*found.headings[it.1]);
+                let told = Vec::from_iter(columns.chain(found.notices.iter().map(|it| it.code)));
+                format!(
+                    "{party} as {}: {}",
+                    found.role.map_or("any", |it| it.name()),
+                    told.join(", ")
+                )
+            }
+            Err(error) => {
+                error.remedy.map(|it| format!("{}? {}", it.option, it.values.join(", "))).unwrap()
+            }
+        };
+        assert_eq!(outcome, expected, "{headings} {role:?}");
+    }
+}
+
+#[test]
+fn a_check_digit_in_its_own_column_joins_only_its_own_identifier() {
+    for (text, column, expected) in [
+        (
+            "NIT,Razón social,DV\n890903938,A,8\n890903938-8,A,8",
+            None,
+            "2:890903938-8|3:890903938-8",
+        ),
+        ("Exporter ID,Exporter check digit\n20-12345678,6", None, "2:20-12345678-6"),
+        ("DV exportador,NIT exportador\n8,890903938", None, "2:890903938-8"),
+        ("RUT,DV\n76777128,\n217710000011,\n,", None, "2:76777128-|3:217710000011"),
+        ("Shipper ID,Consignee ID,DV\n150000014,76777128,2", Some("1"), "2:150000014"),
+        ("Shipper ID,Consignee DV\n150000014,2", None, "2:150000014"),
+    ] {
+        assert_eq!(entries(text, column), expected, "{text}");
+    }
+}
+
+#[test]
 fn a_column_is_named_by_its_heading_or_its_position() {
     let (parties, bare) = ("Consignor,Consignee\nA,B", "217770090017\tLanas\n214033020011\tHilos");
     assert_eq!(entries(parties, Some("consignee")), "2:B");
@@ -99,11 +163,16 @@ fn the_columns_about_one_party_are_read_together() {
             Some("Shipper"),
             "name=Shipper country=Shipper country",
         ),
-        ("Shipper,Consignee,Consignee RUT", None, "identifier=Consignee RUT name=Consignee"),
+        (
+            "Shipper,Consignee,Consignee RUT",
+            Some("Consignee"),
+            "identifier=Consignee RUT name=Consignee",
+        ),
         ("Shipper,Consignee,Consignee RUT", Some("Shipper"), "identifier=Shipper"),
-        ("Shipper,RUT,Consignee", None, "identifier=RUT name=Shipper"),
+        ("Shipper,RUT,Consignee", Some("Shipper"), "identifier=RUT name=Shipper"),
         ("Exportador,País,Consignatario", Some("Exportador"), "name=Exportador country=País"),
-        ("Shipper,Consignee,RUT", None, "identifier=RUT unclear-columns"),
+        ("RUT,Razón social,Carrier", Some("RUT"), "identifier=RUT name=Razón social"),
+        ("Shipper,Consignee,RUT", Some("RUT"), "identifier=RUT unclear-columns"),
         ("Shipper,Consignee,Country", Some("Shipper"), "identifier=Shipper unclear-columns"),
     ] {
         let found = read(format!("{headings}\nLanas,Sur,Norte").as_bytes(), column).unwrap();

@@ -1,29 +1,80 @@
 //! Whether a document mentions a person or a firm in any of its fields.
 
-use precinto_protocol::aeo::Scheme;
+use std::sync::Arc;
+
+use precinto_protocol::{aeo::Scheme, hash::Hash};
 use precinto_records::equivalent_identifier;
 use serde_json::Value;
 
-use super::spelling::{fold, is_searched_within};
+use super::{
+    NameIndex, OperatorDetails,
+    spelling::{fold, is_searched_within},
+};
+use crate::Firm;
 
 /// A shorter identifier would be a part of many unrelated numbers.
 const MIN_IDENTIFIER_CHARS: usize = 6;
 
-/// The words of a name, and identifiers. A document mentions them if it has all words, or any identifier.
-#[derive(Clone, Debug)]
+/// Returns the lookup tag of a normalized identifier.
+type Tagger = Arc<dyn Fn(Scheme, &str) -> Hash + Send + Sync>;
+
+/// The words of a name, identifiers and firms. A document mentions them if it has all words, any identifier, or names
+/// one of the firms as an operator.
+#[derive(Clone)]
 pub struct Mention {
     words: Vec<String>,
     identifiers: Vec<String>,
+    /// The tags of all firms.
+    firms: Option<(Firm, Tagger)>,
+}
+
+impl NameIndex {
+    /// Returns the records with a legal or trading name that has all words of a query.
+    pub(crate) fn mentioned<'a>(
+        &'a self,
+        query: &'a Mention,
+    ) -> impl Iterator<Item = &'a OperatorDetails> {
+        let phrase = query.words.concat();
+        let has_words = move |name: &str| {
+            !phrase.is_empty()
+                && (query.words.iter().all(|it| has_word(name, it)) || has_phrase(name, &phrase))
+        };
+        self.names
+            .iter()
+            .flatten()
+            .filter(move |it| has_words(&it.spelling.folded))
+            .map(|it| &*it.record)
+    }
 }
 
 impl Mention {
     /// Creates the query from a text and normalized identifiers; `None` if it has neither a word nor an identifier.
     pub fn new(text: &str, operators: &[(Scheme, String)]) -> Option<Mention> {
         let words: Vec<String> = fold(text).split_whitespace().map(String::from).collect();
-        let equivalents = operators.iter().filter_map(|it| equivalent_identifier(it.0, &it.1));
-        let all = operators.iter().cloned().chain(equivalents);
-        let identifiers: Vec<String> = all.map(|it| fold(&it.1).replace(' ', "")).collect();
-        (!words.is_empty() || !identifiers.is_empty()).then_some(Mention { words, identifiers })
+        let identifiers: Vec<String> = operators.iter().flat_map(folded).collect();
+        let is_empty = words.is_empty() && identifiers.is_empty();
+        (!is_empty).then_some(Mention { words, identifiers, firms: None })
+    }
+
+    /// Adds firms. An authorization number counts only as an operator's identifier, because other fields have such numbers.
+    pub fn with_firms(mut self, firms: &[Firm], tag: Tagger) -> Mention {
+        let identifiers = firms.iter().flat_map(|it| &it.identifiers);
+        self.identifiers.extend(identifiers.filter(|it| it.0 != Scheme::Aeo).flat_map(folded));
+        let mut all = Firm::default();
+        all.tags.extend(firms.iter().flat_map(|it| &it.tags));
+        self.firms = (!firms.is_empty()).then_some((all, tag));
+        self
+    }
+
+    /// Whether the text at a pointer is an identifier of one of the firms.
+    fn is_of_firm(&self, document: &Value, pointer: &str, text: &str) -> bool {
+        let check = || {
+            let (firms, tag) = self.firms.as_ref()?;
+            let scheme = &document.pointer(pointer.strip_suffix("/value")?)?["scheme"];
+            let scheme: Scheme = scheme.as_str()?.parse().ok()?;
+            Some(firms.has(scheme, &scheme.normalize_stored(text).ok()?, &**tag))
+        };
+        check() == Some(true)
     }
 
     /// Returns the JSON pointers of the fields that match; none if the document does not mention the query.
@@ -32,20 +83,20 @@ impl Mention {
         let phrase = self.words.concat();
         let mut found = vec![false; self.words.len()];
         each_text(document, &mut String::new(), &mut |pointer, text| {
-            let (text, mut has_word) = (fold(text), false);
+            let is_of_firm = self.is_of_firm(document, pointer, text);
+            let text = fold(text);
+            let mut has_any = false;
             for (word, is_found) in self.words.iter().zip(&mut found) {
-                let is_here = match word.starts_with(is_searched_within) {
-                    true => text.contains(word),
-                    false => text.split(' ').any(|it| it == word),
-                };
+                let is_here = has_word(&text, word);
                 *is_found |= is_here;
-                has_word |= is_here;
+                has_any |= is_here;
             }
-            if self.identifiers.iter().any(|it| has_identifier(&text, it))
+            if is_of_firm
+                || self.identifiers.iter().any(|it| has_identifier(&text, it))
                 || has_phrase(&text, &phrase)
             {
                 places.push(pointer.to_owned());
-            } else if has_word {
+            } else if has_any {
                 of_words.push(pointer.to_owned());
             }
         });
@@ -53,6 +104,19 @@ impl Mention {
             places.extend(of_words);
         }
         places
+    }
+}
+
+/// Returns an identifier and its equivalent as [`has_identifier`] compares them.
+fn folded(identifier: &(Scheme, String)) -> Vec<String> {
+    let equivalent = equivalent_identifier(identifier.0, &identifier.1);
+    [identifier].into_iter().chain(&equivalent).map(|it| fold(&it.1).replace(' ', "")).collect()
+}
+
+fn has_word(text: &str, word: &str) -> bool {
+    match word.starts_with(is_searched_within) {
+        true => text.contains(word),
+        false => text.split(' ').any(|it| it == word),
     }
 }
 

@@ -3,7 +3,7 @@
 use precinto_protocol::{
     aeo::{
         Alias, AliasMode, Period, PublicIdentifier,
-        Scheme::{self, BrCnpj, Duns, Tin, UyRut},
+        Scheme::{self, Aeo, BrCnpj, Duns, Tin, UyRut},
     },
     records::RecordId,
 };
@@ -18,6 +18,7 @@ const RUT: Identifier = (UyRut, "214033020011");
 const TIN: Identifier = (Tin, "UY214033020011");
 const HEAD: Identifier = (BrCnpj, "47318265000104");
 const BRANCH: Identifier = (BrCnpj, "47318265000287");
+const NUMBER: Identifier = (Aeo, "U1");
 const SECRET: Identifier = (Duns, "150000011");
 const FOREIGN: Identifier = (Duns, "150000012");
 const LISTED: Identifier = (Duns, "150000013");
@@ -83,7 +84,7 @@ fn a_search_gets_every_identifier_that_the_node_knows() {
     let searched = |it: Identifier, names| {
         let (members, countries, country) = (&[], &[], |_: &str| None);
         let checker = Checker { register, names, removals, members, countries, tag: &tag, country };
-        Vec::from_iter(checker.identifiers(it.0, it.1, BR, world.now()))
+        Vec::from_iter(checker.firm(it.0, it.1, BR).identifiers)
     };
     let all = |identifiers: &[Identifier]| {
         let mut all: Vec<_> = identifiers.iter().map(|it| (it.0, it.1.to_owned())).collect();
@@ -91,9 +92,13 @@ fn a_search_gets_every_identifier_that_the_node_knows() {
         all
     };
     for typed in [RUT, TIN, HEAD, BRANCH, LISTED] {
-        assert_eq!(searched(typed, Some(names)), all(&[RUT, HEAD, LISTED]), "{typed:?}");
+        assert_eq!(searched(typed, Some(names)), all(&[NUMBER, RUT, HEAD, LISTED]), "{typed:?}");
     }
-    assert_eq!(searched(SECRET, Some(names)), all(&[RUT, HEAD, LISTED, SECRET]));
+    assert_eq!(searched(SECRET, Some(names)), all(&[NUMBER, RUT, HEAD, LISTED, SECRET]));
     assert_eq!(searched(FOREIGN, Some(names)), all(&[FOREIGN]));
-    assert_eq!(searched(TIN, None), all(&[RUT, HEAD]), "the caller may not read the record");
+    assert_eq!(
+        searched(TIN, None),
+        all(&[NUMBER, RUT, HEAD]),
+        "the caller may not read the record"
+    );
 }

@@ -2,10 +2,10 @@
 
 use precinto_protocol::aeo::{
     AeoStatus,
-    Scheme::{BrCnpj, Duns, UyRut},
+    Scheme::{BrCnpj, ClRut, CoNit, Duns, UyRut},
     verdict::Inquiry,
 };
-use precinto_register::{Entry, Part};
+use precinto_register::{Checked, Entry, Part};
 
 use crate::{
     checks::{brief, expect},
@@ -23,6 +23,74 @@ fn world() -> World {
     world
 }
 
+/// Checks a row whose identifier, number, name and country are separated by `|`.
+pub(crate) fn check_cells(world: &World, cells: &str) -> Checked {
+    let [identifier, number, name, country] = cells.split('|').collect::<Vec<_>>()[..] else {
+        unreachable!()
+    };
+    let inquiry = Inquiry::new(BR.into(), world.now());
+    world.check_row(Entry { identifier, number, name, country }, None, &inquiry)
+}
+
+#[test]
+fn a_nit_without_its_check_digit_finds_its_holder_and_no_stranger() {
+    let mut world = World::new();
+    world.grant(UY, "N-1", (CoNit, "8909039388"), "Café Andino S.A.S.");
+    // The same digits are the complete numbers of other taxpayers.
+    world.grant(UY, "N-2", (CoNit, "0890903938"), "Ana Ruiz");
+    world.grant(UY, "N-3", (ClRut, "76777128"), "");
+    for (cells, expected) in [
+        ("NIT 890.903.938|||", "identifier due N-1"),
+        ("CO890903938|||", "identifier due N-1"),
+        ("CO 89090393-8|||", "identifier due N-2"),
+        ("890903938||CAFE ANDINO SAS|", "identifier due N-1"),
+        ("890903938-|N-1||", "identifier due N-1"),
+        ("Café Andino S.A.S., NIT 890.903.938|||", "identifier due N-1"),
+        ("890903938|||", "similar similar - N-1"),
+        ("890903938|||PE", "similar country-differs - N-1"),
+        ("890903938||Ana Ruiz|", "similar name-differs - N-1,N-2"),
+        ("NIT 89090393|||", "none not-found -"),
+        ("76777128|||", "identifier due N-3"),
+        ("76777128-|||", "invalid damaged-identifier -"),
+    ] {
+        assert_eq!(brief(&check_cells(&world, cells)), expected, "{cells}");
+    }
+    let inquiry = Inquiry::new(BR.into(), world.now());
+    assert_eq!(brief(&world.check_as("890903938", Some(CoNit), &inquiry)), "identifier due N-1");
+    world.grant(UY, "N-4", (Duns, "890903938"), "");
+    expect(&world, &[("890903938", "ambiguous ambiguous - N-4,N-1")]);
+}
+
+#[test]
+fn an_officer_decides_only_among_the_candidates_of_a_name_that_nothing_contradicts() {
+    let mut world = world();
+    world.grant(UY, "M-6", (UyRut, "214063110019"), "Aserradero Nuevo S.R.L.");
+    world.set(UY, "M-3", AeoStatus::Withdrawn, None);
+    let inquiry = Inquiry::new(BR.into(), world.now());
+    for (cells, member, number, expected) in [
+        ("||Quimica Albatross SA|", UY, "M-1", Some("name due M-1")),
+        ("N/A||Quimica Albatross SA|UY", UY, "M-1", Some("name due M-1")),
+        ("||Cueros S.A.|", CL, "M-5", Some("name no-arrangement M-5")),
+        ("||Quimica Albatross SA|", UY, "M-2", None),
+        ("||Quimica Albatross SA|CL", UY, "M-1", None),
+        ("||Quimica Albatross SA|Atlantis", UY, "M-1", None),
+        ("211000010012||Quimica Albatross SA|", UY, "M-1", None),
+        ("217610870014||Fachada Trading Ltd|", UY, "M-1", None),
+        ("|M-5||", UY, "M-5", None),
+        // The holder has another name now.
+        ("||Maderera Cerro Pelado|", UY, "M-3", None),
+    ] {
+        let open = check_cells(&world, cells);
+        assert!(open.verdict.is_none() && !open.others.is_empty(), "{cells}");
+        let confirmed = world.with_checker(|it| it.confirmed(&open, member, number, &inquiry));
+        assert_eq!(confirmed.as_ref().map(brief).as_deref(), expected, "{cells}");
+    }
+    let id = |cells| check_cells(&world, cells).open_name.unwrap().spelling;
+    assert_eq!(id("||Quimica Albatross SA|UY"), id("||QUIMICA  ALBATROSS, S.A.|URUGUAY (UY)"));
+    assert_ne!(id("||Quimica Albatross SA|UY"), id("||Quimica Albatross SA|"));
+    assert_ne!(id("||Quimica Albatross SA|"), id("||Quimica Albatross SRL|"));
+}
+
 #[test]
 fn every_cell_of_a_row_must_fit_the_operator() {
     let world = world();
@@ -30,7 +98,12 @@ fn every_cell_of_a_row_must_fit_the_operator() {
         ("||Química Albatros S.A.|UY", "name due M-1 [name, country]"),
         ("||Química Albatros S.A.|", "name due M-1 [name]"),
         ("||Química Albatros S.A.|CL", "similar country-differs - M-1 []"),
-        ("||Química Albatros S.A.|Atlantis", "similar country-differs - M-1 []"),
+        ("||Química Albatros S.A.|Atlantis", "similar country-unreadable - M-1 []"),
+        ("||Química Albatros S.A.|URUGUAY (UY)", "name due M-1 [name, country]"),
+        ("||Química Albatros S.A.|UY - URUGUAY", "name due M-1 [name, country]"),
+        ("||Química Albatros S.A.|URUGUAY (CL)", "similar country-unreadable - M-1 []"),
+        ("||Química Albatros S.A.|Atlantis (UY)", "similar country-unreadable - M-1 []"),
+        ("217610870014|||Atlantis", "identifier due M-1 [identifier]"),
         ("217610870014|||CL", "similar country-differs - M-1 []"),
         ("217586480010||Fachada Trading Ltd|", "similar name-differs - M-2 []"),
         ("217586480010||Química Albatros S.A.|", "similar name-differs - M-2,M-1 []"),
@@ -50,11 +123,11 @@ fn every_cell_of_a_row_must_fit_the_operator() {
         ("|M-5||CL", "number no-arrangement M-5 [number, country]"),
         ("|||UY", "invalid empty - []"),
     ] {
-        let [identifier, number, name, country] = cells.split('|').collect::<Vec<_>>()[..] else {
-            unreachable!()
-        };
-        let inquiry = Inquiry::new(BR.into(), world.now());
-        let checked = world.check_row(Entry { identifier, number, name, country }, None, &inquiry);
+        let checked = check_cells(&world, cells);
+        assert_eq!(
+            checked.unreadable_country,
+            cells.contains("Atlantis") || cells.ends_with("(CL)")
+        );
         let evidence: Vec<_> = checked.evidence.iter().map(|it| it.name()).collect();
         assert_eq!(format!("{} [{}]", brief(&checked), evidence.join(", ")), expected, "{cells}");
     }

@@ -178,12 +178,24 @@ impl World {
         scheme: Option<Scheme>,
         inquiry: &Inquiry,
     ) -> Checked {
+        self.with_checker(|it| it.check(entry, scheme, inquiry))
+    }
+
+    pub(crate) fn with_checker<T>(&self, work: impl FnOnce(&Checker<'_>) -> T) -> T {
         const COUNTRIES: [&str; 4] = ["BR", "CL", "PE", "UY"];
         let (World { register, names, removals, .. }, countries) =
             (self, &COUNTRIES.map(String::from));
         let members = &[BR, CL, "pe-sunat", UY].map(String::from);
-        let country = |text: &str| COUNTRIES.into_iter().find(|it| *it == text);
-        Checker { register, names: Some(names), removals, members, countries, tag: &tag, country }
-            .check(entry, scheme, inquiry)
+        let country =
+            |text: &str| COUNTRIES.into_iter().find(|it| *it == text.replace("URUGUAY", "UY"));
+        work(&Checker {
+            register,
+            names: Some(names),
+            removals,
+            members,
+            countries,
+            tag: &tag,
+            country,
+        })
     }
 }

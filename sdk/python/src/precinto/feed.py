@@ -67,6 +67,8 @@ class AuthorizationState:
     arrangements: tuple[ArrangementResult, ...]
     transitions: int
     """Number of entries in the authorization's history."""
+    tags: tuple[str, ...] = ()
+    """The lookup tags of the operator and of its aliases; empty from a node before release 0.5."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

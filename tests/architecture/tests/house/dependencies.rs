@@ -37,6 +37,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
     ("precinto-sample", Some(&[PROTOCOL])),
     ("precinto-network", Some(&[PROTOCOL])),
     ("precinto-exchange", Some(&[PROTOCOL, DURABILITY])),
+    ("precinto-wire", Some(&[])),
     (
         "precinto-api",
         Some(&[
@@ -47,6 +48,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
             "precinto-records",
             "precinto-register",
             "precinto-tabular",
+            "precinto-wire",
         ]),
     ),
     (
@@ -99,6 +101,7 @@ const MAIN: &[(&str, Option<&[&str]>)] = &[
             "precinto-server",
             "precinto-storage",
             "precinto-vm",
+            "precinto-wire",
         ]),
     ),
     ("precinto-architecture-tests", None),

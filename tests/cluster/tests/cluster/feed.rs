@@ -89,7 +89,7 @@ impl Consumer {
     fn state(&self) -> [Vec<Value>; 3] {
         let of = |kind: &'static str| self.items.values().filter(move |it| it["type"] == kind);
         let rows = of("authorization")
-            .map(|it| without(&it["authorization"], &["consent", "transitions"]));
+            .map(|it| without(&it["authorization"], &["consent", "tags", "transitions"]));
         let results = of(TYPE)
             .map(|it| json!([without(&it["record"], &["reference", "happened"]), it["document"]]));
         let training =

@@ -105,6 +105,69 @@ async fn a_list_with_bad_rows_is_imported_only_without_them() {
     assert_eq!(authorization.terms.identifier, None);
 
     a_spreadsheet_is_understood_and_its_names_are_kept(&network).await;
+    a_new_tax_number_and_an_old_list_leave_no_suspended_firm_valid(&network).await;
+}
+
+async fn a_new_tax_number_and_an_old_list_leave_no_suspended_firm_valid(network: &Network) {
+    let file = network.root().join("national.csv");
+    let write = |merged: &str, mistyped: &str, status: &str| {
+        let terms = "AEOS,exporter,2025-01-01,,yes,no";
+        let text = format!(
+            "{},status,name\nuy-rut,{merged},T-1,{terms},{status},Olimar SA\n\
+             duns,{mistyped},M-1,{terms},{status},Molino SA\nuy-rut,217713720015,L-1,{terms},valid,Daymán SA\n",
+            HEADER.trim_end()
+        );
+        std::fs::write(&file, text).unwrap();
+    };
+    let command = |line: &str| {
+        let done = run(network, &Vec::from_iter(line.split(' ')));
+        assert!(done.status.success(), "{line}: {}", String::from_utf8_lossy(&done.stderr));
+    };
+    let client = network.client(1);
+    let standing = async |number: &str| {
+        client
+            .aeo_number("uy-dna", number, Consistency::Local)
+            .await
+            .unwrap()
+            .authorization
+            .standing
+    };
+    write("217712650013", "250000001", "valid");
+    imported(network, &file, &[]);
+    command("aeo suspend L-1 --reason security");
+
+    write("217713180010", "250000002", "suspended");
+    let refused = import(network, &file, &["--statuses", "criteria"]);
+    let errors = String::from_utf8(refused.stderr).unwrap();
+    assert_eq!(refused.status.code(), Some(1), "{errors}");
+    for part in [
+        "T-1 is recorded for uy-rut 217712650013, but the row has uy-rut 217713180010",
+        "stays eligible",
+        "--keep-suspended=L-1",
+    ] {
+        assert!(errors.contains(part), "{errors}");
+    }
+    for number in ["T-1", "M-1", "L-1"] {
+        assert_eq!(standing(number).await, "suspended", "{number}");
+    }
+
+    command("aeo alias declare uy-rut 217712650013 uy-rut 217713180010 --mode sender");
+    command("aeo annul M-1 --reason correction");
+    let pending = run(network, &["aeo", "pending", "--json"]).stdout;
+    let pending: serde_json::Value = serde_json::from_slice(&pending).unwrap();
+    let proposal = pending["pending"][0]["proposal"].as_str().unwrap();
+    command(&format!("--account supervisor aeo approve M-1 --proposal {proposal}"));
+    let options = ["--statuses", "criteria", "--keep-suspended", "L-1", "--report-missing"];
+    let shown = imported(network, &file, &options);
+    assert!(shown.contains("M-1: applies to its successor M-1-R1"), "{shown}");
+    assert_eq!(standing("M-1-R1").await, "suspended");
+    assert_eq!(details(network, "T-1").await.1["identifiers"][1]["value"], "217713180010");
+
+    let before = granted(network).await;
+    let shown = imported(network, &file, &options);
+    assert!(!shown.contains("M-1") && !shown.contains("T-1"), "{shown}");
+    assert_eq!(granted(network).await, before);
+    assert_eq!(standing("L-1").await, "suspended");
 }
 
 /// Returns the version and the document of the `aeo` record of an authorization.

@@ -87,6 +87,9 @@ fn the_national_list_is_the_master_of_statuses(network: &Network, list: &str) {
     write("2025-03-01");
     assert_fails(network, &dry_run, 1, &["ST-1: conflict", "would undo"]);
     write("");
+    assert_fails(network, &dry_run, 1, &["ST-1: conflict", "has no date", "--reinstate=ST-1"]);
+    let import = [&import[..], &["--reinstate", "ST-1"]].concat();
+    let dry_run = [&import[..], &["--dry-run"]].concat();
     let shown = String::from_utf8(run(network, &dry_run).stdout).unwrap();
     assert!(shown.lines().nth(1).unwrap().contains("ST-1: CHECK: to reinstate"), "{shown}");
 

@@ -99,6 +99,7 @@ async fn an_officer_checks_a_list_and_is_told_of_a_suspension() {
     find_names(&network);
     check_consignors(&network).await;
     let kinds = check_every_kind(&network);
+    check_parties(&network);
     list_register(&network).await;
     suspend(&network).await;
     check_declarations(&network);
@@ -224,6 +225,57 @@ fn check_every_kind(network: &Network) -> Value {
         ["--at", "pe-sunat", "aeo", "check", "--check", "--entry", "Cueros del Norte S.A."];
     assert_fails(network, &unnamed, 5, &["lacks the names of"]);
     checked
+}
+
+/// The officer checks one party of a manifest, and confirms a spelling once for all its rows.
+fn check_parties(network: &Network) {
+    let importer = file(
+        network,
+        "exporters.csv",
+        "B/L,Exporter,Exporter ID\nB-1,CURTIEMBRE EJEMPLO SA,217770250014",
+    );
+    let text = printed(network, &at_brazil("aeo check --check", &[&importer]), 5);
+    assert!(
+        text.contains("0 eligible, 1 not eligible")
+            && text.contains("Party: Exporter. Role: exporter"),
+        "{text}"
+    );
+
+    let mut rows = String::from("Shipper,Shipper country,Consignee,Consignee tax ID\n");
+    for shipper in [
+        "CUEROS DEL NORTE SA,URUGUAY (UY)",
+        "LANAZ DEL ESTE,UY",
+        "Lanaz del Este,Uruguay",
+        "Cueros del Norte SA,Oriental",
+    ] {
+        writeln!(rows, "{shipper},Hilados SpA,76086428-5").unwrap();
+    }
+    let inbound = file(network, "inbound.csv", &rows);
+    let asked =
+        ["\"Shipper\" (exporter), \"Consignee\" (importer)", "--role exporter or --role importer"];
+    assert_fails(network, &at_brazil("aeo check", &[&inbound]), 1, &asked);
+    let check = at_brazil("aeo check --role exporter", &[&inbound]);
+    let text = printed(network, &check, 0);
+    for expected in
+        ["1 eligible", "Line 3 and 1 more: candidates", "Line 5: the country is unreadable"]
+    {
+        assert!(text.contains(expected), "{text}");
+    }
+
+    let decision = cli(
+        network,
+        &at_brazil("aeo spelling confirm --country UY", &["Lanaz del Este", "UY-NS-1"]),
+    );
+    let id = decision["spelling"].as_str().unwrap();
+    let proof = path(network, "inbound.precinto");
+    let text = printed(network, &[&check[..], &["--proof", &proof]].concat(), 0);
+    assert!(text.contains("3 eligible (2 by a confirmed spelling)") && text.contains(id), "{text}");
+    // The proof shows the operator's eligibility, but not that the spelling means that operator.
+    let row = &cli(network, &["verify", &proof])["proves"][0]["rows"][1];
+    assert_eq!((&row["number"], &row["tie"]), (&json!("UY-NS-1"), &Value::Null));
+    assert!(printed(network, &at_brazil("aeo spelling list", &[]), 0).contains(id));
+    printed(network, &at_brazil("aeo spelling delete", &[id]), 0);
+    assert_fails(network, &at_brazil("aeo spelling delete", &[id]), 1, &["[unknown-spelling]"]);
 }
 
 async fn list_register(network: &Network) {

@@ -25,8 +25,9 @@ const OPTIONS = { sheet: "", encoding: "", separator: "" };
 const withoutBlanks = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).filter(([, it]) => it));
 
-/** The notices about unread sheets and columns appear with the results, which lack what those say. */
-const isOfSheets = ({ code }: { code: string }): boolean => code === "other-sheets" || code === "unclear-columns";
+/** The notices about unread sheets and columns, and about the role, appear with the results that they concern. */
+const isOfSheets = ({ code }: { code: string }): boolean =>
+  ["other-sheets", "unclear-columns", "other-role"].includes(code);
 
 /** Returns the column of each part that the node read. */
 const partsOf = (reading?: Reading): [string, string][] =>
@@ -46,6 +47,8 @@ export function CheckList(): ReactElement {
   const [isEditing, setEditing] = useState(false);
   const [asked, setAsked] = useState<Question[]>([]);
   const otherSheets = reading?.notices?.filter(isOfSheets) ?? [];
+  const parties = (reading?.parties?.length ?? 0) > 1 ? (reading?.parties ?? []) : [];
+  const party = parties.find((it) => it.column === column) ?? parties.find((it) => it.chosen);
   // A slow reading of an earlier input is dropped.
   const edits = useRef(0);
 
@@ -57,7 +60,7 @@ export function CheckList(): ReactElement {
     render();
   }
   function choose(chosen: Upload | undefined, problem?: typeof kept.problem): void {
-    keep({ file: chosen, problem, reading: undefined, column: undefined, parts: undefined });
+    keep({ file: chosen, problem, reading: undefined, column: undefined, parts: undefined, decisions: new Map() });
     draft.set({ text: "", ...OPTIONS });
     setAsked([]);
   }
@@ -71,7 +74,10 @@ export function CheckList(): ReactElement {
   function bind(name: keyof typeof draft.value): { value: string; onChange: (value: string) => void } {
     function onChange(value: string): void {
       if (value.length > MAX_DRAFT_LENGTH) return choose(pasted(value));
-      keep({});
+      // A role that names another party chooses that party, and an accepted identifier may not fit another scheme.
+      const isOtherParty = name === "role" && parties.some((it) => it.role === value && it !== party);
+      keep(isOtherParty ? { reading: undefined, column: undefined, parts: undefined } : {});
+      if (name === "scheme") kept.decisions.clear();
       draft.set({ [name]: value });
     }
     return { value: draft.value[name], onChange };
@@ -82,7 +88,7 @@ export function CheckList(): ReactElement {
     const [input, edit] = [file ?? pasted(text), ++edits.current];
     const mapping = withoutBlanks({ sheet, encoding, separator });
     const readColumn = (choices: Pick<typeof kept, "column" | "parts">): Promise<Reading> =>
-      read("entries", input, { ...choices, mapping }).catch((error: unknown) => {
+      read("entries", input, { ...choices, mapping, role: question.role || undefined }).catch((error: unknown) => {
         if (edit === edits.current) setAsked(questionsOf([error as Error]));
         throw error instanceof ApiError && error.code === "too-many-items" ? new Error(t("tooMany", LIMITS)) : error;
       });
@@ -97,7 +103,9 @@ export function CheckList(): ReactElement {
     keep({
       reading: { ...how, rows: [] },
       ...(!isFitting && { column: undefined, parts: undefined }),
-      request: how.problem ? undefined : { entries, question: withoutBlanks(question), withFindings },
+      request: how.problem
+        ? undefined
+        : { entries, question: withoutBlanks({ ...question, role: how.role ?? "" }), withFindings },
     });
   }
 
@@ -137,7 +145,27 @@ export function CheckList(): ReactElement {
           </Button>
         </div>
       )}
-      {reading && <Column reading={reading} value={column} onChange={(column) => keep({ column, parts: undefined })} />}
+      {parties.length > 0 && (
+        <Row>
+          <Select
+            label={t("party")}
+            options={parties.map((it) => [
+              it.column,
+              it.role ? `${it.column} (${t.code("role", it.role)})` : it.column,
+            ])}
+            error={reading?.problem && !party ? t("chooseParty") : undefined}
+            autoFocus={!party}
+            value={party?.column ?? ""}
+            onChange={(column) => {
+              keep({ column: column || undefined, parts: undefined });
+              if (parties.find((it) => it.column === column)?.role) draft.set({ role: "" });
+            }}
+          />
+        </Row>
+      )}
+      {reading && !(reading.problem && parties.length > 0) && (
+        <Column reading={reading} value={column} onChange={(column) => keep({ column, parts: undefined })} />
+      )}
       {reading && !reading.problem && reading.columns.length > 1 && <b>{i("option.parts")}</b>}
       {reading && !reading.problem && reading.columns.length > 1 && (
         <Row>
@@ -165,7 +193,7 @@ export function CheckList(): ReactElement {
       )}
       <Row>
         <Input type="date" label={t("asOf")} optional min="1970-01-01" max="9999-12-31" {...bind("date")} />
-        <Select label={t("role")} blank={t("any")} options={t.options("role")} {...bind("role")} />
+        <Select label={t("role")} blank={t("roleOfParty")} options={t.options("role")} {...bind("role")} />
         <Select label={t("types")} blank={t("any")} options={t.options("type")} {...bind("type")} />
         <Select label={t("scheme")} blank={i("automatic")} options={schemes} {...bind("scheme")} />
       </Row>

@@ -1,10 +1,12 @@
-/** The unconfirmed rows, one at a time. One key accepts a candidate or rejects all. */
+/** The unconfirmed rows, one firm at a time. One key accepts a candidate or rejects all. */
 import { useMutation } from "@tanstack/react-query";
-import { type KeyboardEvent, type ReactElement, useEffect, useRef } from "react";
+import { type KeyboardEvent, type ReactElement, useEffect, useRef, useState } from "react";
+import { ApiError } from "../../../api/client";
+import { useSession } from "../../../api/session";
 import { identifierText, Standing } from "../../../shared/operators";
 import { useText } from "../../../text";
 import { announce, ErrorNote } from "../../../ui/feedback";
-import { Button } from "../../../ui/fields";
+import { Button, Check } from "../../../ui/fields";
 import { Actions } from "../../../ui/layout";
 import { Member, useMembers } from "../../../ui/marks";
 import css from "./check.module.css";
@@ -16,7 +18,7 @@ const KEYS = "1234567890";
 
 interface Props {
   checked: Checked;
-  /** The rows that are still unconfirmed. */
+  /** The first row of each group that is still unconfirmed. */
   open: Row[];
   row: Row;
   /** Shows the first unconfirmed row from a position on, or closes the queue. */
@@ -27,9 +29,17 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
   const [t, members, reasonOf] = [useText("listCheck", "common"), useMembers(), useReason(checked)];
   const panel = useRef<HTMLElement>(null);
   useEffect(() => panel.current?.focus(), [row.position]);
+  const [remember, setRemember] = useState(true);
+  const mayRemember = useSession().can("officer") && Boolean(row.spelling);
+  const count = checked.rows.filter((it) => it.group === row.group).length;
+  function explain(error: unknown): never {
+    const code = error instanceof ApiError ? error.code : "";
+    if (code === "not-newest") throw new Error(t("confirmedOtherwise"));
+    throw code === "invalid-field" || code === "too-many-items" ? new Error(t(`notRemembered.${code}`)) : error;
+  }
   const decision = useMutation({
     async mutationFn(it: Decision) {
-      if (!(await decide(checked, row, it))) throw new Error(t("notPickable"));
+      if (!(await decide(checked, row, it).catch(explain))) throw new Error(t("notPickable"));
       announce(t("decided", { line: row.line }));
     },
   });
@@ -37,7 +47,8 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
   const run = (it: Decision): void => void (decision.isPending || decision.mutate(it));
   function accept(index: number): void {
     const candidate = row.others[index];
-    if (candidate) run({ candidate, country: members.find(candidate.member)?.country });
+    if (!candidate) return;
+    run({ candidate, country: members.find(candidate.member)?.country, remember: remember && mayRemember });
   }
   function skip(step: number): void {
     decision.reset();
@@ -66,6 +77,7 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
           <Values of={row} />
         </strong>
         <small>{reasonOf(row)}</small>
+        {count > 1 && <small>{t("sameRows", { count })}</small>}
       </div>
       <ul className={css.candidates}>
         {row.others.map((it, index) => (
@@ -87,6 +99,7 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
           </li>
         ))}
       </ul>
+      {mayRemember && <Check label={t("remember")} checked={remember} onChange={setRemember} />}
       {decision.error && <ErrorNote error={decision.error} />}
       <Actions>
         <Button aria-keyshortcuts="X" aria-disabled={decision.isPending} onClick={() => run("reject")}>

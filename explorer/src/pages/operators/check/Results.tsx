@@ -1,6 +1,7 @@
 /** The results of a checked list: the answer and the rows first, then their export and proof. */
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
+import { useSession } from "../../../api/session";
 import { type Authorization, identifierText, OperatorLink, Standing, useStandingText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
@@ -51,7 +52,15 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
   function answer(checked: Checked): ReactElement {
     const { rows, eligible, question, effective_ms, known_ms, cut_off } = checked;
     const asked = t("asked", { day: format.day(effective_ms), time: format.time(cut_off?.now_ms ?? known_ms) });
-    const facts = [asked, t.code("role", question.role ?? ""), t.code("type", question.type ?? ""), columnsRead];
+    const party = kept.reading?.parties?.find((it) => it.chosen);
+    const role = `${t("role")}: ${question.role ? t.code("role", question.role) : t("any")}`;
+    const facts = [
+      asked,
+      party && `${t("party")}: ${party.column}`,
+      role,
+      t.code("type", question.type ?? ""),
+      columnsRead,
+    ];
     return (
       <div>
         <Verdict tone={eligible === rows.length ? "valid" : "neutral"} of={checked}>
@@ -168,7 +177,11 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
   const [view, reasonOf, evidenceOf] = [useFilters("outcome", "page"), useReason(checked), useEvidence()];
   const top = useRef<HTMLDivElement>(null);
   const having = (outcome?: string): Row[] => checked.rows.filter((it) => !outcome || it.outcome === outcome);
-  const [rows, open] = [having(view.value.outcome), having("undecided")];
+  const rows = having(view.value.outcome);
+  const groups = new Map<string, Row>();
+  for (const row of having("undecided")) groups.set(row.group, groups.get(row.group) ?? row);
+  const open = [...groups.values()];
+  const mayForget = useSession().can("officer");
   const pages = Math.ceil(rows.length / PAGE_ROWS);
   const within = (page: number): number => Math.max(1, Math.min(page, pages));
   const page = within(Math.trunc(Number(view.value.page)) || 1);
@@ -183,7 +196,7 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
   }, [isQueued, wasQueued]);
   const undo = useMutation({
     mutationFn: (row: Row) => decide(checked, row, "undo"),
-    onSuccess: (_, row) => setFrom(row.position),
+    onSuccess: (_, row) => setFrom(checked.rows.findIndex((it) => it.group === row.group)),
   });
 
   function go(name: "first" | "previous" | "next" | "last", to: number): ReactElement {
@@ -201,7 +214,10 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
   const candidates = (row: Row): ReactElement => (
     <div className={css.offered}>
       <span>{row.others.map((it) => it.name ?? it.number).join(" · ")}</span>
-      <Button aria-label={`${t("review")}: ${t("line")} ${row.line}`} onClick={() => setFrom(row.position)}>
+      <Button
+        aria-label={`${t("review")}: ${t("line")} ${row.line}`}
+        onClick={() => setFrom(groups.get(row.group)?.position)}
+      >
         {t("review")}
       </Button>
     </div>
@@ -251,11 +267,11 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
             cell: (row) => (
               <div className={css.entry}>
                 <Values of={row} />
-                {(row.picked ?? row.isRejected) && (
+                {(row.picked ?? row.isRejected ?? (mayForget && row.confirmed)) && (
                   <small>
                     {row.picked && t("checkedAs", { entry: valuesOf(row.picked).join(" ") })}{" "}
                     <Button kind="link" onClick={() => undo.isPending || undo.mutate(row)}>
-                      {t("undo")}
+                      {t(row.confirmed ? "forget" : "undo")}
                     </Button>
                   </small>
                 )}

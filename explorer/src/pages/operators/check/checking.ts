@@ -14,8 +14,16 @@ export interface Entry {
   parts: Parts;
   /** All values of the row. */
   cells: string[];
-  /** What names the candidate that the user accepted for this entry. */
+}
+
+/** The user's decision about the rows of one firm. */
+interface Decided {
+  /** The `group` that these rows had before the decision. */
+  group: string;
+  /** What names the candidate that the user accepted. */
   picked?: Parts;
+  /** Whether the node remembers that candidate for later checks. */
+  isRemembered?: boolean;
   /** Whether the user has rejected all candidates. */
   isRejected?: boolean;
 }
@@ -40,11 +48,16 @@ export const kept: {
   /** The columns that the user chose for the parts; an empty text reads none. */
   parts?: Record<string, string>;
   request?: Request;
-} = {};
+  /** The decisions by the values of their rows, so that they outlast a change of the role or the day. */
+  decisions: Map<string, Decided>;
+} = { decisions: new Map() };
+
+const keyOf = ({ parts }: Entry): string => JSON.stringify(parts);
 
 export const OUTCOMES = ["eligible", "not-eligible", "undecided", "unknown", "invalid"] as const;
 export type Outcome = (typeof OUTCOMES)[number];
-export type Row = Schemas["CheckRow"] & Entry & { position: number; outcome: Outcome };
+/** The rows of one `group` have one spelling, or else the same values, and get one decision. */
+export type Row = Schemas["CheckRow"] & Entry & Decided & { position: number; outcome: Outcome };
 /** `findings` says whether the rows have the counts of findings; absent if none were requested. */
 type Answer = Schemas["CheckAnswer"] & { findings?: "counted" | "failed" };
 export type Checked = Omit<Answer, "rows"> &
@@ -54,10 +67,12 @@ export type Checked = Omit<Answer, "rows"> &
     changes_ms?: number | null;
   };
 
-function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number): Row {
-  const { authorization, eligible, match } = result;
-  const open = match === "invalid" ? "invalid" : match === "none" || entry.isRejected ? "unknown" : "undecided";
-  return { ...result, ...entry, position, outcome: authorization ? (eligible ? "eligible" : "not-eligible") : open };
+function rowOf(result: Schemas["CheckRow"], entry: Entry, position: number, decided?: Decided): Row {
+  const { authorization, eligible, match, spelling } = result;
+  const open = match === "invalid" ? "invalid" : match === "none" || decided?.isRejected ? "unknown" : "undecided";
+  const outcome = authorization ? (eligible ? "eligible" : "not-eligible") : open;
+  const { line, parts, cells } = entry;
+  return { ...result, line, parts, cells, group: spelling ?? keyOf(entry), ...decided, position, outcome };
 }
 
 /** A check that fails with the findings is repeated without them, because eligibility does not depend on them. */
@@ -69,7 +84,7 @@ async function send(question: Question & { known?: string }, rows: Parts[], with
   return counted ? { ...counted, findings: "counted" } : { ...(await post()), findings: "failed" };
 }
 
-const sent = (entry: Entry): Parts => entry.picked ?? entry.parts;
+const sent = (entry: Entry): Parts => kept.decisions.get(keyOf(entry))?.picked ?? entry.parts;
 
 /** Returns the question with the times of its results. */
 const repeated = ({ question, effective_ms, known_ms }: Checked) => ({
@@ -82,7 +97,9 @@ async function check({ entries, question, withFindings }: Request): Promise<Chec
   // The next scheduled change of any authorization makes the results outdated.
   const { changes_ms } = await ok(api.GET("/v1/aeo/changes", { params: { query: { limit: 0 } } }));
   const answer = await send(question, entries.map(sent), withFindings);
-  const rows = answer.rows.map((it, at) => rowOf(it, entries[at] as Entry, at));
+  const rows = entries.map((it, at) =>
+    rowOf(answer.rows[at] as Schemas["CheckRow"], it, at, kept.decisions.get(keyOf(it))),
+  );
   return { ...answer, rows, question, changes_ms, cutOffSince: answer.cut_off?.since_ms ?? cutOffSince };
 }
 
@@ -97,30 +114,41 @@ export const CHECKED = {
 };
 
 /** The user's decision about an unconfirmed row. A candidate comes with its issuer's country. */
-export type Decision = { candidate: Authorization; country?: string } | "reject" | "undo";
+export type Decision = { candidate: Authorization; country?: string; remember: boolean } | "reject" | "undo";
 
-/** Applies a decision to one row, and checks only that row again. Returns `false` if no entry names only the candidate. */
+/** Applies a decision to a row's group, and checks only that row again. Returns `false` if no entry names only the candidate. */
 export async function decide(checked: Checked, row: Row, decision: Decision): Promise<boolean> {
-  const [{ request }, withFindings] = [kept, checked.findings === "counted"];
-  const entry: Entry = { line: row.line, parts: row.parts, cells: row.cells, isRejected: decision === "reject" };
+  const { request } = kept;
+  const { group, parts } = row;
+  const again = async (rows: Parts[]) => (await send(repeated(checked), rows, checked.findings === "counted")).rows;
   let result: Schemas["CheckRow"] | undefined = row;
-  if (decision === "undo") [result] = (await send(repeated(checked), [entry.parts], withFindings)).rows;
-  else if (decision !== "reject") {
-    const { identifier, number, operator } = decision.candidate;
+  let decided: Decided | undefined;
+  if (decision === "reject") decided = { group, isRejected: true };
+  else if (decision === "undo") {
+    if (row.isRemembered || row.confirmed)
+      await ok(api.POST("/v1/aeo/spellings/delete", { body: { spelling: group } }));
+    [result] = await again([parts]);
+  } else {
+    const { identifier, member, number, operator } = decision.candidate;
     const byIdentifier = identifier ? [{ identifier: `${identifier.scheme} ${identifier.value}` }] : [];
     const tried = [...byIdentifier, { number }, { number, country: decision.country }];
-    const { rows } = await send(repeated(checked), tried, withFindings);
+    const rows = await again(tried);
     const at = rows.findIndex(
       (it) => it.authorization && [it.authorization, ...it.others].some((of) => of.operator === operator),
     );
-    [result, entry.picked] = [rows[at], tried[at]];
+    result = rows[at];
+    decided = { group, picked: tried[at], isRemembered: decision.remember };
+    const body = { name: row.entry, country: parts.country, member, number };
+    if (result && decision.remember) await ok(api.POST("/v1/aeo/spellings", { body }));
   }
   if (!result) return false;
   if (!request || request !== kept.request) return true;
-  const decided = rowOf(result, entry, row.position);
-  request.entries = request.entries.with(row.position, entry);
+  for (const key of checked.rows.filter((it) => it.group === group).map(keyOf)) {
+    if (decided) kept.decisions.set(key, decided);
+    else kept.decisions.delete(key);
+  }
   queries.setQueryData<Checked>(CHECKED.queryKey, (all) => {
-    const rows = all?.rows.with(row.position, decided);
+    const rows = all?.rows.map((it) => (it.group === group ? rowOf(result, it, it.position, decided) : it));
     return all && rows && { ...all, rows, eligible: rows.filter((it) => it.eligible).length };
   });
   return true;

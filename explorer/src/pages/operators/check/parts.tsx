@@ -62,11 +62,15 @@ export function useReason({ names, unnamed }: Checked): (row: Row) => string {
 /** Returns a function that says on what a row's result rests. */
 export function useEvidence(): (row: Row) => string {
   const t = useText("listCheck");
-  return ({ evidence = [], match, parts, picked }) => {
-    if (picked) return t("byOfficer");
+  const format = useFormat();
+  return ({ evidence = [], match, parts, picked, isRemembered, confirmed, unreadable_country }) => {
+    if (picked) return t(isRemembered ? "remembered" : "byOfficer");
+    if (confirmed)
+      return t("confirmedBy", { account: confirmed.confirmed_by, time: format.time(confirmed.confirmed_ms) });
     if (evidence.length === 0) return t.code("match", match);
     if (evidence.join() === "name") return t("nameOnly");
     const skipped = Object.keys(parts).length > 1 && parts.name && !evidence.includes("name") ? [t("nameSkipped")] : [];
+    if (unreadable_country) skipped.push(t("countrySkipped"));
     return [...evidence.map((it) => t.code("part", it)), ...skipped].join(" · ");
   };
 }

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
+use precinto_protocol::aeo::{Scheme, establishment::head_office};
+use precinto_records::equivalent_identifier;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -25,6 +27,18 @@ pub(crate) struct TagsForm {
 pub(crate) struct TagsAnswer {
     /// The lookup tags, in the order of the request.
     tags: Vec<String>,
+    /// For each identifier, the tags with which a copy of the feed finds its authorizations.
+    #[schema(required = false)]
+    lookups: Vec<TagLookup>,
+}
+
+/// The tags of all spellings of an identifier.
+#[derive(Serialize, ToSchema)]
+struct TagLookup {
+    /// The tags of the identifier, and of the same number as a TIN or as a national tax number.
+    own: Vec<String>,
+    /// For a branch, those of its head office. They count unless `own` finds a valid or suspended authorization.
+    head_office: Vec<String>,
 }
 
 /// Computes the lookup tags of identifiers.
@@ -39,6 +53,17 @@ pub(crate) async fn tags(
     ApiJson(form): ApiJson<TagsForm>,
 ) -> Result<Json<TagsAnswer>, ApiError> {
     check_count(form.identifiers.len())?;
-    let tags = form.identifiers.iter().map(|it| Ok(it.read(&*node)?.tag.to_hex()));
-    Ok(Json(TagsAnswer { tags: tags.collect::<Result<_, ApiError>>()? }))
+    let tag = |it: &(Scheme, String)| node.lookup_tag(it.0, &it.1).to_hex();
+    let mut answer = TagsAnswer { tags: Vec::new(), lookups: Vec::new() };
+    for written in &form.identifiers {
+        let it = written.read(&*node)?;
+        let equivalent = equivalent_identifier(it.scheme, &it.identifier);
+        let own: Vec<_> = [(it.scheme, it.identifier)].into_iter().chain(equivalent).collect();
+        let heads = own.iter().filter_map(|it| Some(tag(&(it.0, head_office(it.0, &it.1)?))));
+        answer.tags.push(it.tag.to_hex());
+        answer
+            .lookups
+            .push(TagLookup { own: own.iter().map(tag).collect(), head_office: heads.collect() });
+    }
+    Ok(Json(answer))
 }

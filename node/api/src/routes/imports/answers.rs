@@ -12,7 +12,7 @@ use serde::{Deserialize, Deserializer, Serialize, de::IgnoredAny};
 use serde_json::value::{RawValue, to_raw_value};
 use utoipa::ToSchema;
 
-use super::draft::ImportDraftAnswer;
+use super::{draft::ImportDraftAnswer, entries::ImportPartyAnswer};
 use crate::{
     codes,
     error::{ApiError, RemedyAnswer},
@@ -50,6 +50,12 @@ pub(crate) struct ImportPreviewAnswer {
     pub(super) columns: Vec<ImportColumnAnswer>,
     /// The fields of this kind of import.
     fields: Vec<ImportFieldAnswer>,
+    /// For entries: the parties that the headings name.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) parties: Vec<ImportPartyAnswer>,
+    /// For entries: the `role` to pass to the check: the requested one, or else that of the chosen party.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) role: Option<String>,
     /// Headings of the columns that are not read.
     pub(super) unread: Vec<String>,
     /// For authorizations: the unread columns with values that the mapping does not ignore. Ask the user about each before granting.
@@ -165,8 +171,8 @@ pub(crate) struct ImportRowAnswer {
     /// For a declaration with errors: its reference, if the rows have one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reference: Option<String>,
-    /// The errors. A row with errors has neither `request` nor `document`. It has a `status_change` if only its terms are
-    /// refused and it states a suspension or an end: send that request all the same.
+    /// The errors. A row with errors has neither `request` nor `document`. It has a `status_change` if it is in conflict
+    /// and states a suspension or an end: send that request all the same.
     pub(super) errors: Vec<ImportErrorAnswer>,
     /// For authorizations, compared with the ledger: `new`, `amend`, `unchanged` or `conflict`. With `statuses`, also
     /// `status`: the row has a `status_change` and no `request`.
@@ -180,6 +186,9 @@ pub(crate) struct ImportRowAnswer {
     /// that partner's list, and a grant can only be undone by an annulment.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) partner: Option<String>,
+    /// With the cause `number-taken`: the authorization that the ledger has under another identifier.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) recorded: Option<ImportRecordedAnswer>,
     /// For authorizations: the differences from the ledger, for people.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) change: Option<String>,
@@ -223,10 +232,27 @@ pub(crate) struct ImportRowAnswer {
     pub(super) comparison: Option<ComparisonAnswer>,
 }
 
+/// An authorization whose identifier differs from its row's.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct ImportRecordedAnswer {
+    /// The row's number, or that of its successor.
+    pub(super) number: String,
+    /// The operator's lookup tag.
+    pub(super) operator: String,
+    /// The scheme, a space and the identifier. Absent unless the ledger or a record that the caller may read has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) identifier: Option<String>,
+    /// The newest version, which a change names in `follows`.
+    pub(super) version: usize,
+    /// The status of the authorization before the import.
+    pub(super) standing: &'static str,
+}
+
 /// A field of an authorization that a row changes.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportDifferenceAnswer {
-    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`.
+    /// `valid_from`, `types`, `roles`, `valid_until`, `consent`, `publish` or `name`. Also `identifier`, which the `aeo`
+    /// record gains after a merger, and `number`, if the row applies to a successor.
     field: &'static str,
     /// The present value, as a list writes it.
     from: String,
@@ -238,7 +264,7 @@ pub(crate) struct ImportDifferenceAnswer {
 #[derive(Serialize, ToSchema)]
 pub(crate) struct ImportStatusAnswer {
     /// With `request`: `suspend`, `grant-suspended`, `reinstate` or `revoke`. Without it: `proposal-pending`,
-    /// `already-recorded`, `expired` or `not-granted`.
+    /// `already-recorded`, `kept`, `expired` or `not-granted`.
     code: &'static str,
     /// The same for people.
     detail: String,
@@ -314,6 +340,8 @@ impl ImportPreviewAnswer {
             heading_line: head.line,
             columns: head.headings.iter().map(column).collect(),
             fields: Vec::new(),
+            parties: Vec::new(),
+            role: None,
             unread: Vec::new(),
             unknown: Vec::new(),
             notices: Vec::new(),
@@ -421,6 +449,7 @@ impl ImportRowAnswer {
             .chain(understood)
             .chain(errors)
             .chain(self.differences.iter().map(|it| ERROR_FRAME + it.from.len() + it.to.len()))
+            .chain(self.recorded.iter().flat_map(serde_json::to_vec).map(|it| it.len()))
             .chain(self.change.iter().chain(&self.entry).chain(&self.cells).map(String::len))
             .chain(self.status_change.iter().flat_map(serde_json::to_vec).map(|it| it.len()))
             .sum()

@@ -26,6 +26,7 @@ pub struct ImportJob {
     pub(super) accept_irregular_rfc: bool,
     pub(super) column: Option<String>,
     pub(super) parts: BTreeMap<String, String>,
+    pub(super) role: Option<String>,
     pub(super) table: Option<ImportTableForm>,
     pub(super) defaults: Defaults,
     pub(super) draft: bool,
@@ -64,6 +65,7 @@ impl Job for ImportJob {
             accept_irregular_rfc,
             column,
             parts,
+            role,
             table,
             defaults,
             draft,
@@ -77,7 +79,9 @@ impl Job for ImportJob {
                 records::read(file, &mapping, record_type, &member, output)
             }
             Kind::Declarations => declarations::read(file, &mapping, &defaults, output),
-            Kind::Entries => entries::read(file, &mapping, (column.as_deref(), &parts), output),
+            Kind::Entries => {
+                entries::read(file, &mapping, (column.as_deref(), &parts, role.as_deref()), output)
+            }
             Kind::Table => table::read(file, &mapping, table, output),
         };
         let answer = Kind::read(&kind).and_then(|kind| {

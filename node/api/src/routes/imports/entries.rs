@@ -5,25 +5,39 @@ use std::collections::BTreeMap;
 use precinto_decoder::Output;
 use precinto_import::{
     Error, Mapping,
-    entries::{PARTS, Sheet},
+    entries::{PARTS, Party, Sheet},
 };
+use serde::{Deserialize, Serialize};
 use serde_json::json;
+use utoipa::ToSchema;
 
 use super::{
     answers::ImportPreviewAnswer,
     decoding::Message,
     survey::{SAMPLE_LENGTH, SAMPLES},
 };
-use crate::{codes, error::ApiError};
+use crate::{codes, error::ApiError, routes::common::fields};
 
 /// The field of the column that the user chose, or else of the best one.
 const FIELD: &str = "entry";
+
+/// A party of a manifest, such as the shipper.
+#[derive(Serialize, Deserialize, ToSchema)]
+pub(crate) struct ImportPartyAnswer {
+    /// Heading of the party's first column. As the request's `column`, it chooses the party.
+    column: String,
+    /// The supply chain role that the party's headings name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    role: Option<String>,
+    /// Whether the rows describe this party.
+    chosen: bool,
+}
 
 /// Sends the entries of a file, and returns the preview without rows.
 pub(super) fn read(
     file: &[u8],
     mapping: &Mapping,
-    (column, parts): (Option<&str>, &BTreeMap<String, String>),
+    (column, parts, role): (Option<&str>, &BTreeMap<String, String>, Option<&str>),
     output: &mut Output,
 ) -> Result<ImportPreviewAnswer, ApiError> {
     let Mapping { encoding, separator, sheet, .. } = mapping.clone();
@@ -38,8 +52,16 @@ pub(super) fn read(
         column.samples = samples.map(|it| it.chars().take(SAMPLE_LENGTH).collect()).collect();
     }
     let mut bound = Vec::new();
-    match sheet.entries(parts) {
+    let found = sheet.entries(parts, fields::optional("role", role)?);
+    let party = |it: Party| ImportPartyAnswer {
+        column: sheet.head.headings[it.column].clone(),
+        role: it.role.map(|it| it.to_string()),
+        chosen: found.as_ref().is_ok_and(|found| found.party == Some(it)),
+    };
+    answer.parties = sheet.parties().into_iter().map(party).collect();
+    match found {
         Ok(found) => {
+            answer.role = found.role.map(|it| it.to_string());
             let headings = &sheet.head.headings;
             let unread =
                 (0..headings.len()).filter(|at| found.columns.iter().all(|it| it.1 != *at));

@@ -22,7 +22,9 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use base64ct::{Base64, Encoding};
-use precinto_import::{Error, Mapping, declarations::Defaults, draft::Kind as Drafted};
+use precinto_import::{
+    Error, Mapping, aeo::Decision, declarations::Defaults, draft::Kind as Drafted,
+};
 use precinto_protocol::identity::Role;
 use precinto_records::{FILED, RecordType};
 use serde::{Deserialize, Deserializer, de};
@@ -77,6 +79,12 @@ pub(crate) struct ImportForm {
     /// For `authorizations`: the reason class of `POST /v1/aeo/authorizations/missing`. A row then reinstates an
     /// authorization that was suspended for its absence from a list.
     suspend_missing: Option<String>,
+    /// For `authorizations`: the numbers of the rows that end a suspension in spite of the error `status-undated`.
+    #[serde(default)]
+    reinstate: Vec<String>,
+    /// For `authorizations`: the numbers of the rows that are imported without ending a suspension.
+    #[serde(default)]
+    keep_suspended: Vec<String>,
     /// For `authorizations` and records: also return the `draft` of a mapping that completes `mapping`.
     #[serde(default)]
     draft: bool,
@@ -86,6 +94,8 @@ pub(crate) struct ImportForm {
     /// the columns whose headings describe the same party as `column`.
     #[serde(default)]
     parts: BTreeMap<String, String>,
+    /// For `entries`: the supply chain role to check. Without `column`, it chooses among several parties.
+    role: Option<String>,
     /// Required for `table`: the version as which the file would be published.
     table: Option<ImportTableForm>,
     /// For `declarations`: the value of each field that no column supplies, such as `direction`, `transport_mode`,
@@ -265,9 +275,12 @@ pub(crate) async fn preview(
         no_amend,
         first_day,
         suspend_missing,
+        reinstate,
+        keep_suspended,
         draft,
         column,
         parts,
+        role,
         table,
         defaults,
     } = form;
@@ -281,6 +294,8 @@ pub(crate) async fn preview(
         ("no_amend", no_amend),
         ("first_day", first_day.is_some()),
         ("suspend_missing", suspend_missing.is_some()),
+        ("reinstate", !reinstate.is_empty()),
+        ("keep_suspended", !keep_suspended.is_empty()),
     ];
     if let Some((name, _)) =
         of_lists.into_iter().find(|it| it.1 && !matches!(kind, Kind::Authorizations))
@@ -292,6 +307,9 @@ pub(crate) async fn preview(
     }
     if (column.is_some() || !parts.is_empty()) && !matches!(kind, Kind::Entries) {
         return Err(ApiError::field("column", "applies only to entries"));
+    }
+    if role.is_some() && !matches!(kind, Kind::Entries) {
+        return Err(ApiError::field("role", "applies only to entries"));
     }
     let options = planning::options([statuses, suspend_missing, first_day], restore, no_amend)?;
     let file = slot.run(move || decode(&file)).await?;
@@ -307,14 +325,22 @@ pub(crate) async fn preview(
         accept_irregular_rfc,
         column,
         parts,
+        role,
         table,
         defaults,
         draft,
         member,
     };
-    let (mut answer, mut rows, listed) =
+    let (mut answer, mut rows, mut listed) =
         state.decoder.run(job, file, |child| decoding::receive(child, checker)).await?;
     planning::check_sender(&state, answer.sender.as_deref()).await?;
+    if answer.problem.is_none() {
+        let refused = |field| move |rule: String| ApiError::field(field, rule);
+        Decision::Reinstate.set(&mut listed, &reinstate).map_err(refused("reinstate"))?;
+        Decision::KeepSuspended
+            .set(&mut listed, &keep_suspended)
+            .map_err(refused("keep_suspended"))?;
+    }
     planner::plan_all(&state, &caller, &listed, options, &mut rows).await?;
     if answer.problem.is_none() {
         answer.rows = rows.into_sorted();

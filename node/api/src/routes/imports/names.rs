@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use precinto_import::aeo::{Change, NameRefusal, NamedRecord, Naming, Row};
+use precinto_import::aeo::{Change, Facts, NameRefusal, NamedRecord, Naming, Row};
 use precinto_protocol::identity::Role;
 use precinto_records::{RecordType, Terms};
 use serde_json::Value;
@@ -82,13 +82,13 @@ impl<'a> Names<'a> {
     /// Adds to each row the record that stores its name, or the reason why the name cannot be stored.
     pub(super) async fn add(
         &self,
-        rows: Vec<(&Row, &mut ImportRowAnswer)>,
+        rows: Vec<(&Row, &Facts, &mut ImportRowAnswer)>,
     ) -> Result<(), ApiError> {
         let (mut open, mut submitted) = (Vec::new(), Vec::new());
-        for (row, answer) in rows {
+        for (row, facts, answer) in rows {
             let Some(name) = &row.name else { continue };
             let change = |from| Change { field: "name", from, to: name.clone() };
-            let (version, document, change) = match self.decide(row).await? {
+            let (version, document, change) = match self.decide(&facts.row(row), facts).await? {
                 (_, Ok(Naming::Unchanged)) => continue,
                 (_, Ok(Naming::Proposed)) => {
                     answer.name_is_proposed();
@@ -97,6 +97,15 @@ impl<'a> Names<'a> {
                 (_, Ok(Naming::Renamed { from, .. })) if self.no_amend => {
                     answer.add_difference(change(from));
                     continue;
+                }
+                (_, Ok(Naming::Merged(_))) if self.no_amend => continue,
+                (version, Ok(Naming::Merged(document))) => {
+                    let to = row.understood().remove("identifier").unwrap_or_default();
+                    (
+                        version,
+                        document,
+                        Some(Change { field: "identifier", from: String::new(), to }),
+                    )
                 }
                 (_, Err(refusal)) => {
                     answer.refuse_name(refusal);
@@ -138,7 +147,11 @@ impl<'a> Names<'a> {
     }
 
     /// Returns the newest version of a row's record, which is 0 if there is none, and the decision on the name.
-    async fn decide(&self, row: &Row) -> Result<(u32, Result<Naming, NameRefusal>), ApiError> {
+    async fn decide(
+        &self,
+        row: &Row,
+        facts: &Facts,
+    ) -> Result<(u32, Result<Naming, NameRefusal>), ApiError> {
         if let Some(obstacle) = &self.obstacle {
             return Ok((0, Err(obstacle.clone())));
         }
@@ -149,7 +162,12 @@ impl<'a> Names<'a> {
             (None, Some(filed)) => NamedRecord::Filed(filed),
             (None, None) => NamedRecord::Absent { is_behind: self.is_behind },
         };
-        Ok((version.unwrap_or(0), Naming::of(row, known)))
+        let mut naming = Naming::of(row, known);
+        if facts.is_merged() {
+            let both: Vec<_> = facts.identifier.iter().chain(&row.identifier).cloned().collect();
+            naming = naming.map(|it| it.merging(known, &both));
+        }
+        Ok((version.unwrap_or(0), naming))
     }
 
     /// Returns the number and the document of the newest version of an operator's record.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use precinto_import::aeo::{Facts, Plan, PlanOptions, Refusal, Row};
 use precinto_protocol::{
     aeo::{
-        StandingAuthorization,
+        Authorization, Scheme, StandingAuthorization,
         query::{FindAnswer, FindQuery, NumberQuery, PendingPage, PendingQuery},
         schedule::RENEWING_REVISION,
     },
@@ -15,7 +15,7 @@ use precinto_protocol::{
 use tokio::task::yield_now;
 
 use super::{
-    answers::{ImportRowAnswer, Rows, raw},
+    answers::{ImportRecordedAnswer, ImportRowAnswer, Rows, raw},
     names::Names,
 };
 use crate::{
@@ -25,7 +25,7 @@ use crate::{
     model::ConsistencyParam,
     ports::port::NodePort,
     routes::{
-        aeo::{guarding::revision, read_row, versions::History},
+        aeo::{self, guarding::revision, read_row, versions::History},
         common::calls::ask,
         transactions::miscounted,
     },
@@ -38,9 +38,14 @@ const CHUNK: usize = 64;
 /// Times that a row is planned if a colleague changes its authorization between the plan and the simulation.
 const ATTEMPTS: usize = 4;
 
+/// Successors that one row may pass.
+const MAX_SUCCESSORS: usize = 16;
+
 type Planned = Result<Plan, Refusal>;
 
 struct Planner<'a> {
+    state: &'a AppState,
+    caller: &'a Caller,
     node: &'a dyn NodePort,
     officer: OnBehalf,
     options: PlanOptions,
@@ -61,7 +66,8 @@ pub(super) async fn plan_all(
     let Some(first) = listed.first() else { return Ok(()) };
     let node = &*state.node;
     let officer = caller.simulating(Role::Officer, &node.channel());
-    let mut planner = Planner { node, officer, options, renews: false, proposed: BTreeSet::new() };
+    let mut planner =
+        Planner { state, caller, node, officer, options, renews: false, proposed: BTreeSet::new() };
     // After one linearizable read, this node's state is at least as new as the request.
     planner.facts(first, ConsistencyParam::Linearizable).await?;
     planner.renews = revision(node).await? >= RENEWING_REVISION;
@@ -72,20 +78,23 @@ pub(super) async fn plan_all(
     };
     for chunk in listed.chunks(CHUNK) {
         let (mut answers, mut named) = (Vec::with_capacity(chunk.len()), Vec::new());
-        for (row, planned) in chunk.iter().zip(planner.plan(chunk).await?) {
+        let (facts, plans) = planner.plan(chunk).await?;
+        for ((row, facts), planned) in chunk.iter().zip(&facts).zip(plans) {
             named.push(planned.as_ref().is_ok_and(Plan::has_authorization));
-            answers.push(answer(row, planned));
+            answers.push(answer(row, facts, planned));
         }
         if let Some(names) = &names {
-            let all = chunk.iter().zip(&mut answers).zip(named);
-            names.add(all.filter(|it| it.1).map(|it| it.0).collect()).await?;
+            let all = chunk.iter().zip(&facts).zip(&mut answers).zip(named).filter(|it| it.1);
+            names
+                .add(all.map(|(((row, facts), answer), _)| (row, facts, answer)).collect())
+                .await?;
         }
         answers.into_iter().try_for_each(|it| rows.push(it))?;
     }
     Ok(())
 }
 
-fn answer(row: &Row, planned: Planned) -> ImportRowAnswer {
+fn answer(row: &Row, facts: &Facts, planned: Planned) -> ImportRowAnswer {
     let understood = row.understood().into_iter().map(|(name, it)| (name.to_owned(), it));
     let mut answer = ImportRowAnswer {
         lines: vec![row.place.line],
@@ -101,16 +110,34 @@ fn answer(row: &Row, planned: Planned) -> ImportRowAnswer {
             (answer.request, answer.status_change) =
                 (request.as_ref().map(raw), status.map(Into::into));
         }
-        Err(refusal) => answer.conflict(refusal),
+        Err(refusal) => {
+            let taken =
+                facts.ledger.get(&facts.number).filter(|_| refusal.cause == Some("number-taken"));
+            answer.recorded =
+                taken.zip(facts.timeline.as_ref()).map(|(it, timeline)| ImportRecordedAnswer {
+                    number: facts.number.clone(),
+                    operator: it.operator.to_hex(),
+                    identifier: facts
+                        .identifier
+                        .as_ref()
+                        .map(|(scheme, it)| format!("{scheme} {it}")),
+                    version: timeline.moments.len(),
+                    standing: it.standing.name(),
+                });
+            answer.conflict(refusal);
+        }
     }
     answer
 }
 
 impl Planner<'_> {
-    async fn plan(&mut self, rows: &[Row]) -> Result<Vec<Planned>, ApiError> {
+    async fn plan(&mut self, rows: &[Row]) -> Result<(Vec<Facts>, Vec<Planned>), ApiError> {
+        let mut all_facts = Vec::with_capacity(rows.len());
         let mut plans = Vec::with_capacity(rows.len());
         for row in rows {
-            plans.push(self.decide(row).await?);
+            let facts = self.facts(row, ConsistencyParam::Local).await?;
+            plans.push(Plan::of(row, &facts, self.options));
+            all_facts.push(facts);
             // Queries run on this thread, which also serves other requests.
             yield_now().await;
         }
@@ -118,18 +145,19 @@ impl Planner<'_> {
         if rejections.iter().any(Option::is_some) {
             self.read_proposals().await?;
         }
-        for ((row, planned), mut rejection) in rows.iter().zip(&mut plans).zip(rejections) {
+        let all = rows.iter().zip(&mut all_facts).zip(&mut plans).zip(rejections);
+        for (((row, facts), planned), mut rejection) in all {
             for attempt in 1..=ATTEMPTS {
                 let Some(error) = rejection else { break };
-                let facts = self.facts(row, ConsistencyParam::Local).await?;
-                let again = Plan::of(row, &facts, self.options);
+                *facts = self.facts(row, ConsistencyParam::Local).await?;
+                let again = Plan::of(row, facts, self.options);
                 if again == *planned || attempt == ATTEMPTS {
                     let problem = error.explain_older_contract().problem();
                     let refusal =
                         Refusal::rejected(row, problem.code, problem.detail, problem.hint);
                     let has_terms = again.is_ok_and(|it| it.request.is_some());
                     *planned = Err(if has_terms {
-                        refusal.with_suspension(row, &facts, self.options)
+                        refusal.with_suspension(row, facts, self.options)
                     } else {
                         refusal
                     });
@@ -139,11 +167,7 @@ impl Planner<'_> {
                 rejection = self.simulate(std::slice::from_ref(planned)).await?.pop().flatten();
             }
         }
-        Ok(plans)
-    }
-
-    async fn decide(&self, row: &Row) -> Result<Planned, ApiError> {
-        Ok(Plan::of(row, &self.facts(row, ConsistencyParam::Local).await?, self.options))
+        Ok((all_facts, plans))
     }
 
     /// Returns, for each plan, the error with which the batch route or the contract would refuse its first request.
@@ -187,27 +211,69 @@ impl Planner<'_> {
         Ok(())
     }
 
+    /// Returns the facts of the authorization to which a row applies.
     async fn facts(&self, row: &Row, consistency: ConsistencyParam) -> Result<Facts, ApiError> {
-        let (node, number) = (self.node, &row.number);
+        let mut facts = self.numbered(row, row.number.clone(), consistency).await?;
+        for _ in 0..MAX_SUCCESSORS {
+            let Some(number) = facts.successor(row) else { break };
+            let successor = self.numbered(row, number, ConsistencyParam::Local).await?;
+            if !facts.yields_to(row, &successor) {
+                break;
+            }
+            facts = successor;
+        }
+        Ok(facts)
+    }
+
+    async fn numbered(
+        &self,
+        row: &Row,
+        number: String,
+        consistency: ConsistencyParam,
+    ) -> Result<Facts, ApiError> {
+        let node = self.node;
         let tag = row.identifier.as_ref().map(|(scheme, it)| node.lookup_tag(*scheme, it));
-        let query = NumberQuery { member: node.member(), number: number.clone(), as_of: None };
+        let query = NumberQuery { member: node.member(), number, as_of: None };
         let (present, at): (Option<StandingAuthorization>, _) =
             ask(node, "number", &query, consistency).await?;
-        let mut facts = Facts::new(tag, at.time_ms, self.renews);
-        if let Some(present) = present {
-            let history =
-                History::read(node, present.authorization.operator, &query.member, number).await?;
-            facts.add_history(&history.all, at.time_ms, self.proposed.contains(number));
-        } else if let Some(tag) = tag.or(row.operator) {
+        let mut present = present.map(|it| it.authorization);
+        let mut facts = Facts::new(query.number, tag, at.time_ms, self.renews);
+        facts.operator = present.as_ref().map(|it| it.operator);
+        if let Some(tag) = facts.listed(row).filter(|it| Some(*it) != facts.operator) {
             let find = FindQuery { tag, viewer: None, as_of: None };
             let (found, _): (FindAnswer, _) =
                 ask(node, "find", &find, ConsistencyParam::Local).await?;
-            facts.add_others(
-                &query.member,
-                row,
-                found.operators.iter().flat_map(|it| &it.authorizations),
-            );
+            facts.add_operators(&query.member, row, &found.operators);
+            // If a spreadsheet has altered the number, another operator may have the result.
+            if let Some(twin) = facts.twin(row).filter(|_| !facts.is_merged()) {
+                let all = found.operators.into_iter().flat_map(|it| it.authorizations);
+                present = all
+                    .map(|it| it.authorization)
+                    .find(|it| it.member == query.member && it.number == *twin);
+                facts.operator = None;
+            } else if let Some(present) = &present {
+                facts.identifier = self.identifier(present).await;
+            }
+        }
+        if let Some(Authorization { operator, number, .. }) = present {
+            let history = History::read(node, operator, &query.member, &number).await?;
+            facts.add_history(row, &history.all, at.time_ms, self.proposed.contains(&number));
         }
         Ok(facts)
+    }
+
+    /// Returns the identifier of an authorization, if the ledger has it or the caller may read it in the `aeo` record.
+    async fn identifier(&self, of: &Authorization) -> Option<(Scheme, String)> {
+        let published = &of.terms.identifier;
+        let keys = vec![aeo::names::key(of)];
+        let names =
+            aeo::names::Names::read(self.state, self.caller, published.is_none(), keys).await;
+        let names = names.reported(self.state, self.caller).await;
+        let private = names.get(&of.member, &of.number).into_iter().flat_map(|it| &it.identifiers);
+        published.iter().chain(private).find_map(|it| {
+            let scheme: Scheme = it.scheme.parse().ok()?;
+            (self.node.lookup_tag(scheme, &it.value) == of.operator)
+                .then(|| (scheme, it.value.clone()))
+        })
     }
 }

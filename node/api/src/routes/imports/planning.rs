@@ -86,6 +86,9 @@ pub(crate) struct PlanRow {
     publish: Option<bool>,
     /// The status that the list states.
     status: Option<PlanStatus>,
+    /// The user's decision on a row with the error `status-undated`: `reinstate` or `keep-suspended`.
+    #[schema(example = "keep-suspended")]
+    decision: Option<String>,
     /// The operator's legal name.
     name: Option<String>,
     /// Whether the list's format cuts long names, so that the start of the recorded name counts as equal.

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
-use precinto_protocol::{agreements::reading::Content, hash::Hash, identity::Role};
-use precinto_records::Terms;
-use precinto_register::Mention;
+use precinto_protocol::{aeo::Scheme, agreements::reading::Content, hash::Hash, identity::Role};
+use precinto_records::{Terms, firm::canonical};
+use precinto_register::{Firm, Mention};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
 use utoipa::{IntoParams, ToSchema};
@@ -18,9 +18,10 @@ use crate::{
     http::extract::ApiQuery,
     ports::{
         reader::Reader,
-        records::{Mentioning, RecordsPort, Sharing},
+        records::{Mentioning, Sharing},
     },
-    routes::exchange::HolderAnswer,
+    routes::{exchange::HolderAnswer, register::firms},
+    state::AppState,
 };
 
 const MAX_TEXT_CHARS: usize = 200;
@@ -34,6 +35,8 @@ pub(crate) struct MentionParams {
     identifier: Option<String>,
     /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and punctuation are ignored.
     text: Option<String>,
+    /// Identifiers from `added`, in the form of `identifier`. The search does not add the firms of these namesakes.
+    exclude: Option<String>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
 }
@@ -43,6 +46,10 @@ pub(crate) struct MentionParams {
 pub(crate) struct MentionsAnswer {
     /// The documents.
     mentions: Vec<MentionAnswer>,
+    /// For each firm that has one of the identifiers or the name: the further identifiers that the search has added, such as
+    /// `duns 271828182`. Pass them as `identifier` after an erasure, which can destroy their link to the person.
+    #[schema(required = false)]
+    added: Vec<Vec<String>>,
     /// Number of damaged documents that this page could not examine. If it is not 0, the result may be incomplete.
     damaged: u64,
     /// Value of `cursor` for the next page; absent on the last page. A page may be empty although more results follow.
@@ -116,7 +123,8 @@ impl TryFrom<Mentioning> for MentionAnswer {
 
 /// Lists every document at this node that mentions a person or a firm, in any field.
 ///
-/// The search covers all record types, replaced versions, withdrawn records and drafts. It reads the whole vault, about a
+/// The search adds the aliases, branches, numbers and other identifiers of each firm that has the name or an identifier.
+/// It covers all record types, replaced versions, withdrawn records and drafts. It reads the whole vault, about a
 /// second for each page. Partners' documents are reported to their owners as reads. Requires the role `supervisor` or
 /// `auditor`.
 #[utoipa::path(
@@ -124,7 +132,7 @@ impl TryFrom<Mentioning> for MentionAnswer {
     responses((status = 200, description = "One page of results", body = MentionsAnswer)),
 )]
 pub(crate) async fn list(
-    State(keeper): State<Arc<dyn RecordsPort>>,
+    State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
     ApiQuery(params): ApiQuery<MentionParams>,
@@ -150,7 +158,13 @@ pub(crate) async fn list(
         ApiError::parameter("text", "must have a word, unless `identifier` is present")
     })?;
     let from = params.cursor.as_deref().map_or(Ok(Hash::ZERO), |it| read("cursor", it))?;
-    let page = keeper.mentions(query, from).await?;
+    let excluded = read_identifiers(params.exclude.as_deref(), &mut Terms::default())?;
+    let node = state.node.clone();
+    let tag = move |scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier);
+    let mut firms = firms::mentioned(&state, &caller, &operators, &query).await?;
+    firms.retain(|firm| !excluded.iter().any(|it| firm.has(it.0, &it.1, &tag)));
+    let keeper = &state.records;
+    let page = keeper.mentions(query.with_firms(&firms, Arc::new(tag)), from).await?;
     let mut records: Vec<_> = page.found.iter().map(|it| it.record.clone()).collect();
     records.sort();
     records.dedup();
@@ -161,7 +175,15 @@ pub(crate) async fn list(
     let mentions = page.found.into_iter().map(TryInto::try_into).collect::<Result<_, _>>()?;
     Ok(Json(MentionsAnswer {
         mentions,
+        added: firms.iter().map(|it| added(it, &operators)).filter(|it| !it.is_empty()).collect(),
         damaged: page.damaged,
         next: page.next.map(|it| it.to_hex()),
     }))
+}
+
+/// Returns a firm's identifiers besides the `searched` ones.
+fn added(firm: &Firm, searched: &[(Scheme, String)]) -> Vec<String> {
+    let is_new =
+        |it: &&(Scheme, String)| searched.iter().all(|other| canonical(other.0, &other.1) != **it);
+    firm.identifiers.iter().filter(is_new).map(|it| format!("{} {}", it.0.name(), it.1)).collect()
 }

@@ -13,12 +13,14 @@ use precinto_protocol::{
     proof::list::{ListProof, ListRow, ListSubject, MAX_LIST_BYTES, MAX_LIST_ROWS},
 };
 use precinto_register::{Checked, Checker, Entry, Match, Part, Register};
+use precinto_wire::spellings::ConfirmedSpelling;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
     rows::{CheckedAnswer, Rows, audited, public, shown},
+    spellings,
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
@@ -75,7 +77,7 @@ pub(crate) struct EntryForm {
     number: String,
     /// The company's name.
     name: String,
-    /// The operator's country: an ISO 3166-1 code, or a name in English, Spanish, Portuguese or French.
+    /// The operator's country: an ISO 3166-1 code, a name in English, Spanish, Portuguese or French, or both.
     country: String,
 }
 
@@ -105,6 +107,9 @@ pub(crate) struct CheckAnswer {
     rows: Vec<CheckRow>,
     /// Number of eligible rows.
     eligible: usize,
+    /// The role that was checked; absent for any role.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    role: Option<&'static str>,
     /// Whether the caller may read names. If not, no entry matches by name or by another identifier.
     names: bool,
     /// Number of the ledger's authorizations whose name this node does not have for the caller. A name cannot find them.
@@ -121,9 +126,17 @@ struct CheckRow {
     #[serde(flatten)]
     result: CheckedAnswer,
     /// With `findings=true`: the number of partners' serious findings of the last 90 days that name the firm as exporter or
-    /// importer. Absent unless the entry has one identifier or authorization number. Each is reported to its owner as a read.
+    /// importer. Absent unless the entry has one identifier, authorization number or confirmed name.
+    /// Each is reported to its owner as a read.
     #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<usize>,
+    /// Id of the spelling, if the entry is only a similar or ambiguous name. `POST /v1/aeo/spellings` decides all rows with
+    /// this id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    spelling: Option<String>,
+    /// The officer's decision on which the match `name` rests, if the entry is not the legal name of one operator.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    confirmed: Option<ConfirmedSpelling>,
 }
 
 /// Checks the status and the eligibility of up to 10,000 operators.
@@ -179,7 +192,8 @@ pub(crate) async fn check(
     (inquiry.aeo_type, inquiry.role) = (aeo_type, role);
     let height = reader.register.state().0;
     let check = |checker: &Checker<'_>, at: usize| checker.check(entries[at], scheme, &inquiry);
-    let (reader, results) = reader.check_all(&state, 0..entries.len(), check).await?;
+    let (reader, mut results) = reader.check_all(&state, 0..entries.len(), check).await?;
+    let (reader, decisions) = spellings::apply(&state, reader, &mut results, &inquiry).await?;
     let (asked, texts) =
         (audited(results.iter().flat_map(shown)), entries.iter().map(|it| it.text().to_owned()));
     let texts: Vec<String> = texts.collect();
@@ -210,10 +224,13 @@ pub(crate) async fn check(
     let rows = Rows { names: names.report(&state, &caller).await?, removals, as_of: as_of.times() };
     let eligible =
         results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
-    let row =
-        |((entry, checked), findings)| CheckRow { entry, result: rows.checked(checked), findings };
-    let rows = texts.into_iter().zip(results).zip(counts).map(row).collect();
-    Ok(Json(CheckAnswer { rows, eligible, names: has_names, unnamed, as_of }).into_response())
+    let row = |(((entry, checked), findings), confirmed): (((_, Checked), _), _)| {
+        let spelling = checked.open_name.map(|it| it.spelling.to_hex());
+        CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
+    };
+    let rows = texts.into_iter().zip(results).zip(counts).zip(decisions).map(row).collect();
+    let role = inquiry.role.map(|it| it.name());
+    Ok(Json(CheckAnswer { rows, eligible, role, names: has_names, unnamed, as_of }).into_response())
 }
 
 /// The row of a proof, the operators that its subjects' aliases mean, and the deciding authorization.

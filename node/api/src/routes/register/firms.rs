@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use axum::{Json, extract::State};
-use precinto_protocol::aeo::{AsOf, Scheme};
+use precinto_protocol::{aeo::Scheme, identity::MemberId};
 use precinto_records::RecordType;
-use precinto_register::Checker;
+use precinto_register::{Checker, Firm, Mention};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::ToSchema;
@@ -15,7 +15,7 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    http::extract::ApiJson,
+    http::{extract::ApiJson, limits::INDEX_WAIT},
     routes::{
         common::fields::{self, Wrong},
         records::check_reader,
@@ -26,6 +26,9 @@ use crate::{
 
 /// Identifiers for which one search reads the vault's index.
 const MAX_SEARCHED: usize = 1000;
+
+/// Firms whose records a person's request adds.
+const MAX_MENTIONED: usize = 200;
 
 /// An operator's identifier, as a control result or a declaration may have it.
 #[derive(Deserialize, ToSchema)]
@@ -104,13 +107,15 @@ pub(in crate::routes) async fn searched(
         return Ok(Vec::new());
     }
     let reader = Reader::new(state, caller, Unnamed::Fail).await?;
-    let (party, recorded_ms) = (state.node.member(), reader.register.state().1);
-    let as_of = AsOf { effective_ms: recorded_ms, recorded_ms };
-    let of_firm = |checker: &Checker<'_>, (scheme, identifier): (Scheme, String)| {
-        checker.identifiers(scheme, &identifier, &party, as_of)
-    };
-    let (_, firms) = reader.check_all(state, operators.to_vec(), of_firm).await?;
-    let all: BTreeSet<_> = firms.into_iter().flatten().collect();
+    let party = state.node.member();
+    let of_firm = |checker: &Checker<'_>, it: (Scheme, String)| checker.firm(it.0, &it.1, &party);
+    let firms = reader.check_all(state, operators.to_vec(), of_firm).await?.1;
+    let mut all: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
+    for firm in firms.iter().filter(|it| it.has_unknown_identifier()) {
+        let named =
+            state.feed.findings.read(INDEX_WAIT, |it| it.links.identifiers(firm, it.checker));
+        all.extend(named.await?);
+    }
     if all.len() > MAX_SEARCHED {
         let detail = format!(
             "the operators have {} identifiers with their aliases, but a search takes at most {MAX_SEARCHED}",
@@ -120,4 +125,44 @@ pub(in crate::routes) async fn searched(
             .with_hint("Search for fewer operators, or retire wrong aliases."));
     }
     Ok(all.into_iter().collect())
+}
+
+/// Returns the authorizations that a search lists for some identifiers, and whether the names were available.
+pub(in crate::routes) async fn authorizations(
+    state: &AppState,
+    caller: &Caller,
+    identifiers: Vec<(Scheme, String)>,
+) -> Result<(Vec<(MemberId, String)>, bool), ApiError> {
+    let party = state.node.member();
+    let of_firm = |checker: &Checker<'_>, it: (Scheme, String)| {
+        let found = checker.authorizations(&it, &party).into_iter();
+        found.map(|it| (it.member.clone(), it.number.clone())).collect::<Vec<_>>()
+    };
+    let reader = Reader::new(state, caller, Unnamed::Continue).await?;
+    let (reader, found) = reader.check_all(state, identifiers, of_firm).await?;
+    Ok((found.concat(), reader.names.is_some()))
+}
+
+/// Returns the different firms that a person's request means: those of its `operators`, and those with its name.
+pub(in crate::routes) async fn mentioned(
+    state: &AppState,
+    caller: &Caller,
+    operators: &[(Scheme, String)],
+    query: &Mention,
+) -> Result<Vec<Firm>, ApiError> {
+    let party = state.node.member();
+    let find = |checker: &Checker<'_>, ()| {
+        let mut seen = BTreeSet::new();
+        let firms =
+            checker.mentioned(operators, query, &party).filter(|it| seen.insert(it.tags.clone()));
+        firms.take(MAX_MENTIONED + 1).collect::<Vec<_>>()
+    };
+    let reader = Reader::new(state, caller, Unnamed::Fail).await?;
+    let firms = reader.check_all(state, [()], find).await?.1.concat();
+    if firms.len() > MAX_MENTIONED {
+        let detail = format!("more than {MAX_MENTIONED} firms have these words in their name");
+        return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
+            .with_hint("Add further words of the name."));
+    }
+    Ok(firms)
 }

@@ -9,6 +9,7 @@ pub(super) mod list;
 pub(super) mod missing;
 pub(super) mod notices;
 pub(crate) mod rows;
+pub(super) mod spellings;
 pub(super) mod watch;
 
 use std::sync::Arc;
@@ -109,6 +110,14 @@ impl Reader {
         self.names.as_ref().map(|it| &***it)
     }
 
+    fn with_checker<T>(&self, work: impl FnOnce(&Checker<'_>) -> T) -> T {
+        let tag = |scheme: Scheme, identifier: &str| self.node.lookup_tag(scheme, identifier);
+        let Reader { register, removals, members, countries, .. } = self;
+        let names = self.name_index();
+        let country = precinto_import::country;
+        work(&Checker { register, names, removals, members, countries, tag: &tag, country })
+    }
+
     /// Runs `check` on each item, and returns the results with the reader of a possibly later state. `check` must therefore
     /// query a fixed recorded time.
     ///
@@ -131,13 +140,7 @@ impl Reader {
                 self.register = state.search.register().await?;
                 began = Instant::now();
             }
-            let tag = |scheme: Scheme, identifier: &str| state.node.lookup_tag(scheme, identifier);
-            let Reader { register, removals, members, countries, .. } = &self;
-            let (names, country) = (self.name_index(), precinto_import::country);
-            results.push(check(
-                &Checker { register, names, removals, members, countries, tag: &tag, country },
-                item,
-            ));
+            results.push(self.with_checker(|checker| check(checker, item)));
         }
         Ok((self, results))
     }

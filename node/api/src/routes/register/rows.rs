@@ -59,7 +59,8 @@ pub(crate) struct DecisionAnswer {
     /// A reason code of `/v1/aeo/benefit`, such as `due` or `suspended`; `own-authorization` if this node's member is
     /// the issuer; `no-arrangement` if it has no arrangement with the issuer. An entry that names no single operator
     /// has `similar`, `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`. If a part
-    /// contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or `country-differs`.
+    /// contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or `country-differs`. A name
+    /// beside an unreadable country has `country-unreadable`.
     #[schema(example = "due")]
     reason: &'static str,
     /// The result under each arrangement with the issuer, closest to eligibility first.
@@ -81,8 +82,8 @@ pub(crate) struct FlawAnswer {
 #[derive(Serialize, ToSchema)]
 pub(crate) struct CheckedAnswer {
     /// How the entry names an operator. With a decision: `identifier`, `number`, `other-identifier` (only the issuer's
-    /// private record lists it) or `name` (the legal name with its legal form). Never eligible: `similar`, `ambiguous`,
-    /// `none` and `invalid`.
+    /// private record lists it) or `name` (the legal name with its legal form, or a confirmed spelling). Never eligible:
+    /// `similar`, `ambiguous`, `none` and `invalid`.
     #[serde(rename = "match")]
     #[schema(example = "identifier")]
     matched: &'static str,
@@ -93,6 +94,10 @@ pub(crate) struct CheckedAnswer {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
     evidence: Vec<&'static str>,
+    /// Whether the row has a country that is no known name or code, and that was therefore not compared.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    unreadable_country: bool,
     /// The identifier as which the entry was read.
     #[serde(skip_serializing_if = "Option::is_none")]
     read_as: Option<IdentifierAnswer>,
@@ -159,6 +164,7 @@ impl Rows {
             matched: checked.matched.name(),
             decision: decision.unwrap_or(undecided),
             evidence: checked.evidence.iter().map(|it| it.name()).collect(),
+            unreadable_country: checked.unreadable_country,
             read_as: read_as.map(|it| public(it).into()),
             authorization,
             others: checked.others.into_iter().map(|it| self.authorization(it)).collect(),

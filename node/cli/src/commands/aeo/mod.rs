@@ -33,6 +33,9 @@ pub enum AeoCommand {
     Eligibility(find::Eligibility),
     /// Check the status and the eligibility of a list of operators, or of the operators in declarations
     Check(check::Check),
+    /// Manage confirmed spellings: similar or ambiguous names that list checks take for one operator
+    #[command(subcommand)]
+    Spelling(check::SpellingCommand),
     /// List the losses and gains of status and eligibility, and partners' findings on your AEOs, until you dismiss them
     Changes(changes::Changes),
     /// Manage your watch list: the operators whose changes come first
@@ -93,6 +96,7 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Find(find) => find.run(&client, json).await,
         AeoCommand::Eligibility(check) => check.run(&client, json).await,
         AeoCommand::Check(list) => list.run(&client, json).await,
+        AeoCommand::Spelling(command) => command.run(&client, json).await,
         AeoCommand::Changes(changes) => changes.run(&client, json).await,
         AeoCommand::Watch(command) => watch::run(command, &client, json).await,
         AeoCommand::History(history) => history.run(&client, json).await,

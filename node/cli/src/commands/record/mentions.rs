@@ -1,10 +1,16 @@
 //! `record mentions`: the answer to a person's request for access.
 
-use std::path::{Path, PathBuf};
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
 
 use anyhow::ensure;
 use clap::{ArgGroup, Args};
-use precinto_client::{Client, types::Mention};
+use precinto_client::{
+    Client, Request,
+    types::{self, Mention},
+};
 use serde_json::{Value, json};
 
 use super::holders;
@@ -32,6 +38,9 @@ pub struct Mentions {
     /// any of them, with or without the words
     #[arg(long, value_name = "SCHEME NUMBER")]
     identifier: Option<String>,
+    /// Do not add the firm with this identifier, which only has a similar name; separate several with commas
+    #[arg(long, value_name = "SCHEME NUMBER")]
+    exclude: Option<String>,
     /// Write the documents, their holders and the reads to this .xlsx or .csv file, one fact in each row
     #[arg(long, short, value_name = "FILE")]
     output: Option<PathBuf>,
@@ -52,13 +61,24 @@ impl Mentions {
             output::notice(format_args!("{RECOVERING}"));
         }
         let text = Some(self.text.join(" ")).filter(|it| !it.is_empty());
-        let (mut found, mut damaged, mut cursor) = (Vec::new(), 0, None::<String>);
+        let mut found = Vec::new();
+        let mut added = BTreeSet::<Vec<String>>::new();
+        let mut damaged = 0;
+        let mut cursor = None;
         let mut progress = Progress::new("Searching", None, !json);
         loop {
+            let query = [
+                ("text", &text),
+                ("identifier", &self.identifier),
+                ("exclude", &self.exclude),
+                ("cursor", &cursor),
+            ];
             let page =
-                client.mentions(text.as_deref(), self.identifier.as_deref(), cursor.as_deref());
+                client.call::<(), types::Mentions>(Request::Get, &["v1", "mentions"], &query);
             let Received { value: page, json: mut sent } = page.received().await?;
             progress.add(page.mentions.len());
+            let firms: Option<Vec<_>> = serde_json::from_value(sent["added"].take())?;
+            added.extend(firms.unwrap_or_default());
             let with_json = |(at, value): (usize, Mention)| Received {
                 value,
                 json: sent["mentions"][at].take(),
@@ -69,7 +89,8 @@ impl Mentions {
                 found.len() <= MAX_MENTIONS,
                 Failure::failed("too-many-items", message, "add further words of the name")
             );
-            (damaged, cursor) = (damaged + page.damaged, page.next);
+            damaged += page.damaged;
+            cursor = page.next;
             if cursor.is_none() {
                 break;
             }
@@ -89,9 +110,10 @@ impl Mentions {
             "The search omits the fields of partners' records that an agreement withholds"
         ));
         if json {
-            output::json(&json!({ "mentions": found, "damaged": damaged }));
+            output::json(&json!({ "mentions": found, "added": added, "damaged": damaged }));
         } else {
             print(&found);
+            print_added(&added);
         }
         let message = format!(
             "the result may be incomplete, because {damaged} documents at this node are damaged"
@@ -179,6 +201,16 @@ fn print(found: &[Received<Mention>]) {
         found.len(),
         if found.len() == 1 { "document" } else { "documents" }
     ));
+}
+
+fn print_added(firms: &BTreeSet<Vec<String>>) {
+    if !firms.is_empty() {
+        output::line(format_args!("\nThe search added these identifiers, one firm in each line:"));
+        firms.iter().for_each(|it| output::line(format_args!("  {}", it.join(", "))));
+        output::line(format_args!(
+            "Leave out a namesake with --exclude. After an erasure, search again with these in --identifier."
+        ));
+    }
 }
 
 /// Adds each value of a document with its JSON pointer.

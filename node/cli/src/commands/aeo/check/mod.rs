@@ -1,6 +1,7 @@
 //! `aeo check`: the status and the eligibility of a list of operators.
 
 mod results;
+mod spellings;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,8 +22,9 @@ use precinto_protocol::{
 use precinto_tabular::{MAX_FILE_BYTES, Options};
 
 pub(crate) use self::results::clipped;
+use self::results::{Remarks, print_rows, print_summary, warn_of_missing_names, write_table};
 pub(super) use self::results::{cells, note, yes_or_no};
-use self::results::{print_rows, print_summary, warn_of_missing_names, write_table};
+pub use self::spellings::SpellingCommand;
 use super::declared;
 use crate::{
     commands::verify,
@@ -44,6 +46,10 @@ struct Manifest {
     headings: Vec<String>,
     /// The position of each part's column, if the rows have several columns.
     columns: Vec<(&'static str, usize)>,
+    /// The first heading of the party that the rows describe.
+    party: Option<String>,
+    /// The requested role, or else that of the party.
+    role: Option<SupplyChainRole>,
 }
 
 impl Manifest {
@@ -106,7 +112,8 @@ pub struct Check {
     /// Read every entry as an identifier of this scheme
     #[arg(long, value_parser = Named(Scheme::ALL, Scheme::name))]
     scheme: Option<Scheme>,
-    /// Role of the operators in the consignments; default: any
+    /// Role of the operators in the consignments, which also chooses among the parties of a manifest; default: the role that
+    /// the headings name, or else any
     #[arg(long, value_parser = Named(SupplyChainRole::ALL, SupplyChainRole::name))]
     role: Option<SupplyChainRole>,
     /// Authorization type that the benefit requires; default: any
@@ -154,14 +161,16 @@ impl Check {
         }
         let manifest = self.read()?;
         let mut list = manifest.request();
-        (list.scheme, list.role) =
-            (self.scheme.map(|it| it.to_string()), self.role.map(|it| it.to_string()));
-        (list.aeo_type, list.date, list.known) =
-            (self.aeo_type.map(|it| it.to_string()), self.date, self.known);
+        list.scheme = self.scheme.map(|it| it.to_string());
+        list.role = manifest.role.map(|it| it.to_string());
+        list.aeo_type = self.aeo_type.map(|it| it.to_string());
+        list.date = self.date;
+        list.known = self.known;
         list.findings = self.findings;
         let checked = OPERATORS.shown(client, client.aeo_check(&list).received()).await?;
+        let remarks = Remarks::of_rows(&checked)?;
         if let Some(file) = &self.output {
-            write_table(file, &manifest, &checked, &list)?;
+            write_table(file, &manifest, &checked, &remarks, &list)?;
         }
         if json {
             let mut document = serde_json::json!(checked);
@@ -183,12 +192,15 @@ impl Check {
                     read.collect::<serde_json::Map<_, _>>().into(),
                 );
             }
+            if let Some(party) = &manifest.party {
+                document["party"] = party.as_str().into();
+            }
             output::json(&document);
         } else {
             if self.output.is_none() {
-                print_rows(&manifest, &checked.rows, list.findings);
+                print_rows(&manifest, &checked.rows, &remarks, list.findings);
             }
-            print_summary(&checked);
+            print_summary(&manifest, &checked, &remarks);
         }
         if list.scheme.is_none() {
             warn_of_missing_names(&checked);
@@ -214,6 +226,7 @@ impl Check {
                 |(line, text)| Entry { line, text, parts: BTreeMap::new(), cells: Vec::new() };
             return Ok(Manifest {
                 entries: (1..).zip(self.entries.clone()).map(entry).collect(),
+                role: self.role,
                 ..Manifest::default()
             });
         };
@@ -225,11 +238,18 @@ impl Check {
         };
         let refused = |error| reading::failure(file, error);
         let sheet = Sheet::read(&bytes, self.column.as_deref(), &options).map_err(refused)?;
-        let read = sheet.entries(&self.parts.iter().cloned().collect()).map_err(refused)?;
+        let read =
+            sheet.entries(&self.parts.iter().cloned().collect(), self.role).map_err(refused)?;
         reading::print_notices(&file.display().to_string(), &read.notices);
-        let mut manifest = Manifest { entries: read.entries, ..Manifest::default() };
+        let mut manifest = Manifest {
+            entries: read.entries,
+            party: read.party.map(|it| sheet.head.headings[it.column].clone()),
+            role: read.role,
+            ..Manifest::default()
+        };
         if sheet.head.headings.len() > 1 {
-            (manifest.headings, manifest.columns) = (sheet.head.headings, read.columns);
+            manifest.headings = sheet.head.headings;
+            manifest.columns = read.columns;
             output::notice(format_args!(
                 "{}: columns read: {}",
                 file.display(),

@@ -1,18 +1,21 @@
 //! The results of a list, printed or as a table with the manifest's own columns.
 
-use std::path::Path;
+use std::{collections::BTreeMap, path::Path};
 
 use precinto_client::types::{
     AsKnown, AuthorizationRow, CheckedEntry, CheckedList, CheckedRow, ListCheck,
 };
 use precinto_import::entries::Entry;
 use precinto_protocol::aeo::Date;
+use precinto_wire::spellings::ConfirmedSpelling;
+use serde::Deserialize;
 
-use super::Manifest;
+use super::{Manifest, spellings};
 use crate::{
     commands::aeo::show::print_as_known,
     output::{
         self, Table,
+        received::Received,
         table_writer::{Destination, TableWriter, is_xlsx},
     },
 };
@@ -22,6 +25,21 @@ const MAX_SHOWN_CHARS: usize = 80;
 
 /// Columns of a manifest that a printed table shows besides those that were read.
 const MAX_SHOWN_COLUMNS: usize = 2;
+
+/// The fields of a row that the Rust client's type lacks.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Remarks {
+    spelling: Option<String>,
+    confirmed: Option<ConfirmedSpelling>,
+    unreadable_country: bool,
+}
+
+impl Remarks {
+    pub(super) fn of_rows(checked: &Received<CheckedList>) -> serde_json::Result<Vec<Remarks>> {
+        Vec::deserialize(&checked.json["rows"])
+    }
+}
 
 pub(in crate::commands::aeo) fn yes_or_no(yes: bool) -> String {
     String::from(if yes { "yes" } else { "no" })
@@ -68,7 +86,12 @@ pub(in crate::commands::aeo) fn note(result: &CheckedEntry) -> String {
     }
 }
 
-pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow], findings: bool) {
+pub(super) fn print_rows(
+    manifest: &Manifest,
+    rows: &[CheckedRow],
+    remarks: &[Remarks],
+    findings: bool,
+) {
     let is_read = |at: &usize| manifest.columns.iter().any(|it| it.1 == *at);
     let (mut shown, others): (Vec<usize>, Vec<usize>) =
         (0..manifest.headings.len()).partition(is_read);
@@ -80,31 +103,43 @@ pub(super) fn print_rows(manifest: &Manifest, rows: &[CheckedRow], findings: boo
         ["MATCH", "ELIGIBLE", "REASON", "ISSUED BY", "AUTHORIZATION NO.", "STATUS", "NAME"];
     let results = results.into_iter().chain(findings.then_some("FINDINGS")).map(String::from);
     let mut table = Table::new(["LINE".into()].into_iter().chain(own).chain(results));
-    for (entry, row) in manifest.entries.iter().zip(rows) {
+    let mut notes: Vec<(String, Vec<u64>)> = Vec::new();
+    let mut positions = BTreeMap::new();
+    for ((entry, row), remarks) in manifest.entries.iter().zip(rows).zip(remarks) {
         let own = shown.iter().map(|at| entry.cells.get(*at).map_or("", String::as_str));
         let own = own.chain(shown.is_empty().then_some(&*row.entry)).map(clipped);
         let mut results = cells(&row.result).map(|it| clipped(&it));
-        if row.result.evidence == ["name"] {
+        if remarks.confirmed.is_some() {
+            results[0] = "confirmed".into();
+        } else if row.result.evidence == ["name"] {
             results[0] = "name only".into();
         }
         let count = findings.then(|| row.findings.map_or("-".into(), |it| it.to_string()));
         table.row([entry.line.to_string()].into_iter().chain(own).chain(results).chain(count));
+        let note = row_note(entry, &row.result, remarks);
+        // The rows of one spelling need one decision, and so share their note.
+        let key = remarks.spelling.as_ref().ok_or(entry.line);
+        let at = *positions.entry(key).or_insert(notes.len());
+        match notes.get_mut(at) {
+            Some(shared) => shared.1.push(entry.line),
+            None => notes.push((note, vec![entry.line])),
+        }
     }
     output::table(&table);
-    for (entry, note) in manifest
-        .entries
-        .iter()
-        .zip(rows)
-        .map(|it| (it.0, row_note(it.0, &it.1.result)))
-        .filter(|it| !it.1.is_empty())
-    {
-        output::line(format_args!("Line {}: {}", entry.line, output::plain(&note)));
+    for (note, lines) in notes.iter().filter(|it| !it.0.is_empty()) {
+        let more = (lines.len() > 1).then(|| format!(" and {} more", lines.len() - 1));
+        let more = more.unwrap_or_default();
+        output::line(format_args!("Line {}{more}: {}", lines[0], output::plain(note)));
     }
 }
 
 /// Returns the [`note`] of a row, or else what a decision could not compare or had to derive.
-fn row_note(entry: &Entry, result: &CheckedEntry) -> String {
-    let Some(found) = &result.authorization else { return note(result) };
+fn row_note(entry: &Entry, result: &CheckedEntry, remarks: &Remarks) -> String {
+    let unreadable = remarks.unreadable_country.then(|| "the country is unreadable".to_owned());
+    let Some(found) = &result.authorization else {
+        let note = Some(note(result)).filter(|it| !it.is_empty());
+        return Vec::from_iter(unreadable.into_iter().chain(note)).join("; ");
+    };
     let own = found.own_standing.as_ref().map(|it| format!("the issuer's last status: {it}"));
     let has = |part: &str| result.evidence.iter().any(|it| it == part);
     let is_skipped =
@@ -112,34 +147,48 @@ fn row_note(entry: &Entry, result: &CheckedEntry) -> String {
     let skipped = ["name", "country"]
         .into_iter()
         .filter(is_skipped)
+        .filter(|it| *it != "country" || !remarks.unreadable_country)
         .map(|it| format!("the {it} could not be compared"));
     let branch =
         has("branch").then(|| "a branch, which its head office's authorization covers".to_owned());
-    own.into_iter().chain(branch).chain(skipped).collect::<Vec<_>>().join("; ")
+    let confirmed = remarks.confirmed.as_ref().map(spellings::describe);
+    let notes = confirmed.into_iter().chain(own).chain(branch).chain(skipped).chain(unreadable);
+    Vec::from_iter(notes).join("; ")
 }
 
-pub(super) fn print_summary(checked: &CheckedList) {
-    let (all, eligible) = (checked.rows.len(), checked.eligible);
+pub(super) fn print_summary(manifest: &Manifest, checked: &CheckedList, remarks: &[Remarks]) {
+    let all = checked.rows.len();
+    let eligible = checked.eligible;
     let open = checked.rows.iter().filter(|it| it.result.authorization.is_none()).count();
-    let count = |counts: fn(&CheckedEntry) -> bool, text: &str| match checked
-        .rows
-        .iter()
-        .filter(|it| counts(&it.result))
-        .count()
-    {
-        0 => String::new(),
-        count => format!(" ({count} {text})"),
+    let count = |counts: fn(&CheckedEntry, bool) -> bool, text: &str| {
+        let rows = checked.rows.iter().zip(remarks);
+        match rows.filter(|it| counts(&it.0.result, it.1.confirmed.is_some())).count() {
+            0 => String::new(),
+            count => format!(" ({count} {text})"),
+        }
     };
     output::line(format_args!(
-        "Of {all} entries: {eligible} eligible{}, {} not eligible, {open} not identified{}",
-        count(|it| it.decision.eligible && it.evidence == ["name"], "by name only"),
+        "Of {all} entries: {eligible} eligible{}{}, {} not eligible, {open} not identified{}",
+        count(
+            |it, confirmed| it.decision.eligible && !confirmed && it.evidence == ["name"],
+            "by name only"
+        ),
+        count(|it, confirmed| it.decision.eligible && confirmed, "by a confirmed spelling"),
         all - eligible - open,
         count(
-            |it| it.authorization.is_none() && !it.others.is_empty(),
+            |it, _| it.authorization.is_none() && !it.others.is_empty(),
             "with candidates to confirm"
         )
     ));
+    let party = manifest.party.as_ref().map(|it| format!("Party: {}. ", clipped(it)));
+    let role = manifest.role.map_or("any", |it| it.name());
+    output::line(format_args!("{}Role: {role}", party.unwrap_or_default()));
     print_as_known(&checked.as_of);
+    if remarks.iter().any(|it| it.spelling.is_some() && it.confirmed.is_none()) {
+        output::notice(format_args!(
+            "To confirm a candidate for all rows with a name, run: precinto aeo spelling confirm NAME NUMBER [--country COUNTRY]"
+        ));
+    }
 }
 
 /// Warns that an entry that was not found may be the name of an operator whose name the node cannot show.
@@ -170,6 +219,7 @@ pub(super) fn write_table(
     file: &Path,
     manifest: &Manifest,
     checked: &CheckedList,
+    remarks: &[Remarks],
     list: &ListCheck,
 ) -> anyhow::Result<()> {
     const HEADINGS: &str = "line entry match eligible reason issuer number status name status_since valid_until arrangements \
@@ -203,8 +253,8 @@ pub(super) fn write_table(
         headings.iter().map(|it| (it.as_str(), it == "line")),
     )?;
     let read = manifest.describe();
-    for (own, row @ CheckedRow { entry, result, .. }) in manifest.entries.iter().zip(&checked.rows)
-    {
+    let rows = manifest.entries.iter().zip(&checked.rows).zip(remarks);
+    for ((own, row @ CheckedRow { entry, result, .. }), remarks) in rows {
         let unnamed = (list.scheme.is_none() && may_be_unnamed(checked, row)).then(|| {
             format!(
                 "may still be an AEO: the names of {} authorizations were not available",
@@ -222,7 +272,7 @@ pub(super) fn write_table(
             Some(due.map(|it| it.mra.as_str()).collect::<Vec<_>>().join("+")),
             identifier.map(|it| it.scheme.clone()),
             identifier.map(|it| it.value.clone()),
-            Some(row_note(own, result)).filter(|it| !it.is_empty()).or(unnamed),
+            Some(row_note(own, result, remarks)).filter(|it| !it.is_empty()).or(unnamed),
         ];
         let count =
             list.findings.then(|| row.findings.map(|it| it.to_string()).unwrap_or_default());

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use futures::{StreamExt, stream};
 use precinto_client::{
     ClientError, Problem,
-    types::{BatchMode, ItemAnswer, PlannedRow, Status},
+    types::{BatchMode, ItemAnswer, PlannedError, PlannedRow, Status},
 };
 use precinto_import::RowError;
 use serde_json::value::RawValue;
@@ -43,8 +43,13 @@ pub(super) struct Due {
     pub request: Option<Box<RawValue>>,
     /// The change of status, with its index in [`Report::statuses`].
     pub status: Option<(usize, Box<RawValue>)>,
-    /// The cause of the conflict that keeps the row's terms out, but not its suspension.
+    /// The [`kind`] of the conflict that keeps the row's terms out, but not its suspension.
     pub conflict: Option<String>,
+}
+
+/// Returns the cause of a conflict, or else the error's code.
+pub(super) fn kind(error: &PlannedError) -> &String {
+    error.cause.as_ref().unwrap_or(&error.code)
 }
 
 /// What became of a request.
@@ -150,7 +155,7 @@ impl Writer<'_> {
     /// Compares a failed row with its new plan, and returns the row if it is to be sent again. Another import, or an
     /// earlier attempt whose response was lost, may have made the change.
     fn review(&mut self, (mut due, mut problem): Failed, mut planned: PlannedRow) -> Option<Due> {
-        planned.errors.retain(|it| due.conflict.is_none() || it.cause != due.conflict);
+        planned.errors.retain(|it| Some(kind(it)) != due.conflict.as_ref());
         let text = |request: Option<&Box<RawValue>>| request.map(|it| it.get().to_owned());
         let status = text(planned.status_change.as_ref().and_then(|it| it.request.as_ref()));
         if planned.errors.is_empty() && planned.request.is_none() {

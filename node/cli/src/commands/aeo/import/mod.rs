@@ -25,7 +25,11 @@ use precinto_client::{
     ClientError,
     types::{ImportOptions, ListedNumbers},
 };
-use precinto_import::{Error, Mapping, RowError, aeo::List, draft::Kind};
+use precinto_import::{
+    Error, Mapping, RowError,
+    aeo::{Decision, List},
+    draft::Kind,
+};
 use precinto_protocol::aeo::ReasonClass;
 
 use self::{missing::Absence, outline::Outline, planning::Planner, report::Report};
@@ -68,7 +72,9 @@ Days are UTC: an authorization ends at 24:00 UTC on its last day. Use --dry-run 
 
 With --statuses, the import suspends and reinstates authorizations, each from its status_since. One that the file lists as
 ended is suspended, and its revocation is proposed; another person must approve. A row is in conflict if its status_since is
-older than the change that it would undo.
+older than the change that it would undo. So is a row without status_since that would end a suspension that a person made:
+decide such a row with --reinstate or --keep-suspended. A row that is in conflict for its identifier, number, terms or an
+unusable date is still suspended.
 Without --statuses, a row is invalid if its status differs from the status on the ledger, or if the row
 is new and is suspended or ended. Status columns and their values are also recognized in Spanish, Portuguese and French.
 Any other column whose heading or cells look like a status (\"Revoked on\", \"Suspendido desde junio\") stops the import,
@@ -100,6 +106,12 @@ pub struct Options {
     /// Apply the file's statuses with this reason: suspend, reinstate, and propose revocations
     #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     statuses: Option<ReasonClass>,
+    /// Let the row with this number end a suspension that a person made, although the row has no date; may be repeated
+    #[arg(long, value_name = "NUMBER", requires = "statuses")]
+    reinstate: Vec<String>,
+    /// Import the row with this number, but do not end its suspension; may be repeated
+    #[arg(long, value_name = "NUMBER", requires = "statuses")]
+    keep_suspended: Vec<String>,
     /// Suspend the authorizations in force that the file lacks, with this reason, and reinstate those that it lists again
     #[arg(long, value_name = "REASON", value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
     suspend_missing: Option<ReasonClass>,
@@ -179,13 +191,20 @@ async fn import_table(
             table.offer()
         }
     };
-    let (list, mapping) = read_asking(table, options, talk).inspect_err(|_| offer_draft())?;
+    let (mut list, mapping) = read_asking(table, options, talk).inspect_err(|_| offer_draft())?;
     let name = table.path.display().to_string();
     if options.statuses.is_some() && list.columns.iter().all(|(field, _)| field != "status") {
         let message = format!("{name} has no statuses to apply");
         let hint = "add a column named status, assign one with --mapping, or omit --statuses";
         return Err(Failure::failed("failed", message, hint).into());
     }
+    Decision::Reinstate
+        .set(&mut list.rows, &options.reinstate)
+        .and_then(|()| Decision::KeepSuspended.set(&mut list.rows, &options.keep_suspended))
+        .map_err(|cause| {
+            let hint = "check the numbers of --reinstate and --keep-suspended";
+            Failure::failed("failed", format!("{name}: {cause}"), hint)
+        })?;
     let read_as = reading::describe(&list.head);
     if talk && options.dry_run {
         output::line(format_args!("{name}: read as {read_as}; days are UTC"));

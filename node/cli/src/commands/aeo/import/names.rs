@@ -49,6 +49,8 @@ pub struct Renaming {
     pub place: Place,
     /// Authorization number.
     pub number: String,
+    /// `name`, or `identifier` if the record only gains the identifier of a merger.
+    pub field: String,
     /// The name in the record.
     pub from: String,
     /// The name in the list.
@@ -85,7 +87,10 @@ impl Names {
         restore: bool,
     ) -> Option<Wanted<'a>> {
         let follows = planned.comparison.map(|it| it.follows(restore));
-        let renaming = planned.differences.into_iter().find(|it| it.field == "name");
+        let renaming = planned
+            .differences
+            .into_iter()
+            .find(|it| it.field == "name" || it.field == "identifier");
         match (planned.name_status.as_deref(), planned.name_refusal, renaming) {
             (_, Some(it), _) => self.skip(row, &it.code, &it.detail, &it.hint),
             (Some("proposed"), ..) => self.proposed += 1,
@@ -105,6 +110,7 @@ impl Names {
             (_, _, Some(it)) => self.to_amend.push(Renaming {
                 place: row.place,
                 number: row.number.clone(),
+                field: it.field,
                 from: it.from,
                 to: it.to,
             }),

@@ -7,9 +7,9 @@ use precinto_import::{Remedy, RowError, aeo::Row};
 
 use super::{
     Options,
-    apply::Due,
+    apply::{Due, kind},
     names::Wanted,
-    report::{Amendment, Repeated, Report, StatusRow, Understood},
+    report::{Amendment, Repeated, Report, StatusRow, Successor, Understood},
 };
 use crate::remedy::with_flags;
 
@@ -28,7 +28,7 @@ impl<'a> Outline<'a> {
 
     pub(super) fn add(&mut self, at: usize, mut planned: PlannedRow, report: &mut Report) {
         let row = &self.rows[at];
-        let conflict = planned.errors.first().and_then(|it| it.cause.clone());
+        let conflict = planned.errors.first().map(kind).cloned();
         let is_refused = !planned.errors.is_empty();
         if is_refused {
             self.refuse(
@@ -44,13 +44,19 @@ impl<'a> Outline<'a> {
             number: row.number.clone(),
             member,
         }));
+        let successor = planned.differences.iter().find(|it| it.field == "number");
+        report.successors.extend(successor.map(|it| Successor {
+            place: row.place,
+            number: row.number.clone(),
+            successor: it.to.clone(),
+        }));
         let standing = planned.standing.as_ref().and_then(|it| it.parse().ok());
         let understood = Understood { rows: Arc::clone(self.rows), at, standing };
         match planned.verdict.as_deref() {
             Some("new") => report.new.push(understood),
             Some("amend") => {
-                let changes =
-                    planned.differences.iter().filter(|it| it.field != "name").cloned().collect();
+                let mut changes = planned.differences.clone();
+                changes.retain(|it| !["name", "identifier", "number"].contains(&&*it.field));
                 report.to_amend.push(Amendment {
                     row: understood,
                     changes,
@@ -89,15 +95,20 @@ impl<'a> Outline<'a> {
 
     /// Reports a row as a conflict, which stops no other row, or as invalid.
     fn refuse(&self, row: &Row, error: PlannedError, suspends: bool, report: &mut Report) {
-        let PlannedError { field, value, mut reason, hint, code, cause, remedy, .. } = error;
+        let PlannedError { field, value, mut reason, mut hint, code, cause, remedy, .. } = error;
         let remedy =
             remedy.map(|it| Box::new(Remedy { option: it.option.into(), values: it.values }));
         let is_rejected = cause.as_deref() == Some("rejected");
-        if code == "conflict" || suspends {
-            return report.note_conflict(row, reason, with_flags(&hint, remedy.as_deref()));
+        if code == "status-undated" {
+            hint += &format!(" with --reinstate={0} or --keep-suspended={0}", row.number);
+        } else if cause.as_deref() == Some("number-taken") {
+            hint += " (see `precinto aeo alias declare --mode sender` and `precinto aeo annul --reason correction`)";
         }
         if self.options.statuses.is_some() && !is_rejected && code.contains("status") {
             return report.note_conflict(row, format!("{field} {value:?} {reason}"), hint);
+        }
+        if code == "conflict" || suspends {
+            return report.note_conflict(row, reason, with_flags(&hint, remedy.as_deref()));
         }
         if is_rejected {
             reason = format!("is refused by the ledger: {reason} [{code}]");

@@ -35,6 +35,12 @@ pub(super) struct Planner<'a> {
     pub accept_irregular_rfc: bool,
 }
 
+fn outdated(cause: &str) -> Failure {
+    let message = format!("the node's release cannot plan this import: {cause}");
+    let hint = "upgrade the node, or use the command of the node's release";
+    Failure::failed("node-outdated", message, hint)
+}
+
 impl Planner<'_> {
     /// Passes the index and the plan of each of these rows to `see`, in their order.
     pub(super) async fn each(
@@ -49,7 +55,13 @@ impl Planner<'_> {
         let requests: Vec<_> = indexes.chunks(BATCH).map(plan).collect();
         let (mut responses, mut done) = (stream::iter(requests).buffered(IN_FLIGHT), 0);
         while let Some(response) = responses.next().await {
-            if response.as_ref().is_err_and(|it| it.code() == Some("unknown-path")) {
+            let code = response.as_ref().err().and_then(ClientError::code);
+            if matches!(code, Some("unknown-path" | "invalid-field"))
+                && self.rows.iter().any(|it| it.decision.is_some())
+            {
+                return Err(outdated("it lacks --reinstate and --keep-suspended").into());
+            }
+            if code == Some("unknown-path") {
                 return self.by_preview(&indexes[done..], see).await;
             }
             for planned in response? {
@@ -65,15 +77,6 @@ impl Planner<'_> {
         indexes: &[usize],
         mut see: impl FnMut(usize, PlannedRow),
     ) -> anyhow::Result<()> {
-        let outdated = |cause: &str| {
-            let message = format!("the node's release cannot plan this import: {cause}");
-            Failure::failed(
-                "node-outdated",
-                message,
-                "upgrade the node, or use the command of the node's release",
-            )
-        };
-
         let (mut input, mut file) = (self.input, Vec::new());
         input.rewind()?;
         if input.take(MAX_PREVIEW_BYTES + 1).read_to_end(&mut file)? as u64 > MAX_PREVIEW_BYTES {

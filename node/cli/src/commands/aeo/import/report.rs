@@ -91,6 +91,15 @@ pub struct Repeated {
     pub(super) member: String,
 }
 
+/// A row that grants or changes the successor of its authorization.
+#[derive(Debug, Serialize)]
+pub struct Successor {
+    #[serde(flatten)]
+    pub(super) place: Place,
+    pub(super) number: String,
+    pub(super) successor: String,
+}
+
 /// A row that cannot be done.
 #[derive(Debug, Serialize)]
 pub struct Conflict {
@@ -164,6 +173,9 @@ pub struct Report {
     /// New rows that repeat a partner's authorizations.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub partners: Vec<Repeated>,
+    /// Rows that grant or change a successor.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub successors: Vec<Successor>,
     /// The authorizations that the list lacks.
     #[serde(flatten)]
     pub absence: Absence,
@@ -238,8 +250,8 @@ impl Report {
         if !talk {
             return;
         }
-        let renaming = |Renaming { place, number, from, to }: &Renaming| {
-            format!("{file}:{place}: {number}: to amend: name {from:?} -> {to:?}")
+        let renaming = |Renaming { place, number, field, from, to }: &Renaming| {
+            format!("{file}:{place}: {number}: to amend: {field} {from:?} -> {to:?}")
         };
         shown(&names.to_amend, renaming, output::line);
         let filed = if self.dry_run { String::new() } else { format!("; {} filed", names.done) };
@@ -273,6 +285,10 @@ impl Report {
         }
         let file = &self.file;
         let place = |at: Place, number: &str| format!("{file}:{at}: {number}");
+        let successor = |it: &Successor| {
+            format!("{}: applies to its successor {}", place(it.place, &it.number), it.successor)
+        };
+        shown(&self.successors, successor, output::line);
         if self.dry_run {
             let new =
                 |it: &Understood| format!("{}: new: {it}", place(it.row().place, &it.row().number));

@@ -1,0 +1,181 @@
+/** The rows of a list that an officer must decide: undated reinstatements, and numbers with another identifier. */
+import { type ReactElement, useState } from "react";
+import { api, ApiError, ok, type Schemas, WAIT } from "../api/client";
+import { useSession } from "../api/session";
+import { OperatorLink, useSchemeOptions } from "../shared/operators";
+import { useText } from "../text";
+import { announce } from "../ui/feedback";
+import { Button, Check, Input, Select } from "../ui/fields";
+import { FormDialog } from "../ui/forms";
+import { Actions, Section } from "../ui/layout";
+import { useIdentifier } from "./fields";
+import { Rows } from "./parts";
+import type { Answers } from "./Questions";
+import type { ReadRow } from "./reading";
+
+/** The options of a preview that list the numbers of decided rows. */
+const DECISIONS = ["keep_suspended", "reinstate"] as const;
+
+const numberOf = (row: ReadRow): string => row.understood?.number ?? "";
+
+/** The rows without a date that would end a suspension which a person made. A decided row stays, so that it can change. */
+export function Undated(props: {
+  rows: ReadRow[];
+  answers: Answers;
+  onChange: (changes: Answers) => void;
+}): ReactElement | false {
+  const t = useText("importStatuses", "common");
+  const { member } = useSession();
+  const numbers = (option: string): string[] => (props.answers[option] as string[] | undefined) ?? [];
+  const decision = (row: ReadRow): string => DECISIONS.find((it) => numbers(it).includes(numberOf(row))) ?? "";
+  // A row whose decision was just removed has no error until the next preview.
+  const [rows] = useState(() => props.rows.filter((it) => it.errors[0]?.code === "status-undated" || decision(it)));
+  function decide(number: string, chosen: string): void {
+    const decided = (option: string): string[] =>
+      numbers(option)
+        .filter((it) => it !== number)
+        .concat(option === chosen ? [number] : []);
+    props.onChange(Object.fromEntries(DECISIONS.map((it) => [it, decided(it)])));
+  }
+  return (
+    rows.length > 0 && (
+      <Section title={t("undated")}>
+        <p>{t("undatedHint")}</p>
+        <Rows
+          label={t("undatedRows")}
+          rows={rows}
+          columns={[
+            {
+              title: t("operator"),
+              cell: (it) => <OperatorLink of={{ member, number: numberOf(it) }} name={it.understood?.name} />,
+            },
+            {
+              title: t("decision"),
+              cell: (row) => (
+                <Select
+                  label={t("decisionOn", { number: numberOf(row) })}
+                  blank={t("undecided")}
+                  options={t.options("decision")}
+                  value={decision(row)}
+                  onChange={(it) => decide(numberOf(row), it)}
+                />
+              ),
+            },
+          ]}
+        />
+      </Section>
+    )
+  );
+}
+
+type TakenRow = ReadRow & { recorded: Schemas["ImportRecordedAnswer"] };
+
+const ENDED = ["revoked", "withdrawn", "annulled"];
+
+/** The rows whose number the ledger has under another identifier. `onResolved` requests the preview again. */
+export function Taken({ rows, onResolved }: { rows: ReadRow[]; onResolved: () => void }): ReactElement | false {
+  const t = useText("importStatuses");
+  const i = useText("import");
+  const { member } = useSession();
+  const identifier = useIdentifier();
+  const [merged, setMerged] = useState<TakenRow>();
+  const [mistyped, setMistyped] = useState<TakenRow>();
+  const taken = rows.filter((it): it is TakenRow => Boolean(it.recorded));
+  const remedies = (row: TakenRow): ReactElement => (
+    <Actions>
+      {row.understood?.identifier && <Button onClick={() => setMerged(row)}>{t("sameFirm")}</Button>}
+      {ENDED.includes(row.recorded.standing) ? (
+        <small>{t("takenEnded", { number: row.recorded.number })}</small>
+      ) : (
+        <Button onClick={() => setMistyped(row)}>{t("mistyped")}</Button>
+      )}
+    </Actions>
+  );
+  return (
+    taken.length > 0 && (
+      <Section title={t("taken")}>
+        <p>{t("takenHint")}</p>
+        <Rows
+          label={t("takenRows")}
+          rows={taken}
+          columns={[
+            { title: i("field.number"), cell: (it) => <OperatorLink of={{ member, number: it.recorded.number }} /> },
+            {
+              title: t("recordedIdentifier"),
+              text: (it) => identifier({ understood: { identifier: it.recorded.identifier ?? "" } }) || t("unknown"),
+            },
+            { title: t("listedIdentifier"), text: identifier },
+            { title: t("decision"), cell: remedies },
+          ]}
+        />
+        {merged && <Merger row={merged} onDone={onResolved} onClose={() => setMerged(undefined)} />}
+        {mistyped && <Annulment row={mistyped} onClose={() => setMistyped(undefined)} />}
+      </Section>
+    )
+  );
+}
+
+/** Splits an identifier that the node writes after the code of its kind. */
+function split(written?: string | null): Schemas["IdentifierForm"] {
+  const [scheme = "", identifier = ""] = written?.split(" ") ?? [];
+  return { scheme, identifier };
+}
+
+function Merger({ row, onDone, onClose }: { row: TakenRow; onDone: () => void; onClose: () => void }): ReactElement {
+  const t = useText("importStatuses");
+  const o = useText("operators", "common");
+  const schemes = useSchemeOptions();
+  const identifier = useIdentifier();
+  const { number } = row.recorded;
+  const alias = split(row.understood?.identifier);
+  const [operator, setOperator] = useState(() => split(row.recorded.identifier ?? alias.scheme));
+  const [publish, setPublish] = useState(false);
+  async function submit(): Promise<void> {
+    // An alias of another operator would make the firm eligible through the wrong authorization.
+    const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [operator] } }));
+    if (tags[0] !== row.recorded.operator) throw new ApiError("other-identifier", t("notRecorded", { number }));
+    await ok(api.POST("/v1/aeo/aliases", { params: WAIT, body: { alias, operator, mode: "sender", publish } }));
+    announce(o("done"));
+    onDone();
+  }
+  return (
+    <FormDialog title={`${t("sameFirm")}: ${number}`} submit={t("addIdentifier")} onSubmit={submit} onClose={onClose}>
+      <p>{t("sameFirmEffect", { number, identifier: identifier(row) })}</p>
+      {!row.recorded.identifier && (
+        <>
+          <Select
+            label={o("scheme")}
+            options={schemes}
+            required
+            value={operator.scheme}
+            onChange={(it) => setOperator({ ...operator, scheme: it })}
+          />
+          <Input
+            label={t("recordedIdentifier")}
+            required
+            value={operator.identifier}
+            onChange={(it) => setOperator({ ...operator, identifier: it })}
+          />
+        </>
+      )}
+      <Check label={o("publish")} checked={publish} onChange={setPublish} />
+    </FormDialog>
+  );
+}
+
+function Annulment({ row, onClose }: { row: TakenRow; onClose: () => void }): ReactElement {
+  const t = useText("importStatuses");
+  const o = useText("operators");
+  const { number, version } = row.recorded;
+  async function submit(): Promise<void> {
+    const body = { number, class: "correction", follows: version };
+    await ok(api.POST("/v1/aeo/authorizations/annul", { params: WAIT, body }));
+    announce(o("proposed"));
+  }
+  return (
+    <FormDialog title={`${t("mistyped")}: ${number}`} submit={o("do.annul")} onSubmit={submit} onClose={onClose}>
+      <p>{o("effect.annul")}</p>
+      <p>{t("mistypedEffect", { number })}</p>
+    </FormDialog>
+  );
+}

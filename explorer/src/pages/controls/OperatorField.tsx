@@ -1,0 +1,109 @@
+/** One field for an operator's name, tax number or authorization number, with the firm that the node finds. */
+import { useQuery } from "@tanstack/react-query";
+import { type ReactElement, useEffect, useState } from "react";
+import { api, ok, type Schemas } from "../../api/client";
+import { get, type JsonObject, textAt } from "../../records/json";
+import { useFormat, useText } from "../../text";
+import { ErrorNote } from "../../ui/feedback";
+import { Button, Input } from "../../ui/fields";
+import { Member } from "../../ui/marks";
+import css from "./controls.module.css";
+import { Grid, Item, useEditor, useFaultText } from "./inputs";
+
+type Holder = Schemas["AuthorizationRow"];
+type Identifier = { scheme: string; value: string };
+
+/** The pause in typing after which the node is asked. */
+const PAUSE_MS = 400;
+
+const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo", value: it.number };
+
+/** Returns the identifier to record. For a branch, the node returns its head office's, so the user chooses the register. */
+function toRecord({ evidence, read_as, authorization }: Schemas["CheckedAnswer"]): Identifier | undefined {
+  if (evidence?.includes("branch")) return undefined;
+  return read_as ?? (authorization ? identifierOf(authorization) : undefined);
+}
+
+async function find(entry: string, scheme: string, signal: AbortSignal): Promise<Schemas["CheckedAnswer"] | null> {
+  await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+  const body = { entries: [entry], scheme: scheme || undefined };
+  return (await ok(api.POST("/v1/aeo/check", { body, signal }))).rows[0] ?? null;
+}
+
+export function OperatorField({ at }: { at: string }): ReactElement {
+  const t = useText("resultEntry");
+  const faultText = useFaultText();
+  const { document, faults, change } = useEditor();
+  const [isFocused, setFocused] = useState(false);
+  const scheme = textAt(document, `${at}/scheme`);
+  const value = textAt(document, `${at}/value`);
+  const { data: found, error } = useQuery({
+    queryKey: ["check", "operator", scheme, value],
+    enabled: /[\p{L}\d]/u.test(value),
+    gcTime: 0,
+    queryFn: ({ signal }) => find(value, scheme, signal),
+  });
+  function record(identifier: Partial<Identifier>): void {
+    const entry = get(document, at) as JsonObject;
+    change(at, { ...entry, scheme: identifier.scheme ?? "", value: identifier.value ?? "" });
+  }
+  // The text is replaced only after the user has left the field.
+  const resolved = found && !scheme && !isFocused ? toRecord(found) : undefined;
+  useEffect(() => {
+    if (resolved) record(resolved);
+  });
+  const fault = faults.find((it) => it.pointer === `${at}/value`);
+  const needsRegister = Boolean(error ?? (found && !(found.authorization && (scheme || toRecord(found)))));
+  return (
+    <Grid>
+      <Item at={`${at}/role`} />
+      <div className={css.wide}>
+        <Input
+          label={t("firm")}
+          hint={fault?.hint ?? t("firmHint")}
+          error={fault && faultText(fault)}
+          value={value}
+          onChange={(text) => record({ value: text })}
+          onFocus={() => setFocused(true)}
+          onBlur={() => setFocused(false)}
+        />
+        <div role="status">{found && <Found of={found} scheme={scheme} onChoose={record} />}</div>
+        {error && <ErrorNote error={error} />}
+      </div>
+      {(needsRegister || faults.some((it) => it.pointer === `${at}/scheme`)) && <Item at={`${at}/scheme`} />}
+    </Grid>
+  );
+}
+
+function Found(props: {
+  of: Schemas["CheckedAnswer"];
+  scheme: string;
+  onChoose: (identifier: Identifier) => void;
+}): ReactElement {
+  const { of, scheme, onChoose } = props;
+  const t = useText("resultEntry");
+  const format = useFormat();
+  const nameOf = (it: Holder): string => [it.name, it.number].filter(Boolean).join(", ");
+  if (of.authorization) {
+    return (
+      <p>
+        <b dir="auto">{nameOf(of.authorization)}</b> <Member id={of.authorization.member} />{" "}
+        {scheme && <small>{t("recordedAs", { register: format.scheme(scheme) })}</small>}
+      </p>
+    );
+  }
+  if (of.others.length === 0) return <p>{t(of.match === "invalid" ? "firmInvalid" : "firmUnknown")}</p>;
+  return (
+    <>
+      <p>{t("firmCandidates")}</p>
+      {of.others.map((it) => (
+        <p key={`${it.member}/${it.number}`}>
+          <Button kind="link" onClick={() => onChoose(identifierOf(it))}>
+            {nameOf(it)}
+          </Button>{" "}
+          <Member id={it.member} />
+        </p>
+      ))}
+    </>
+  );
+}

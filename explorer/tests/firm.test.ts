@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import type { Page } from "playwright-core";
+import { cli, COMMITTED, inspect, press, see, story, unique } from "./browser";
+
+const id = unique();
+const word = `Queguay${id.replace(/\d/g, (it) => "ghjkmnprst"[Number(it)] ?? "")}`;
+const name = `Mieles ${word} S.A.`;
+const number = `UY-F-${id.toUpperCase()}`;
+const [duns, alias] = [0, 1].map((at) => String(3e8 + (parseInt(id, 36) % 5e7) * 10 + at));
+
+async function post(page: Page, path: string, data: object) {
+  const response = await page.request.post(path, { data, headers: { Origin: new URL(page.url()).origin } });
+  assert(response.ok(), await response.text());
+  return response.json();
+}
+
+const result = (reference: string, scheme: string, value: string) => ({
+  ...{ reference, kind: "control", direction: "import", transport_mode: "1", controlled: "2026-06-02T09:00:00Z" },
+  ...{ selection: { reason: "officer" }, controls: ["40"], result: "A1", author: { method: "goods" } },
+  operators: [{ role: "exporter", scheme, value }],
+});
+
+story("a firm is one, whatever names it", async ({ open, step }) => {
+  const officer = await open("uy-dna", "officer", "/favicon.svg");
+  const write = (path: string, data: object) => post(officer, `${path}${COMMITTED}`, data);
+  const terms = { types: ["AEOS"], roles: ["exporter"], valid_from: "2026-01-01", consent: true };
+  await write("/v1/aeo/authorizations?", { scheme: "duns", identifier: duns, number, ...terms });
+  const details = {
+    number,
+    names: [{ kind: "legal", name }],
+    addresses: [{ kind: "registered", street: "Rambla 199", city: "Montevideo", country: "UY" }],
+    contacts: [{ name: "AEO office" }],
+    identifiers: [{ scheme: "duns", value: duns }],
+  };
+  await write("/v1/records/aeo?", { records: [details] });
+  await cli("--at", "uy-dna", "aeo", "alias", "declare", "duns", duns, "duns", alias, "--mode", "common");
+  const records = [result(`${number}/1`, "aeo", number), result(`${number}/2`, "duns", alias)];
+  assert.equal((await write("/v1/records/control-result?complete=true&", { records })).good, 2);
+
+  await step("one field takes a number or a name, and shows the firm", async () => {
+    await officer.goto("/controls/new");
+    await officer.getByText("Office, route and operators").click();
+    await press(officer, "Add an operator");
+    const firm = officer.getByLabel("Firm");
+    for (const text of [number.toLowerCase(), name]) {
+      await firm.fill(text);
+      await firm.blur();
+      await see(officer, "Recorded as: ");
+      await see(officer, `${name}, ${number}`);
+      assert.equal(await firm.inputValue(), duns);
+    }
+    await firm.fill(word);
+    await see(officer, "Choose the firm");
+    await inspect(officer, "controls-firm");
+    await press(officer, `${name}, ${number}`);
+    assert.equal(await firm.inputValue(), duns);
+  });
+
+  await step("the operator's page has the result that names its number", async () => {
+    await officer.goto(`/operators/uy-dna/${number}`);
+    await see(officer, `${number}/1`);
+  });
+
+  await step("a request by name finds both results, unless the firm is a namesake", async () => {
+    const supervisor = await open("uy-dna", "supervisor", "/audit/request");
+    await supervisor.getByLabel("Name or other words").fill(word);
+    await press(supervisor, "Find all mentions");
+    for (const text of [`${number}/1`, `${number}/2`, `duns ${duns}`]) await see(supervisor, text);
+    await inspect(supervisor, "request-added");
+    await press(supervisor, "Leave out this namesake");
+    await see(supervisor, "Left out: the firms of");
+    assert.equal(await supervisor.getByText(`${number}/`).count(), 0);
+
+    const found = await cli("--at", "uy-dna", "--account", "supervisor", "record", "mentions", word);
+    assert.equal(found.mentions.length, 3);
+    assert.deepEqual(found.added, [[`aeo ${number.replaceAll("-", "")}`, `duns ${duns}`]]);
+  });
+});

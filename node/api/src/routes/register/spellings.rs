@@ -1,0 +1,212 @@
+//! Officers' decisions about similar and ambiguous names, which later checks apply.
+
+use axum::{Json, extract::State, http::request::Parts};
+use precinto_protocol::{
+    aeo::{normalize_number, verdict::Inquiry},
+    identity::Role,
+};
+use precinto_records::RecordType;
+use precinto_register::{Checked, Checker, Entry};
+use precinto_wire::spellings::{
+    ConfirmSpellingForm, ConfirmedSpelling, DeleteSpellingForm, DeletedSpellingAnswer,
+    SpellingsAnswer,
+};
+use serde_json::json;
+
+use super::{Reader, Unnamed};
+use crate::{
+    access::{
+        audit::{Act, Kind},
+        auth::Caller,
+        reading::act,
+    },
+    clock::now_ms,
+    codes,
+    error::ApiError,
+    http::{extract::ApiJson, limits::MAX_SPELLINGS},
+    routes::{common::fields, records::check_reader},
+    spellings::Stored,
+    state::AppState,
+};
+
+/// Lists the confirmed spellings of operators' names.
+///
+/// Requires a role that may read `aeo` records.
+#[utoipa::path(
+    get, path = "/v1/aeo/spellings", operation_id = "list_spellings", tag = "aeo",
+    responses((status = 200, description = "The decisions that hold", body = SpellingsAnswer)),
+)]
+pub(crate) async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+) -> Result<Json<SpellingsAnswer>, ApiError> {
+    check_reader(&caller, RecordType::Aeo)?;
+    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let decisions = reader.with_checker(|it| state.spellings.read(it))?;
+    let mut spellings = Vec::from_iter(decisions.into_values().map(|it| it.decision));
+    spellings.sort_by_key(|it| it.confirmed_ms);
+    Ok(Json(SpellingsAnswer { spellings }))
+}
+
+/// Confirms that a similar or ambiguous name means one of its candidates.
+///
+/// Later checks of all accounts at this node apply the decision to rows with this name and country, until the operator's
+/// legal name changes or is erased. The request fails with `not-newest` if the spelling is confirmed for another operator.
+/// A channel has up to 5,000 decisions. Requires the role `officer`. The audit trail records the change without the name.
+#[utoipa::path(
+    post, path = "/v1/aeo/spellings", operation_id = "confirm_spelling", tag = "aeo", request_body = ConfirmSpellingForm,
+    responses((status = 200, description = "The decision, which may be an earlier one for the same operator", body = ConfirmedSpelling)),
+)]
+pub(crate) async fn confirm(
+    State(state): State<AppState>,
+    caller: Caller,
+    parts: Parts,
+    ApiJson(form): ApiJson<ConfirmSpellingForm>,
+) -> Result<Json<ConfirmedSpelling>, ApiError> {
+    caller.require(Role::Officer)?;
+    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let inquiry = Inquiry::new(state.node.member(), reader.as_of(None).times());
+    let confirm = |checker: &Checker<'_>| {
+        state.spellings.change(checker, |decisions| {
+            let country = form.country.as_deref().unwrap_or_default();
+            let entry = Entry { name: &form.name, country, ..Entry::default() };
+            let open = checker.check(entry, None, &inquiry);
+            let stored = read_decision(checker, &open, &form, &inquiry, &caller)?;
+            let decision = stored.decision.clone();
+            // An earlier decision gives way if checks no longer apply it, as after a renewal under another name.
+            let applies = |it: &&ConfirmedSpelling| {
+                checker.confirmed(&open, &it.member, &it.number, &inquiry).is_some()
+            };
+            let earlier = decisions.get(&decision.spelling).map(|it| &it.decision);
+            match earlier.filter(applies) {
+                Some(known) if known.operator == decision.operator => return Ok(known.clone()),
+                Some(ConfirmedSpelling { confirmed_by, number, member, spelling, .. }) => {
+                    let detail =
+                        format!("{confirmed_by} has confirmed this name for {number} of {member}");
+                    let hint =
+                        format!("If that decision is wrong, delete the spelling {spelling}.");
+                    return Err(ApiError::new("not-newest", detail).with_hint(hint));
+                }
+                None if earlier.is_none() && decisions.len() >= MAX_SPELLINGS => {
+                    let detail =
+                        format!("the node already has {MAX_SPELLINGS} confirmed spellings");
+                    let hint = "Delete a spelling that is no longer used.";
+                    return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail).with_hint(hint));
+                }
+                None => record(&state, &parts, &caller, &decision)?,
+            }
+            decisions.insert(decision.spelling.clone(), stored);
+            Ok(decision)
+        })
+    };
+    reader.with_checker(confirm).map(Json)
+}
+
+/// Deletes a confirmed spelling.
+///
+/// Requires the role `officer`. The audit trail records the change.
+#[utoipa::path(
+    post, path = "/v1/aeo/spellings/delete", operation_id = "delete_spelling", tag = "aeo", request_body = DeleteSpellingForm,
+    responses((status = 200, description = "The spelling has no decision now", body = DeletedSpellingAnswer)),
+)]
+pub(crate) async fn delete(
+    State(state): State<AppState>,
+    caller: Caller,
+    parts: Parts,
+    ApiJson(form): ApiJson<DeleteSpellingForm>,
+) -> Result<Json<DeletedSpellingAnswer>, ApiError> {
+    caller.require(Role::Officer)?;
+    let id = fields::hash("spelling", &form.spelling)?.to_hex();
+    let reader = Reader::new(&state, &caller, Unnamed::Fail).await?;
+    let deleted = reader.with_checker(|checker| {
+        state.spellings.change(checker, |decisions| {
+            let deleted = decisions.remove(&id).map(|it| it.decision);
+            deleted.iter().try_for_each(|it| record(&state, &parts, &caller, it))?;
+            Ok(deleted)
+        })
+    })?;
+    Ok(Json(DeletedSpellingAnswer { deleted }))
+}
+
+/// Returns the decision of a request, if a check would apply it now.
+fn read_decision(
+    checker: &Checker<'_>,
+    open: &Checked,
+    ConfirmSpellingForm { number, member, .. }: &ConfirmSpellingForm,
+    inquiry: &Inquiry,
+    caller: &Caller,
+) -> Result<Stored, ApiError> {
+    let Some(spelling) = open.open_name.map(|it| it.spelling) else {
+        let rule = format!(
+            "must be only a similar or ambiguous name, but its check gives the match `{}` and the reason `{}`",
+            open.matched.name(),
+            open.reason()
+        );
+        return Err(ApiError::field("name", rule));
+    };
+    let number = normalize_number(number);
+    let candidates = open.others.iter().map(|it| &it.authorization).filter(|it| {
+        Some(&it.number) == number.as_ref() && member.as_ref().is_none_or(|id| *id == it.member)
+    });
+    let chosen = match Vec::from_iter(candidates)[..] {
+        [only] => only,
+        [] => return Err(ApiError::field("number", "is not among the candidates for this name")),
+        _ => {
+            return Err(ApiError::field(
+                "member",
+                "is required: several candidates have this number",
+            ));
+        }
+    };
+    let name_hash = checker
+        .confirmed(open, &chosen.member, &chosen.number, inquiry)
+        .and_then(|_| checker.name_hash(spelling, &chosen.member, &chosen.number))
+        .ok_or_else(|| {
+            ApiError::field(
+                "number",
+                "names an operator with another country, or with a newer name",
+            )
+        })?;
+    let decision = ConfirmedSpelling {
+        spelling: spelling.to_hex(),
+        operator: chosen.operator.to_hex(),
+        member: chosen.member.clone(),
+        number: chosen.number.clone(),
+        confirmed_by: caller.name().to_owned(),
+        confirmed_ms: now_ms(),
+    };
+    Ok(Stored { decision, name_hash: name_hash.to_hex() })
+}
+
+/// Writes a change into the audit trail. The id stays out, because a holder of the lookup key could test names against it.
+fn record(
+    state: &AppState,
+    parts: &Parts,
+    caller: &Caller,
+    ConfirmedSpelling { operator, member, number, .. }: &ConfirmedSpelling,
+) -> Result<(), ApiError> {
+    let asked = json!({ "operator": operator, "member": member, "number": number });
+    Ok(state.trail.record(Act { asked, ..act(parts, caller, Kind::Account) })?)
+}
+
+/// Replaces the results of confirmed spellings, and returns each result's decision. A list without an open name does not
+/// read the decisions.
+pub(super) async fn apply(
+    state: &AppState,
+    reader: Reader,
+    results: &mut [Checked],
+    inquiry: &Inquiry,
+) -> Result<(Reader, Vec<Option<ConfirmedSpelling>>), ApiError> {
+    if reader.names.is_none() || results.iter().all(|it| it.open_name.is_none()) {
+        return Ok((reader, vec![None; results.len()]));
+    }
+    let decisions = reader.with_checker(|it| state.spellings.read(it))?;
+    let apply = |checker: &Checker<'_>, result: &mut Checked| {
+        let stored = decisions.get(&result.open_name?.spelling.to_hex())?;
+        // The name can change between two slices of the work.
+        let decision = stored.holds(checker).then_some(&stored.decision)?;
+        *result = checker.confirmed(result, &decision.member, &decision.number, inquiry)?;
+        Some(decision.clone())
+    };
+    reader.check_all(state, results.iter_mut(), apply).await
+}

@@ -1,0 +1,88 @@
+//! The spellings that officers have confirmed. All accounts share one file, which leaves the node only in its backups.
+//!
+//! No erasure reaches the file, so it holds names only as keyed hashes. Every use drops the decisions whose legal name has
+//! changed or is gone.
+
+use std::{
+    collections::BTreeMap,
+    fs::DirBuilder,
+    os::unix::fs::DirBuilderExt,
+    path::PathBuf,
+    sync::{Mutex, PoisonError},
+};
+
+use precinto_register::Checker;
+use precinto_wire::spellings::ConfirmedSpelling;
+use serde::{Deserialize, Serialize};
+
+use crate::{codes, error::ApiError, json_file};
+
+/// A decision as the file holds it.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Stored {
+    #[serde(flatten)]
+    pub(crate) decision: ConfirmedSpelling,
+    /// [`Checker::name_hash`] at the time of the decision, in hexadecimal.
+    pub(crate) name_hash: String,
+}
+
+impl Stored {
+    /// Whether the operator still has the legal name that the officer saw.
+    pub(crate) fn holds(&self, checker: &Checker<'_>) -> bool {
+        let ConfirmedSpelling { spelling, member, number, .. } = &self.decision;
+        let present = spelling.parse().ok().and_then(|it| checker.name_hash(it, member, number));
+        present.is_some_and(|it| it.to_hex() == self.name_hash)
+    }
+}
+
+/// The decisions, by the id of their spelling.
+pub(crate) type Decisions = BTreeMap<String, Stored>;
+
+/// The confirmed spellings of one channel.
+pub(crate) struct Spellings {
+    directory: PathBuf,
+    /// Held from reading the file to replacing it.
+    changing: Mutex<()>,
+}
+
+impl Spellings {
+    pub(crate) fn new(directory: PathBuf) -> Spellings {
+        Spellings { directory, changing: Mutex::default() }
+    }
+
+    /// Returns the decisions that still hold.
+    pub(crate) fn read(&self, checker: &Checker<'_>) -> Result<Decisions, ApiError> {
+        let mut current = None;
+        let stored = self.change(checker, |it| {
+            current = Some(it.clone());
+            Ok(())
+        });
+        // A full disk only delays the deletion of ended decisions.
+        current.map_or_else(|| stored.map(|()| Decisions::new()), Ok)
+    }
+
+    /// Applies `change` to the decisions that still hold, and returns its result once they are on disk.
+    pub(crate) fn change<T>(
+        &self,
+        checker: &Checker<'_>,
+        change: impl FnOnce(&mut Decisions) -> Result<T, ApiError>,
+    ) -> Result<T, ApiError> {
+        // Without the names, every decision would seem to have ended.
+        if checker.names.is_none() {
+            let detail = "the node has no operators' names until it has caught up";
+            return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
+        }
+        let _changing = self.changing.lock().unwrap_or_else(PoisonError::into_inner);
+        let path = self.directory.join("spellings.json");
+        let failure = |error: std::io::Error| json_file::failure(&path, &error);
+        let before: Decisions = json_file::read(&path).map_err(failure)?.unwrap_or_default();
+        let mut decisions = before.clone();
+        decisions.retain(|_, it| it.holds(checker));
+        let result = change(&mut decisions)?;
+        if decisions != before {
+            let created = DirBuilder::new().recursive(true).mode(0o700).create(&self.directory);
+            created.and_then(|()| json_file::write(&path, &decisions)).map_err(failure)?;
+        }
+        Ok(result)
+    }
+}

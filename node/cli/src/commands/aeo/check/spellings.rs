@@ -1,0 +1,101 @@
+//! `aeo spelling`: officers' decisions about similar and ambiguous names.
+
+use clap::Subcommand;
+use precinto_client::{Client, Request};
+use precinto_wire::spellings::{
+    ConfirmSpellingForm, ConfirmedSpelling, DeleteSpellingForm, DeletedSpellingAnswer,
+    SpellingsAnswer,
+};
+
+use crate::{
+    exit::Failure,
+    output::{
+        self, Table,
+        received::{Receive, Received},
+    },
+};
+
+const PATH: [&str; 3] = ["v1", "aeo", "spellings"];
+
+/// What to do with confirmed spellings.
+#[derive(Debug, Subcommand)]
+pub enum SpellingCommand {
+    /// Confirm that a similar or ambiguous name means one of its candidates, for all later checks at this node
+    Confirm {
+        /// Name, as the checked list has it
+        name: String,
+        /// Authorization number of the candidate
+        number: String,
+        /// Country in the name's row, if the row has one
+        #[arg(long)]
+        country: Option<String>,
+        /// Member that granted the authorization, if several candidates have the number
+        #[arg(long, value_name = "MEMBER")]
+        issuer: Option<String>,
+    },
+    /// List the decisions; the node does not store the spellings themselves
+    List,
+    /// Delete a decision
+    Delete {
+        /// Id of the spelling, which `aeo check` and `aeo spelling list` show
+        spelling: String,
+    },
+}
+
+impl SpellingCommand {
+    /// Changes or prints the decisions.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        match self {
+            SpellingCommand::Confirm { name, number, country, issuer } => {
+                let form = ConfirmSpellingForm { name, country, number, member: issuer };
+                let it: Received<ConfirmedSpelling> =
+                    client.call(Request::Post(&form), &PATH, &()).received().await?;
+                let text = describe(&it);
+                output::result(json, &it, format_args!("{} of {}: {text}", it.number, it.member));
+            }
+            SpellingCommand::List => {
+                let all: Received<SpellingsAnswer> =
+                    client.call(Request::<()>::Get, &PATH, &()).received().await?;
+                if json { output::json(&all) } else { print(&all.spellings) }
+            }
+            SpellingCommand::Delete { spelling } => {
+                let form = DeleteSpellingForm { spelling };
+                let path = [&PATH[..], &["delete"]].concat();
+                let answer: Received<DeletedSpellingAnswer> =
+                    client.call(Request::Post(&form), &path, &()).received().await?;
+                let Some(ConfirmedSpelling { number, member, .. }) = &answer.deleted else {
+                    let message = format!("the spelling {} has no decision", form.spelling);
+                    let hint = "`precinto aeo spelling list` shows the decisions that hold";
+                    return Err(Failure::failed("unknown-spelling", message, hint).into());
+                };
+                output::result(
+                    json,
+                    &answer,
+                    format_args!("Deleted a spelling for {number} of {member}"),
+                );
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Says who decided, and when.
+pub(super) fn describe(it: &ConfirmedSpelling) -> String {
+    let time = output::time(it.confirmed_ms);
+    format!("{} confirmed the spelling {} at {time} UTC", it.confirmed_by, it.spelling)
+}
+
+fn print(spellings: &[ConfirmedSpelling]) {
+    let headings = ["SPELLING", "ISSUED BY", "AUTHORIZATION NO.", "CONFIRMED BY", "TIME (UTC)"];
+    let mut table = Table::new(headings.map(String::from));
+    for it in spellings.iter().cloned() {
+        table.row([
+            it.spelling,
+            it.member,
+            it.number,
+            it.confirmed_by,
+            output::time(it.confirmed_ms),
+        ]);
+    }
+    output::table(&table);
+}

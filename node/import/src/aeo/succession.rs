@@ -1,0 +1,129 @@
+//! Rows whose number the ledger has under another identifier.
+//!
+//! An authorization never changes its operator. After a merger, the issuer declares the new identifier as an alias. After
+//! a typing error, the issuer annuls the authorization, and the *successor* `NUMBER-R1` takes its place in every list.
+
+use std::borrow::Cow;
+
+use precinto_protocol::{
+    aeo::{Standing, normalize_number},
+    hash::Hash,
+};
+
+use super::{Facts, Listed, Row};
+
+/// Returns the number of an authorization's successor: `T-1-R1` for `T-1`, and then `T-1-R2`. Returns `None` if that number
+/// is too long.
+pub(super) fn successor(number: &str) -> Option<String> {
+    let counted = number.rsplit_once("-R").and_then(|(base, text)| {
+        let count = text.parse::<u8>().ok().filter(|it| it.to_string() == text)?;
+        Some((base, u16::from(count)))
+    });
+    let (base, count) = counted.unwrap_or((number, 0));
+    normalize_number(&format!("{base}-R{}", count + 1))
+}
+
+/// Whether an authorization is in force, or will be. No successor takes the place of such an authorization.
+pub(super) fn is_in_force(standing: Standing) -> bool {
+    matches!(standing, Standing::Valid | Standing::NotYetValid)
+}
+
+fn has_ended(standing: Standing) -> bool {
+    matches!(standing, Standing::Revoked | Standing::Withdrawn | Standing::Annulled)
+}
+
+impl Facts {
+    /// Returns the row with the number of the authorization to which it applies.
+    pub fn row<'a>(&self, row: &'a Row) -> Cow<'a, Row> {
+        if row.number == self.number {
+            return Cow::Borrowed(row);
+        }
+        Cow::Owned(Row { number: self.number.clone(), ..row.clone() })
+    }
+
+    /// Returns the lookup tag by which a row names its operator.
+    pub fn listed(&self, row: &Row) -> Option<Hash> {
+        self.tag.or(row.operator)
+    }
+
+    /// Whether the row names the authorization's operator by an alias.
+    pub fn is_merged(&self) -> bool {
+        self.operator.is_some_and(|it| self.aliased.contains(&it))
+    }
+
+    fn is_own(&self, row: &Row) -> bool {
+        self.is_merged() || self.operator == self.listed(row)
+    }
+
+    /// Returns the operator's number that a spreadsheet may have turned into the row's unknown number.
+    pub fn twin(&self, row: &Row) -> Option<&String> {
+        let is_unknown = !self.ledger.contains_key(&self.number);
+        self.ledger.twin(self.listed(row).filter(|_| is_unknown)?, &self.number)
+    }
+
+    /// Returns the number of the successor, if the row may apply to one. [`Facts::yields_to`] decides.
+    pub fn successor(&self, row: &Row) -> Option<String> {
+        let standing = self.ledger.get(&self.number)?.standing;
+        let is_listed_ended = row.status.as_ref().is_some_and(|it| it.listed == Listed::Ended);
+        let is_meant = self.is_own(row) && (is_listed_ended || !has_ended(standing));
+        if is_meant || is_in_force(standing) { None } else { successor(&self.number) }
+    }
+
+    /// Whether the row applies to the successor with these facts, which the import may have to grant.
+    pub fn yields_to(&self, row: &Row, successor: &Facts) -> bool {
+        match successor.operator {
+            Some(operator) => Some(operator) != self.operator,
+            None => self.was_mistyped && !self.is_own(row),
+        }
+    }
+
+    /// Returns the reason and the hint for a row whose number another operator has.
+    pub(super) fn other_operator(&self, row: &Row) -> (String, String) {
+        let tagged = |tag: Option<Hash>| {
+            let tag = tag.map(|it| it.to_hex()).unwrap_or_default();
+            format!("the identifier with the lookup tag {tag}")
+        };
+        let written = |(scheme, value): &(_, String)| format!("{scheme} {value}");
+        let old = self.identifier.as_ref().map_or_else(|| tagged(self.operator), written);
+        let new = row.identifier.as_ref().map_or_else(|| tagged(row.operator), written);
+        let number = &self.number;
+        let reason = format!("{number} is recorded for {old}, but the row has {new}");
+        let next = successor(number);
+        let standing = self.ledger.get(number).map(|it| it.standing);
+        let merger = "if it is the same firm, declare the row's identifier as an alias";
+        let renumber =
+            "grant an authorization with a new number, and write that number in the file";
+        if let Some(ended) = standing.filter(|it| has_ended(*it)) {
+            let grant = next.map_or(renumber.into(), |it| format!("grant the successor {it}"));
+            let hint = format!("{merger}; if the row's firm is to be authorized, {grant}");
+            return (format!("{reason}; {number} is {ended}"), hint);
+        }
+        let grant =
+            next.map_or(renumber.into(), |it| format!("import the file again, which grants {it}"));
+        (
+            format!("{reason}; the recorded identifier stays eligible whenever {number} is valid"),
+            format!(
+                "{merger}; if the recorded identifier was mistyped, annul {number} as a correction, and after the \
+                 approval {grant}; otherwise correct the file"
+            ),
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::successor;
+
+    #[test]
+    fn a_successor_counts_up_and_never_shortens_its_number() {
+        for (number, expected) in [
+            ("T-1", Some("T-1-R1")),
+            ("T-1-R9", Some("T-1-R10")),
+            ("T-R01", Some("T-R01-R1")),
+            ("UY-RUT", Some("UY-RUT-R1")),
+            ("A234567890123456789012", None),
+        ] {
+            assert_eq!(successor(number).as_deref(), expected);
+        }
+    }
+}

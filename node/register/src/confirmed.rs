@@ -1,0 +1,70 @@
+//! An officer's decision that a spelling means one of its candidates.
+//!
+//! A decision holds the spelling and the legal name only as hashes under the lookup key, because no erasure reaches it.
+
+use precinto_protocol::{
+    aeo::{Scheme, verdict::Inquiry},
+    hash::Hash,
+};
+
+use crate::{Checked, Checker, Match, NameQuery, Part, entry::Country};
+
+/// A name that is similar or ambiguous, and that no other part of its entry contradicts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct OpenName {
+    /// The keyed hash of the name and the country. Letter case and punctuation do not change it.
+    pub spelling: Hash,
+    country: Option<&'static str>,
+}
+
+impl Checker<'_> {
+    pub(crate) fn open_name(&self, text: &str, country: Country) -> Option<OpenName> {
+        let country = match country {
+            Country::Absent => None,
+            Country::Unrecognized => return None,
+            Country::Code(code) => Some(code),
+        };
+        let plain = text.to_lowercase().replace(['.', '\''], "");
+        let words = plain.split(|it: char| it.is_whitespace() || it.is_ascii_punctuation());
+        let words = Vec::from_iter(words.filter(|it| !it.is_empty())).join(" ");
+        let spelling = self.keyed(&format!("spelling\n{}\n{words}", country.unwrap_or_default()));
+        Some(OpenName { spelling, country })
+    }
+
+    /// Returns the keyed hash of the present legal name in an authorization's record, if the node has that name. A
+    /// decision about `spelling` holds while this hash stays the same.
+    pub fn name_hash(&self, spelling: Hash, member: &str, number: &str) -> Option<Hash> {
+        let name = &self.names?.details(member, number)?.name;
+        Some(self.keyed(&format!("name\n{spelling}\n{name}")))
+    }
+
+    /// Returns the result of an open name that means the holder of an authorization. Returns `None` if that holder is no
+    /// candidate, is in another country, or has another name in the deciding authorization.
+    pub fn confirmed(
+        &self,
+        open: &Checked,
+        member: &str,
+        number: &str,
+        inquiry: &Inquiry,
+    ) -> Option<Checked> {
+        let country = open.open_name?.country;
+        let details = self.names?.details(member, number)?;
+        let hit =
+            self.of_records((Match::Name, Part::Name), [details].into_iter(), inquiry).pop()?;
+        let operators = hit.operators();
+        if !open.others.iter().any(|it| operators.contains(&it.authorization.operator))
+            || country.is_some_and(|it| !self.is_in(&hit, it))
+        {
+            return None;
+        }
+        let evidence = Vec::from_iter(country.map(|_| Part::Country));
+        let checked =
+            self.decide(vec![hit], evidence, Some(&NameQuery::new(&details.name)), inquiry);
+        checked.verdict.is_some().then_some(Checked { open_name: open.open_name, ..checked })
+    }
+
+    /// No identifier has a line break, so the hash of such a text is no operator's tag.
+    fn keyed(&self, text: &str) -> Hash {
+        (self.tag)(Scheme::Aeo, text)
+    }
+}

@@ -1,0 +1,58 @@
+//! Confirmed spellings of operators' names: `/v1/aeo/spellings`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A name, and the candidate that the name means.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConfirmSpellingForm {
+    /// The name, as the checked list has it.
+    pub name: String,
+    /// The country in the name's row, if the row has one.
+    pub country: Option<String>,
+    /// Authorization number of the candidate.
+    pub number: String,
+    /// Id of the member that granted the authorization. Required if several candidates have the number.
+    pub member: Option<String>,
+}
+
+/// An officer's decision that a spelling means an operator.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+pub struct ConfirmedSpelling {
+    /// Id of the spelling: a keyed hash of the name and the country. The node does not store the name.
+    pub spelling: String,
+    /// Lookup tag of the operator.
+    pub operator: String,
+    /// Id of the member that granted the chosen authorization.
+    pub member: String,
+    /// Number of the chosen authorization. The decision covers the operator's other authorizations too.
+    pub number: String,
+    /// The account that decided.
+    pub confirmed_by: String,
+    /// Time of the decision by the node's clock, Unix time in milliseconds.
+    pub confirmed_ms: u64,
+}
+
+/// The decisions that a node remembers.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SpellingsAnswer {
+    /// The decisions, oldest first.
+    pub spellings: Vec<ConfirmedSpelling>,
+}
+
+/// A decision to delete.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteSpellingForm {
+    /// Id of the spelling.
+    pub spelling: String,
+}
+
+/// The result of a deletion.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct DeletedSpellingAnswer {
+    /// The deleted decision; absent if the spelling had none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deleted: Option<ConfirmedSpelling>,
+}
