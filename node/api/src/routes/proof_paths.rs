@@ -12,6 +12,9 @@ use crate::{
     state::AppState,
 };
 
+const FORMATS: &str = "`proof` selects the format: `bundle` (default); `short`, without the seals, for verifiers that have \
+                       a current trust file; or `bare`, without a question, for verifiers before release 0.4.";
+
 /// Returns the route of a query, and the route of its proof.
 pub(super) fn with_proof(query: UtoipaMethodRouter<AppState>) -> OpenApiRouter<AppState> {
     let (_, mut paths, handler) = query.clone();
@@ -20,9 +23,8 @@ pub(super) fn with_proof(query: UtoipaMethodRouter<AppState>) -> OpenApiRouter<A
             let summary = operation.summary.take().unwrap_or_default();
             operation.summary =
                 Some(format!("{}, as a proof file.", summary.trim_end_matches('.')));
-            operation.description = Some(format!(
-                "Proves the result of `{path}`. `proof` selects the format; default: `bundle`."
-            ));
+            operation.description =
+                Some(format!("Proves the result of `{path}` offline. {FORMATS}"));
             operation.operation_id.iter_mut().for_each(|it| it.push_str("_proof"));
             for response in operation.responses.responses.values_mut().filter_map(inline) {
                 response.description = "The proof file".into();

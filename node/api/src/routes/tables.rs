@@ -212,10 +212,7 @@ pub(crate) struct InForceParams {
     /// Recorded time: only data that the ledger had recorded by this time is used. Format: a date, an
     /// RFC 3339 time or Unix time in milliseconds. Default: now.
     known: Option<String>,
-    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
-    /// contains every publication and withdrawal of the table.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
-    /// `bare`: without the question, for verifiers before release 0.4.
+    /// The file stores the question, and contains every publication and withdrawal of the table.
     #[param(inline)]
     proof: Option<ProofParam>,
 }

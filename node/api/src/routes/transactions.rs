@@ -322,9 +322,7 @@ pub(crate) struct ShowParams {
     wait: Option<WaitFor>,
     /// Maximum time to wait, in milliseconds: up to 30000, default 10000.
     timeout_ms: Option<u64>,
-    /// `bundle`: return a proof file that anyone can verify offline. The file proves the outcome of the
-    /// transaction.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// The file proves the outcome of the transaction.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// `true`: add the transaction's decoded events.

@@ -71,10 +71,7 @@ pub(crate) struct BenefitParams {
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
-    /// contains the complete history.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
-    /// `bare`: without the question, for verifiers before release 0.4.
+    /// The file stores the question, and contains the complete history.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// With `proof`, `true`: disclose the legal name and the identifier from the issuer's private `aeo` record. The read

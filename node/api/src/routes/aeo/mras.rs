@@ -302,8 +302,7 @@ pub(crate) struct MraParams {
     #[serde(default)]
     #[param(inline)]
     consistency: ConsistencyParam,
-    /// `bundle`: return a proof file that anyone can verify offline. The file proves the arrangement.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// The file proves the arrangement.
     #[param(inline)]
     proof: Option<ProofParam>,
 }

@@ -58,10 +58,7 @@ pub(crate) struct AsOfParams {
     #[serde(default)]
     #[param(inline)]
     pub(super) consistency: ConsistencyParam,
-    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
-    /// contains the complete history.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
-    /// `bare`: without the question, for verifiers before release 0.4.
+    /// The file stores the question, and contains the complete history.
     #[param(inline)]
     pub(super) proof: Option<ProofParam>,
     /// `true`: add `details` with the operator's name from the private `aeo` record. In a proof: disclose that

@@ -47,10 +47,7 @@ pub(crate) struct DocumentParams {
     /// document was recorded; a revocation, replacement or transfer applies from its recording. A document
     /// revoked for `error` or `fraud` is revoked at every time.
     at: Option<String>,
-    /// `bundle`: return a proof file that anyone can verify offline. The file stores the question, and
-    /// contains the complete history of the document, and the movements of an ATA carnet.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
-    /// `bare`: without the question, for verifiers before release 0.4.
+    /// The file stores the question, and contains the complete history of the document, and the movements of an ATA carnet.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// Read consistency: `local` (default) or `linearizable`.

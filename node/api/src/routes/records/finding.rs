@@ -436,9 +436,7 @@ pub(crate) struct ShowParams {
     /// Return the newest version only if it may be used for this purpose, such as `risk-model-training`, and without
     /// the fields that the agreement for that purpose withholds.
     purpose: Option<String>,
-    /// `bundle`: return a proof file that anyone can verify offline. The file proves all versions of
-    /// the record.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// The file proves all versions of the record.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// For a proof: the fields to disclose in the file (selective disclosure), as comma-separated JSON

@@ -86,9 +86,8 @@ pub(crate) struct EntryForm {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct CheckParams {
-    /// `bundle`: return one proof file for the whole list, which anyone can verify offline. To prove an earlier response,
-    /// pass its `effective_ms` as `date`, and its `known_ms` as `known`.
-    /// `short`: the same without the seals, for verifiers that have a current trust file.
+    /// One file proves the list. To prove an earlier response, pass its `effective_ms` as `date`, and its `known_ms` as
+    /// `known`.
     #[param(inline)]
     proof: Option<ProofParam>,
     /// With `proof`, `true`: disclose from the issuers' private `aeo` records the legal name of each deciding authorization's
