@@ -27,7 +27,7 @@ use crate::{
 /// Media type of problem documents.
 pub(crate) const PROBLEM_JSON: &str = "application/problem+json";
 
-/// Why a request failed.
+/// The error of a failed request.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ApiError {
     code: String,
@@ -35,7 +35,7 @@ pub(crate) struct ApiError {
     hint: Option<Box<str>>,
     remedy: Option<Box<Remedy>>,
     retryable: bool,
-    /// What `Retry-After` says of a retryable one, seconds.
+    /// Value of `Retry-After` for a retryable error, in seconds.
     retry_after_s: u32,
     /// Boxed like the next two, because clippy refuses an error of 128 bytes or more in a `Result`.
     transaction: Option<Box<str>>,
@@ -82,13 +82,13 @@ impl ApiError {
         }
     }
 
-    /// A field of the body that is not what it must be.
+    /// Creates the error for an invalid field of the request body.
     pub(crate) fn field(name: &str, rule: impl std::fmt::Display) -> ApiError {
         let plain = ApiError::new(codes::INVALID_FIELD, format!("{name}: {rule}"));
         ApiError { field: Some(name.into()), ..plain }
     }
 
-    /// A parameter of path or query that is not what it must be.
+    /// Creates the error for an invalid path or query parameter.
     pub(crate) fn parameter(name: &str, rule: impl std::fmt::Display) -> ApiError {
         ApiError { code: codes::INVALID_PARAMETER.into(), ..ApiError::field(name, rule) }
     }
@@ -115,18 +115,18 @@ impl ApiError {
         ApiError { remedy, ..self }
     }
 
-    /// The same, of the kind that passes.
+    /// Marks the error as retryable.
     pub(crate) fn retryable(self) -> ApiError {
         ApiError { retryable: true, ..self }
     }
 
-    /// The same, of the kind that passes after `wait`.
+    /// Marks the error as retryable after `wait`.
     pub(crate) fn retryable_after(self, wait: Duration) -> ApiError {
         let retry_after_s = u32::try_from(wait.as_secs() + 1).unwrap_or(u32::MAX);
         ApiError { retryable: true, retry_after_s, ..self }
     }
 
-    /// What an answer of the node's contracts could not be decoded as: a defect, not the client's.
+    /// Logs that a contract's result could not be decoded as `what`, and returns an internal error: this is a defect.
     pub(crate) fn undecodable(what: &str, error: impl std::fmt::Display) -> ApiError {
         tracing::error!(%error, "failed to decode {what} from the contract's response");
         ApiError::new(
@@ -135,8 +135,7 @@ impl ApiError {
         )
     }
 
-    /// The problem of a transaction that was executed and refused, or expired; `None` while it may
-    /// still commit.
+    /// Returns the error of a rejected or expired transaction; `None` if it has committed or may still commit.
     pub(crate) fn of_transaction(view: &TransactionView) -> Option<ApiError> {
         let error = match (view.status, &view.outcome) {
             (Status::Expired, _) => {
@@ -176,7 +175,7 @@ impl ApiError {
         StatusCode::from_u16(status).expect("the table of codes holds valid statuses")
     }
 
-    /// The document.
+    /// Builds the problem document.
     pub(crate) fn problem(&self) -> Problem {
         let info = codes::lookup(&self.code);
         Problem {

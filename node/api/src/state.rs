@@ -28,45 +28,45 @@ use crate::{
     webhooks::Webhooks,
 };
 
-/// What [`crate::router`] is made of.
+/// The dependencies and settings of [`crate::router`].
 pub struct ApiConfig {
     /// The node.
     pub node: Arc<dyn NodePort>,
-    /// What it proves of the log.
+    /// Proofs of the log in standard formats.
     pub tlog: Arc<dyn TlogPort>,
-    /// Its private records.
+    /// Private records.
     pub records: Arc<dyn RecordsPort>,
-    /// Its training data and scoring.
+    /// Training data and scoring.
     pub analytics: Arc<dyn AnalyticsPort>,
-    /// Its indexes.
+    /// Search indexes.
     pub search: Arc<dyn SearchPort>,
-    /// Its X-ray library.
+    /// The X-ray library.
     pub library: Arc<dyn LibraryPort>,
     /// Runs [`crate::ImportJob`] in child processes.
     pub decoder: &'static Decoder,
-    /// Its proposals and root statements.
+    /// Proposals and root statements.
     pub governance: Arc<dyn GovernancePort>,
-    /// Who may use it.
+    /// The accounts that may use the API.
     pub accounts: Accounts,
     /// Single sign-on, if it is configured. All channels of a node share it.
     pub sso: Option<Sso>,
-    /// Whom the node tells by itself.
+    /// The webhooks that the node notifies.
     pub webhooks: Webhooks,
-    /// The directory of what accounts save at the node. It is created on first use.
+    /// The directory for data that accounts save at the node. It is created on first use.
     pub saved: PathBuf,
-    /// Where reads are recorded.
+    /// The audit trail, which records reads.
     pub trail: Trail,
     /// The node's other channels.
     pub channels: watch::Receiver<FurtherChannels>,
     /// The APIs of all channels of the node.
     pub siblings: Siblings,
-    /// The reverse proxy whose `X-Forwarded-For` is believed.
+    /// The reverse proxy whose `X-Forwarded-For` is trusted.
     pub trusted_proxy: Option<IpAddr>,
-    /// What `/metrics` shows.
+    /// The registry that `/metrics` exposes.
     pub registry: Registry,
-    /// The interface's own metrics, registered in `registry`.
+    /// The HTTP API's own metrics, registered in `registry`.
     pub metrics: HttpMetrics,
-    /// Whether `/metrics` answers without a token to a client on this machine.
+    /// Whether `/metrics` responds to a client on this machine without a token.
     pub metrics_open_on_loopback: bool,
     /// Whether anybody may read the log under `/tlog/`.
     pub tlog_open: bool,
@@ -162,21 +162,21 @@ impl std::ops::Deref for AppState {
     }
 }
 
-/// Handlers that need nothing but the node take it alone.
+/// Lets a handler extract only the node port.
 impl FromRef<AppState> for Arc<dyn NodePort> {
     fn from_ref(state: &AppState) -> Arc<dyn NodePort> {
         state.node.clone()
     }
 }
 
-/// The same for what is proven of the log.
+/// Lets a handler extract only the log port.
 impl FromRef<AppState> for Arc<dyn TlogPort> {
     fn from_ref(state: &AppState) -> Arc<dyn TlogPort> {
         state.tlog.clone()
     }
 }
 
-/// The same for private records.
+/// Lets a handler extract only the records port.
 impl FromRef<AppState> for Arc<dyn RecordsPort> {
     fn from_ref(state: &AppState) -> Arc<dyn RecordsPort> {
         state.records.clone()

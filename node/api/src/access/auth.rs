@@ -34,7 +34,7 @@ const PROXY_HEADERS: [&str; 3] = ["x-forwarded-for", "forwarded", "x-real-ip"];
 pub(crate) struct Caller(Login);
 
 impl Caller {
-    /// The caller acting in `role` on the ledger.
+    /// Returns the caller's ledger identity for acting in `role`.
     ///
     /// # Errors
     /// `role-required` if the account does not have it.
@@ -52,7 +52,7 @@ impl Caller {
         self.0.account.on_behalf(role, channel)
     }
 
-    /// The caller acting in the first of these roles that the account has.
+    /// Returns the caller's ledger identity for the first of `roles` that the account has.
     ///
     /// # Errors
     /// `role-required` if it has none of them.
@@ -78,7 +78,7 @@ impl Caller {
         self.0.account.name()
     }
 
-    /// What this login may do.
+    /// The roles of this login.
     pub(crate) fn roles(&self) -> &BTreeSet<Role> {
         &self.0.roles
     }
@@ -117,8 +117,8 @@ pub(crate) fn require_account(state: &AppState, request: &mut Request) -> Result
     Ok(())
 }
 
-/// Lets a request for `/metrics` pass: an auditor's, or one from this machine where the node's
-/// configuration says so. A request that a proxy on this machine forwarded is not local.
+/// Admits a request for `/metrics` from an auditor, or from this machine if the node's configuration allows that. A
+/// request that a proxy on this machine forwarded is not local.
 pub(crate) async fn require_metrics_access(
     State(state): State<AppState>,
     request: Request,
@@ -160,8 +160,7 @@ pub(crate) fn bearer_token(header: &HeaderValue) -> Option<&str> {
     scheme.eq_ignore_ascii_case("bearer").then(|| token.trim())
 }
 
-/// The address that a request comes from, for throttling alone: a proxy's word is taken only from
-/// the one that the configuration names.
+/// Returns the client's address, for throttling only. `X-Forwarded-For` is trusted only from the configured proxy.
 pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &HeaderMap) -> IpAddr {
     // Only without a socket, in tests.
     let peer = peer(extensions).unwrap_or(Ipv4Addr::UNSPECIFIED.into());
@@ -175,8 +174,8 @@ pub(crate) fn source(state: &AppState, extensions: &Extensions, headers: &Header
     added.map_or(peer, |address| address.to_canonical())
 }
 
-/// Who is at the other end of the socket. One that listens on IPv6, too, writes addresses of IPv4 as `::ffff:192.0.2.1`, all
-/// in one network.
+/// Returns the peer's canonical address. A dual-stack socket reports IPv4 peers as `::ffff:192.0.2.1`, which would put
+/// them all in one IPv6 network.
 fn peer(extensions: &Extensions) -> Option<IpAddr> {
     extensions.get::<ConnectInfo<SocketAddr>>().map(|ConnectInfo(peer)| peer.ip().to_canonical())
 }

@@ -30,26 +30,26 @@ use crate::{
     state::AppState,
 };
 
-/// A file is read anew by whoever has not asked for any of it for so long.
+/// Idle time after which an account's next request for a chunk counts as a new read of the file.
 const FILE_PAUSE: Duration = Duration::from_secs(10 * 60);
 
-/// Files that are being read, some hundred bytes each. Beyond it all are forgotten: then a read is told twice.
+/// Maximum tracked reads, a few hundred bytes each. At the limit all are forgotten, so a read may be reported twice.
 const MAX_FILES_READ: usize = 10_000;
 
 /// An account, and the file of a record that it reads.
 pub(crate) type FileRead = (String, RecordRef, Hash);
 
-/// Which files are being read: they go in chunks, and owners are told of the first one that an account asks for.
+/// The file reads in progress. Files are served in chunks, and only a read's first chunk is reported to the owner.
 #[derive(Default)]
 pub(crate) struct FilesRead(Mutex<BTreeMap<FileRead, Instant>>);
 
 impl FilesRead {
-    /// Whether an account is in the midst of a file.
+    /// Whether the account has received a chunk of the file within [`FILE_PAUSE`].
     pub(crate) fn is_under_way(&self, read: &FileRead) -> bool {
         self.lock().get(read).is_some_and(|last| last.elapsed() < FILE_PAUSE)
     }
 
-    /// Notes that the account gets a chunk.
+    /// Records that the account receives a chunk.
     pub(crate) fn goes_on(&self, read: FileRead) {
         let mut reads = self.lock();
         if reads.len() >= MAX_FILES_READ {
@@ -64,11 +64,11 @@ impl FilesRead {
     }
 }
 
-/// Whether the request has left its line.
+/// Whether the request's audit entry has been written.
 #[derive(Clone, Default)]
 struct Receipt(Arc<AtomicBool>);
 
-/// The line that a request is about to leave in the audit trail.
+/// The audit entry that a request must write before it responds.
 pub(crate) struct Reading {
     trail: Trail,
     receipt: Receipt,
@@ -76,12 +76,11 @@ pub(crate) struct Reading {
 }
 
 impl Reading {
-    /// Notes what was asked, at which height, and how many records the answer has. Operators are
-    /// named by lookup tag: no erasure reaches the trail. For the same reason, a search for text, a
-    /// reference or a consignment passes the ids of its matches instead of its input.
+    /// Records the query, the height and the number of results. Erasure never reaches the trail, so operators are named
+    /// by lookup tag, and a search for text, a reference or a consignment passes the ids of its matches, not its input.
     ///
     /// # Errors
-    /// `audit-unavailable`: then nothing may be answered.
+    /// `audit-unavailable`: the handler must then withhold its result.
     pub(crate) fn record(
         self,
         asked: Value,
@@ -107,8 +106,7 @@ impl FromRequestParts<AppState> for Reading {
     }
 }
 
-/// None for somebody who is not logged in, on a route that lets such pass: what anybody may read is not
-/// recorded.
+/// Yields `None` for an unauthenticated client on a route that admits one: public reads are not recorded.
 impl OptionalFromRequestParts<AppState> for Reading {
     type Rejection = ApiError;
 
@@ -135,7 +133,7 @@ impl FromRequestParts<AppState> for OccasionalReading {
     }
 }
 
-/// An act of `caller`; what was asked is the handler's to fill in.
+/// Creates an audit entry for `caller`. The handler fills in `asked`.
 pub(crate) fn act(parts: &Parts, caller: &Caller, kind: Kind) -> Act {
     Act {
         account: caller.name().to_owned(),
@@ -144,7 +142,7 @@ pub(crate) fn act(parts: &Parts, caller: &Caller, kind: Kind) -> Act {
     }
 }
 
-/// An act of somebody who is not logged in.
+/// Creates an audit entry for an unauthenticated client.
 pub(crate) fn anonymous_act(parts: &Parts, kind: Kind) -> Act {
     let path = parts.extensions.get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let request = parts.extensions.get::<RequestId>().map_or("", |id| &id.0);
@@ -161,7 +159,7 @@ pub(crate) fn anonymous_act(parts: &Parts, kind: Kind) -> Act {
     }
 }
 
-/// Lets a good answer pass only if its handler recorded it.
+/// Replaces a successful response with an internal error unless its handler wrote an audit entry.
 pub(crate) async fn require_reading(mut request: Request, next: Next) -> Response {
     let receipt = Receipt::default();
     request.extensions_mut().insert(receipt.clone());

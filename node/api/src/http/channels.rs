@@ -44,29 +44,29 @@ impl Shared {
     }
 }
 
-/// The interfaces of a node's channels.
+/// The HTTP APIs of a node's channels.
 pub struct Channels {
     main: Router,
     served: RwLock<Served>,
-    /// What the interfaces tell of each other. They must not hold each other: a node ends when nobody holds them.
+    /// Publishes the channel list to the APIs. They must not own each other: a node stops only once they are dropped.
     told: watch::Sender<FurtherChannels>,
 }
 
-/// What is served now.
+/// The routers that are currently served.
 struct Served {
     further: BTreeMap<String, Router>,
-    /// These and `main`.
+    /// The routers of `further` and `main`, combined.
     all: Router,
 }
 
 impl Channels {
-    /// Serves `main`, and no other channel yet. Those that are added are `told` to all interfaces.
+    /// Serves only `main` at first. Channels that are added later are announced to all APIs through `told`.
     pub fn new(main: Router, told: watch::Sender<FurtherChannels>) -> Arc<Channels> {
         let served = RwLock::new(Served { further: BTreeMap::new(), all: main.clone() });
         Arc::new(Channels { main, served, told })
     }
 
-    /// Serves a further channel from now on, or says from now on that it cannot be served.
+    /// Starts serving an additional channel, or reporting that it failed to open.
     pub fn add(&self, name: &str, opened: Result<(Hash, Router), String>) {
         let (told, interface) = match opened {
             Ok((genesis, interface)) => (Ok(genesis), interface),
@@ -76,7 +76,7 @@ impl Channels {
         self.told.send_modify(|all| drop(all.insert(name.to_owned(), told)));
     }
 
-    /// Serves a further channel no more. Requests under way end as they would have.
+    /// Stops serving an additional channel. Requests in progress finish normally.
     pub fn remove(&self, name: &str) {
         self.change(|further| drop(further.remove(name)));
         self.told.send_modify(|all| drop(all.remove(name)));
@@ -92,7 +92,7 @@ impl Channels {
         served.all = served.further.iter().fold(self.main.clone(), nest);
     }
 
-    /// All interfaces, with those that are still to be added.
+    /// Returns a router for all channels, including those that are added later.
     pub fn router(self: &Arc<Self>) -> Router {
         let channels = self.clone();
         Router::new().fallback(move |request: Request| {
@@ -102,7 +102,7 @@ impl Channels {
     }
 }
 
-/// The interface of a channel that did not start. Why is for the node's own people.
+/// Returns the router of a channel that failed to start. It omits the reason, which is internal to the member.
 fn closed(name: &str) -> Router {
     let detail = format!("channel {name} failed to start");
     Router::new().fallback(move || async move { ApiError::new(codes::CHANNEL_CLOSED, detail) })

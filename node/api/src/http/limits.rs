@@ -5,7 +5,7 @@ use std::time::Duration;
 /// A request's body, in bytes: a thousand ordinary transactions in base64, four blocks' worth.
 pub const MAX_BODY_BYTES: usize = 4 * 1024 * 1024;
 
-/// The body of a login, in bytes: whoever sends it is not known yet.
+/// The body of a login, in bytes: small, because the client is not authenticated yet.
 pub const MAX_LOGIN_BYTES: usize = 4 * 1024;
 
 /// A file whose import is previewed, in bytes. The CLI reads larger files.
@@ -48,10 +48,10 @@ pub const KEY_RETENTION: Duration = Duration::from_secs(24 * 3600);
 /// Each of the two files of idempotency keys, in bytes: 250,000 commands, or 750,000 filed records.
 pub const KEY_JOURNAL_BYTES: u64 = 64 * 1024 * 1024;
 
-/// Items of one page of a listing: what a screen or a script step wants at once.
+/// Maximum items on one page of a listing: enough for one screen, or one step of a script.
 pub const MAX_PAGE: u32 = 100;
 
-/// Items of a page when the request does not say.
+/// Items on a page if the request specifies no limit.
 pub const DEFAULT_PAGE: u32 = 50;
 
 /// Contract calls for one page of a filtered list. Each examines 100 authorizations in a few milliseconds, so a
@@ -76,13 +76,11 @@ pub const INDEX_WAIT: Duration = Duration::from_secs(20);
 /// How long a list waits for the names, before it responds without them.
 pub const NAMES_WAIT: Duration = Duration::from_secs(5);
 
-/// Whole blocks in one answer, in bytes: as much as a request may bring, several thousand transactions,
-/// so that a reader far away is not slowed down by the way there and back.
+/// Whole blocks in one response, in bytes: thousands of transactions, so round trips do not slow a distant client.
 pub const MAX_BLOCKS_BYTES: usize = 4 * 1024 * 1024;
 
-/// Requests being served at once, most of them waiting for a commit; with [`MAX_BODY_BYTES`] this
-/// bounds what bodies hold in memory (a body is read only after the account is known). Beyond it
-/// requests are refused with `overloaded`, not queued. Health checks do not count.
+/// Concurrent requests, most of which wait for a commit. Further ones get `overloaded`; health checks do not count.
+/// With [`MAX_BODY_BYTES`], this bounds the memory for bodies, which are read only after authentication.
 pub const MAX_REQUESTS: usize = 1_024;
 
 /// Concurrent requests to the routes that shed load, of [`MAX_REQUESTS`]: the rest is left for queries and governance.
@@ -103,8 +101,7 @@ pub const MAX_EXEMPT_BYTES: u64 = 64 * 1024;
 /// How long the node reads the body of a refused write request to keep the connection usable.
 pub const DISCARD_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Requests of parties without an account served at once, of [`MAX_REQUESTS`]: strangers who read the open
-/// log never take the place of officers.
+/// Concurrent unauthenticated requests, of [`MAX_REQUESTS`]: readers of the open log cannot crowd out officers.
 pub const MAX_STRANGERS: usize = 16;
 
 /// Requests that wait for the identity provider concurrently. The count is separate from [`MAX_STRANGERS`], so that
@@ -126,23 +123,22 @@ pub const MAX_EVENT_STREAMS: usize = 128;
 /// Events buffered per stream between the ledger and the client's socket.
 pub const EVENT_BUFFER: usize = 64;
 
-/// Events read from the node at once.
+/// Events read from the node in one call.
 pub const EVENT_PAGE: usize = 256;
 
 /// How long a stream's full buffer may stay full before the client counts as too slow.
 pub const SLOW_CLIENT: Duration = Duration::from_secs(15);
 
-/// How often it is looked whether who follows events still may: a session or token that ends takes its streams with it.
+/// Interval between checks of an event stream's login: a stream closes when its session or token ends.
 pub const LOGIN_CHECK: Duration = Duration::from_secs(15);
 
 /// Webhooks of a node: each is a task and up to a page of events.
 pub const MAX_WEBHOOKS: usize = 32;
 
-/// How long others may take to answer what the node sends them by itself.
+/// Timeout of a request that the node sends on its own initiative.
 pub const OUTBOUND_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Interval of the comments that keep an idle event stream alive through proxies (which commonly
-/// cut at 60 s or 30 s).
+/// Interval of keep-alive comments on an idle event stream: proxies commonly close one after 30 s or 60 s.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(15);
 
 /// Longest `timeout_ms` of a request that waits.
@@ -160,17 +156,16 @@ pub const MAX_TRAINING_DEPTH: usize = 10;
 /// The reason for an activation, in characters: every member's ledger stores the encrypted text permanently.
 pub const MAX_REASON_CHARACTERS: usize = 500;
 
-/// How long a request waits when it does not say.
+/// Waiting time of a request that specifies no `timeout_ms`.
 pub const DEFAULT_WAIT: Duration = Duration::from_secs(10);
 
-/// Deadline of a request as a whole: beyond [`MAX_WAIT`] and the 9 seconds that other members' nodes have to endorse
-/// before it, so that a waiting request is answered.
+/// Deadline of a whole request: above [`MAX_WAIT`] plus 9 s for endorsements, so that a wait ends in a response.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// How long a client may take to send a request's headers (slow-header attacks hold connections).
 pub const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long a client may leave no room for what it is sent: its connection is ended, and its place is another's.
+/// Write timeout: the connection of a client that reads nothing for this long is closed, which frees its slot.
 pub const UNREAD_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long open requests may take to end after shutdown began.

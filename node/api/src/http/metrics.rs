@@ -9,12 +9,12 @@ use prometheus::{
 
 use crate::problems::Code;
 
-/// The interface's metrics could not be registered.
+/// The HTTP API's metrics could not be registered.
 #[derive(Debug, thiserror::Error)]
 #[error("failed to register the HTTP API metrics: {0}")]
 pub struct MetricsError(#[from] prometheus::Error);
 
-/// Requests by route and status, and how long they took.
+/// The HTTP API's metrics, such as request counts and latencies by route.
 #[derive(Clone, Debug)]
 pub struct HttpMetrics {
     requests: IntCounterVec,
@@ -72,13 +72,13 @@ impl HttpMetrics {
         self.shed.inc();
     }
 
-    /// Counts an event stream as open until the answer is dropped.
+    /// Counts an event stream as open until the returned guard is dropped.
     pub(crate) fn stream(&self) -> OpenStream {
         self.streams.inc();
         OpenStream(self.streams.clone())
     }
 
-    /// `route` is the matched pattern, never the path: that would be a label per identifier.
+    /// Records a request. `route` is the matched pattern: the path would create one label per identifier.
     pub(crate) fn observe(&self, method: &str, route: &str, status: StatusCode, took: Duration) {
         self.requests.with_label_values(&[method, route, status.as_str()]).inc();
         self.seconds.with_label_values(&[route]).observe(took.as_secs_f64());

@@ -1,4 +1,4 @@
-//! What every request passes: metrics, concurrency limit, deadline, authentication, load shedding.
+//! The middleware for requests: metrics, concurrency limit, deadline, authentication, load shedding.
 //!
 //! Axum clones all inner layers each time a request enters a layer. A route of an account therefore has only two:
 //! [`observe`], and one of [`for_account`], [`for_reader`], [`for_preview`] and [`for_writer`].
@@ -77,7 +77,7 @@ pub(crate) async fn for_account(
     Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
 }
 
-/// Serves a request of an account that must leave a line in the audit trail.
+/// Serves an authenticated request that must add an entry to the audit trail.
 pub(crate) async fn for_reader(
     State(state): State<AppState>,
     mut request: Request,
@@ -146,8 +146,7 @@ pub(crate) async fn bound(State(state): State<AppState>, request: Request, next:
     bounded(&state, next.run(request)).await
 }
 
-/// Bounds how many requests are served at once and how long each may take. A response that streams
-/// counts until it begins.
+/// Limits the number of concurrent requests and the duration of each. A streaming response counts until it begins.
 async fn bounded(state: &AppState, serve: impl Future<Output = Response>) -> Response {
     within(state, REQUEST_TIMEOUT, serve).await.unwrap_or_else(|| {
         let detail = format!("the request timed out after {} s", REQUEST_TIMEOUT.as_secs());
@@ -167,8 +166,7 @@ async fn within(
     timeout(limit, serve).await.ok()
 }
 
-/// Bounds how many requests are served at once of parties that the node does not know, until the last
-/// byte is sent: who reads slowly holds one of these places, and no more of the node's memory.
+/// Limits unauthenticated requests, each until its last byte is sent, so slow readers cannot take unbounded memory.
 pub(crate) async fn bound_strangers(
     State(state): State<AppState>,
     request: Request,

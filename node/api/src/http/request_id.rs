@@ -4,11 +4,10 @@ use axum::http::{HeaderName, HeaderValue};
 
 use crate::access::accounts::random_bytes;
 
-/// Header of every answer.
+/// The header that carries the id in every response.
 pub(crate) const X_REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 
-/// 64 random bits in hexadecimal. One that the client sent is ignored: it could be made to look
-/// like another's.
+/// 64 random bits in hexadecimal. An id that the client sends is ignored, because it could imitate another request's.
 #[derive(Clone)]
 pub(crate) struct RequestId(pub(crate) String);
 
@@ -18,7 +17,7 @@ impl RequestId {
         RequestId(hex::encode(random_bytes::<8>()))
     }
 
-    /// The header that tells it.
+    /// Returns the id as a header value.
     pub(crate) fn header(&self) -> HeaderValue {
         HeaderValue::from_str(&self.0).expect("hexadecimal characters are a header's")
     }

@@ -24,8 +24,7 @@ use crate::{
     },
 };
 
-/// Pause after a failed accept: usually the process is out of file descriptors, and trying again
-/// at once would burn a core.
+/// Pause after a failed accept, usually for lack of file descriptors: an immediate retry would occupy a core.
 const ACCEPT_PAUSE: std::time::Duration = std::time::Duration::from_millis(100);
 
 /// First byte of every TLS connection: the content type of a handshake record.
@@ -34,8 +33,7 @@ const TLS_HANDSHAKE: u8 = 22;
 /// A TCP connection with a deadline for writes. TLS is layered on top, so its flushes have the deadline too.
 type Socket = Impatient<TokioIo<TcpStream>>;
 
-/// Serves `router` until `shutdown` completes; then lets open requests end within
-/// [`SHUTDOWN_GRACE`].
+/// Serves `router` until `shutdown` completes, then gives open requests [`SHUTDOWN_GRACE`] to finish.
 pub async fn serve(listener: TcpListener, router: Router, shutdown: impl Future<Output = ()>) {
     serve_with(listener, None, router, shutdown).await;
 }

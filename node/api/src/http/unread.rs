@@ -14,7 +14,7 @@ use tokio::time::{Sleep, sleep};
 pub(crate) struct Impatient<T> {
     io: T,
     patience: Duration,
-    /// Runs while the client leaves no room to write.
+    /// The timer that runs while writes are blocked.
     waiting: Option<Pin<Box<Sleep>>>,
 }
 
@@ -23,7 +23,7 @@ impl<T> Impatient<T> {
         Impatient { io, patience, waiting: None }
     }
 
-    /// What became of a write, unless it waits for too long.
+    /// Passes on the result of a write, or fails with `TimedOut` once writes have been blocked for `patience`.
     fn bounded(
         &mut self,
         written: Poll<io::Result<usize>>,

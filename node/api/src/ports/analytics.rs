@@ -38,7 +38,7 @@ pub struct ResultsQuery {
     pub member: Option<String>,
     /// Cursor from the previous page.
     pub after: Option<String>,
-    /// Most results on the page.
+    /// Maximum number of results.
     pub limit: usize,
     /// Whether documents are left out.
     pub outline: bool,
@@ -101,7 +101,7 @@ pub struct ScoreRequest {
     pub model: Option<String>,
     /// The declarations as JSON texts, not yet validated.
     pub declarations: Vec<String>,
-    /// Most reasons for each score.
+    /// Maximum number of reasons for each score.
     pub reasons: usize,
     /// Share of the declarations that is marked for a random control, from 0 to 1.
     pub random_share: f64,

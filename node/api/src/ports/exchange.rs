@@ -126,24 +126,24 @@ pub struct Partner {
     pub untold: u64,
 }
 
-/// A node of another member that a record was given to.
+/// A node of another member to which a record was delivered.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Holder {
     /// The member.
     pub member: MemberId,
-    /// Its node: each has a copy of its own.
+    /// The node. Each node of a member has its own copy.
     pub node: NodeId,
     /// The agreement.
     pub agreement: String,
-    /// When it was given, milliseconds since 1970.
+    /// Time of the delivery, Unix time in milliseconds.
     pub given_ms: u64,
-    /// Whether the member has said that it is the notarized one.
+    /// Whether the member has acknowledged that its copy matches the notarized record.
     pub verified: bool,
-    /// When it declared on the ledger that it has destroyed the record.
+    /// Time at which the holder declared on the ledger that it has erased the record.
     pub destroyed_ms: Option<u64>,
     /// The order to erase the record's replaced versions, if there is one.
     pub replaced: Option<ReplacedErasure>,
-    /// Who read it there, as the node has notarized and told, the newest first.
+    /// The reads in the node's notarized and delivered access reports, newest first.
     pub readers: Vec<ReadBy>,
 }
 
@@ -162,23 +162,23 @@ pub struct ReplacedErasure {
 /// Reads of a record at another member's node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReadBy {
-    /// Who read, for what and how often.
+    /// The readers' roles, the purposes and the number of reads.
     pub reads: Reads,
-    /// End of the period after which this was told, ledger time in milliseconds since 1970.
+    /// Ledger time at which the reporting period ended, Unix time in milliseconds.
     pub until_ms: u64,
-    /// The transaction that notarized it.
+    /// The transaction that notarized the access report.
     pub transaction: TransactionId,
 }
 
-/// What another member's node has told of its reading in a period.
+/// The access report of another member's node for one period.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Told {
-    /// Whose node it is.
+    /// The reporting node's member.
     pub member: MemberId,
-    /// What it has notarized.
+    /// The part of the report that the node notarized.
     pub reading: Reading,
-    /// What was read of this member's records, as it was told.
+    /// The encoded list of reads of this member's records, with its proof, as delivered.
     pub list: ToldList,
-    /// The same, readable.
+    /// The decoded entries of `list`.
     pub reads: Vec<Reads>,
 }

@@ -10,7 +10,7 @@ use precinto_records::RecordType;
 
 use crate::ports::records::KeptRecord;
 
-/// Which changes to return.
+/// A query for a page of record changes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChangesQuestion {
     /// The number of the last change that the consumer has. Numbers start at 1 with each start of the node.

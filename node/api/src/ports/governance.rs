@@ -43,7 +43,7 @@ pub trait GovernancePort: Send + Sync + 'static {
 pub struct GovernanceState {
     /// The height.
     pub height: u64,
-    /// Ledger time of that height, milliseconds since 1970.
+    /// Ledger time of that height, Unix time in milliseconds.
     pub time_ms: u64,
     /// The end of the log at that height.
     pub checkpoint: Checkpoint,
@@ -84,7 +84,7 @@ pub struct AppliedStatement {
     pub signed: SignedStatement,
     /// Height of the block that recorded it.
     pub height: u64,
-    /// Ledger time of that block, milliseconds since 1970.
+    /// Ledger time of that block, Unix time in milliseconds.
     pub time_ms: u64,
 }
 
@@ -106,7 +106,7 @@ pub struct PendingSeal {
 }
 
 impl PendingSeal {
-    /// Returns who could seal the next signer set of `configuration`.
+    /// Determines which members could seal the next signer set of `configuration`.
     pub fn of(configuration: &Configuration, connected: &[NodeId]) -> PendingSeal {
         let set = &configuration.signers;
         let all: BTreeSet<&String> = set.signers.iter().map(|it| &it.member).collect();

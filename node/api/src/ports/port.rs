@@ -18,12 +18,12 @@ use tokio::sync::watch;
 /// A boxed future, so that the port is object safe.
 pub type BoxFuture<'a, T> = futures::future::BoxFuture<'a, T>;
 
-/// Answer of a port method.
+/// The future that a port method returns.
 pub type PortFuture<'a, T> = BoxFuture<'a, Result<T, NodeError>>;
 
-/// One node on one channel, as the HTTP interface sees it.
+/// One node on one channel, as the HTTP API sees it.
 ///
-/// Methods must not block the calling thread and must answer in bounded time by themselves.
+/// Methods must not block the calling thread, and must enforce their own time limits.
 pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Genesis hash of the channel.
     fn channel(&self) -> Hash;
@@ -31,30 +31,28 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The node's member.
     fn member(&self) -> MemberId;
 
-    /// The lookup tag of a normalized identifier under the channel's lookup key, which never leaves
-    /// the node ([`precinto_protocol::aeo::lookup_tag`]).
+    /// Returns a normalized identifier's [tag](precinto_protocol::aeo::lookup_tag). The lookup key stays in the node.
     fn lookup_tag(&self, scheme: Scheme, identifier: &str) -> Hash;
 
-    /// Longest TIN that the channel's members use, in characters
-    /// ([`precinto_protocol::registry::parameter::TIN_MAX_LENGTH`]).
+    /// Returns the channel's [TIN length limit](precinto_protocol::registry::parameter::TIN_MAX_LENGTH), in characters.
     fn tin_max_length(&self) -> usize;
 
-    /// Admits encoded [`Transaction`]s and hands them to the leader: one answer per item, in
-    /// order. A known id is accepted again (its status is what it is).
+    /// Admits encoded [`Transaction`]s and forwards them to the leader. Returns one result per item, in order. A known
+    /// id is accepted again, and keeps its status.
     fn submit(
         &self,
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Does what [`NodePort::submit`] does, after completing each transaction with the endorsements of other members that its
-    /// method's policy asks for. A transaction whose endorsements cannot be collected is not submitted.
+    /// Collects the other members' endorsements that each method's policy requires, then acts like
+    /// [`NodePort::submit`]. A transaction whose endorsements cannot be collected is not submitted.
     fn endorse_and_submit(
         &self,
         transactions: Vec<Vec<u8>>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
 
-    /// Signs calls with the node's identity on behalf of a logged-in officer, collects the
-    /// endorsements they need and submits them: one answer per call, in order.
+    /// Signs calls with the node's identity on behalf of a logged-in officer, collects the required endorsements and
+    /// submits the calls. Returns one result per call, in order.
     fn call_as(
         &self,
         officer: OnBehalf,
@@ -69,16 +67,14 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<(), NodeError>>>;
 
-    /// What the node knows of a transaction; [`Status::Unknown`] if nothing.
+    /// Returns this node's view of a transaction, with [`Status::Unknown`] if the node does not know it.
     fn transaction(&self, id: TransactionId) -> PortFuture<'_, TransactionView>;
 
-    /// As [`NodePort::transaction`] of each, in order, once all are as far as `wait` says or its time
-    /// is up; then with the status they have by that time.
+    /// Returns each [`NodePort::transaction`] in order, once all meet the condition of `wait` or the wait times out.
     fn wait(&self, ids: Vec<TransactionId>, wait: Wait) -> PortFuture<'_, Vec<TransactionView>>;
 
-    /// An encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) with all of these, as of the
-    /// newest state that members have signed. If what it is about changed since, waits a moment for
-    /// their signatures; if they do not come, the older state has to do, whose time the bundle shows.
+    /// Returns an encoded [`ProofBundle`](precinto_protocol::proof::ProofBundle) for `what`, from the newest state that
+    /// members have signed. If the subject changed since, waits briefly for signatures, then fails (`not-attested`).
     fn prove(&self, what: Vec<ProofOf>) -> PortFuture<'_, Vec<u8>>;
 
     /// Runs a contract's query.
@@ -87,12 +83,11 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// The block at `height`, `None` if the node does not have it.
     fn block(&self, height: u64) -> PortFuture<'_, Option<BlockDetail>>;
 
-    /// Up to `limit` blocks from height `from` on, ascending; the range starts later where the
-    /// node does not hold older ones.
+    /// Returns up to `limit` blocks, ascending from height `from` or the node's first block, whichever is later.
     fn blocks(&self, from: u64, limit: u32) -> PortFuture<'_, Vec<BlockSummary>>;
 
-    /// Whole blocks from height `from` (at least 1) on, as many as have `max_bytes` together, but
-    /// always the first. A node that came by a snapshot refuses older ones with `history-not-held`.
+    /// Returns whole blocks from height `from` (at least 1), up to `max_bytes` in total but always the first block. A
+    /// node that started from a snapshot refuses older heights with `history-not-held`.
     fn whole_blocks(&self, from: u64, max_bytes: usize) -> PortFuture<'_, BlockRange>;
 
     /// The contract module with this SHA-256, `None` if the node does not have it.
@@ -107,36 +102,35 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Returns the channel's removed members, by id.
     fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>>;
 
-    /// The channel's nodes by id, with what this node sees of them.
+    /// Returns the channel's nodes by id, with their status as this node sees it.
     fn nodes(&self) -> PortFuture<'_, Vec<NodeView>>;
 
     /// The active contracts by name.
     fn contracts(&self) -> PortFuture<'_, Vec<ContractEntry>>;
 
-    /// This node now.
+    /// Returns this node's current status.
     fn status(&self) -> PortFuture<'_, NodeStatus>;
 
     /// The newest checkpoint of each node, by node id.
     fn checkpoints(&self) -> PortFuture<'_, Vec<CheckpointView>>;
 
-    /// The evidence against nodes that this node keeps, in the order in which it came.
+    /// Returns the evidence against nodes that this node stores, in order of arrival.
     fn evidence(&self) -> PortFuture<'_, Vec<EvidenceView>>;
 
     /// The file of the evidence with this number; `None` if there is none.
     fn evidence_file(&self, number: u64) -> PortFuture<'_, Option<Vec<u8>>>;
 
-    /// Up to `limit` events at or after `from`, in order. Fewer means that there are no more yet. Places before
-    /// [`NodePort::first_height`] are refused with `history-not-held`.
+    /// Returns up to `limit` events at or after `from`, in order; fewer if there are no more yet. A cursor before
+    /// [`NodePort::first_height`] is refused with `history-not-held`.
     fn events(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
     /// Height of the first block that the node has, or will have. A snapshot raises it, and the backfill lowers it again.
     fn first_height(&self) -> PortFuture<'_, u64>;
 
-    /// Whether the blocks below [`NodePort::first_height`] are on their way.
+    /// Whether the node expects to receive the blocks below [`NodePort::first_height`].
     fn expects_history(&self) -> bool;
 
-    /// The applied height: changes after the block's events can be read. Closed when the node
-    /// stops.
+    /// Watches the applied height, which changes once the block's events can be read. Closes when the node stops.
     fn heights(&self) -> watch::Receiver<u64>;
 
     /// Returns since when the node is cut off. Called for each request, so it must be cheap.
@@ -160,15 +154,15 @@ pub struct Backlog {
     pub submitted: u64,
 }
 
-/// Why the node did not do what was asked.
+/// The error of a port method.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{code}: {message}")]
 pub struct NodeError {
     /// Stable kebab-case code; [`crate::codes`] gives its HTTP status.
     pub code: String,
-    /// What went wrong here, for people.
+    /// Human-readable description of the failure.
     pub message: String,
-    /// What to do about it; the code's general hint if absent.
+    /// Suggested action; `None` for the code's default hint.
     pub hint: Option<String>,
     /// Whether the same request may succeed later unchanged.
     pub retryable: bool,
@@ -177,7 +171,7 @@ pub struct NodeError {
 }
 
 impl NodeError {
-    /// A lasting error; its hint is the code's.
+    /// Creates a non-retryable error with the code's default hint.
     pub fn new(code: impl Into<String>, message: impl Into<String>) -> NodeError {
         NodeError {
             code: code.into(),
@@ -188,25 +182,25 @@ impl NodeError {
         }
     }
 
-    /// The same, of the kind that passes.
+    /// Marks the error as retryable.
     pub fn retryable(self) -> NodeError {
         NodeError { retryable: true, ..self }
     }
 }
 
-/// What is waited for, and how long.
+/// The condition and the timeout of [`NodePort::wait`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Wait {
-    /// Until the transactions are attested; if not, until their status is final.
+    /// Whether to wait for attestation, and not only for a final status.
     pub attested: bool,
-    /// At most this long.
+    /// The timeout.
     pub within: Duration,
 }
 
-/// What a proof is to show.
+/// The subject of a proof.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ProofOf {
-    /// What became of a transaction.
+    /// The outcome of a transaction.
     Transaction(TransactionId),
     /// All records of a contract whose keys begin with these components.
     Records {
@@ -239,7 +233,7 @@ pub struct QueryCall {
     pub args: Vec<u8>,
 }
 
-/// How fresh an answer must be.
+/// The required freshness of a query result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Consistency {
     /// This node's applied state, however old: no network involved.
@@ -249,34 +243,34 @@ pub enum Consistency {
     Linearizable,
 }
 
-/// What a query gave, and when it was true.
+/// The result of a query, with the height and time of the state that it read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct QueryAnswer {
     /// Encoded result, defined by the query.
     pub result: Vec<u8>,
     /// Height of the state that was read.
     pub height: u64,
-    /// Ledger time of that height, milliseconds since 1970.
+    /// Ledger time of that height, Unix time in milliseconds.
     pub time_ms: u64,
 }
 
-/// What a node knows of a transaction.
+/// A node's view of a transaction.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TransactionView {
-    /// Its id.
+    /// Id of the transaction.
     pub id: TransactionId,
-    /// Its status here.
+    /// Status at this node.
     pub status: Status,
     /// Present once it was executed.
     pub outcome: Option<OutcomeRecord>,
-    /// Whether as many members signed a history with it as the channel asks for.
+    /// Whether the channel's required number of members have signed a history that contains the transaction.
     pub attested: bool,
-    /// The transaction itself, where the node has it at hand.
+    /// The transaction itself, if the node has it available.
     pub transaction: Option<Transaction>,
 }
 
 impl TransactionView {
-    /// Of one that was not executed.
+    /// Creates the view of a transaction that has not been executed.
     pub fn unfinished(id: TransactionId, status: Status) -> TransactionView {
         TransactionView { id, status, outcome: None, attested: false, transaction: None }
     }
@@ -285,7 +279,7 @@ impl TransactionView {
 /// A block without its items.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BlockSummary {
-    /// What execution derived.
+    /// The block's log leaf, which execution derived.
     pub leaf: BlockLeaf,
     /// Index of its Raft entry.
     pub raft_index: u64,
@@ -322,33 +316,33 @@ pub struct NodeView {
     pub this: bool,
     /// Whether a connection to it is open; true for this node.
     pub connected: bool,
-    /// Whether this node takes it for the leader.
+    /// Whether this node regards it as the leader.
     pub leader: bool,
-    /// Whether it is one of the quorum, by what this node has executed.
+    /// Whether it is a Raft voter, according to the entries that this node has executed.
     pub votes: bool,
-    /// How many Raft entries it is behind; known to the leader alone, and of this node.
+    /// Number of Raft entries that it is behind. Only the leader knows the lag of other nodes.
     pub lag: Option<u64>,
-    /// Why its last connection was refused, for people.
+    /// Human-readable reason why its last connection was refused.
     pub refused: Option<String>,
     /// 0 if it holds the whole history, otherwise the height of its first block; `None` if this node does not know.
     pub history_from: Option<u64>,
 }
 
-/// What a node is to its Raft group at the moment.
+/// A node's current role in its Raft group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RaftRole {
     /// Orders blocks.
     Leader,
     /// Follows a leader, as voter or learner.
     Follower,
-    /// Looks for votes.
+    /// Requests votes in an election.
     Candidate,
 }
 
-/// This node now.
+/// The current status of this node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct NodeStatus {
-    /// Name of network and channel, for people.
+    /// Display name of the network and channel.
     pub network: String,
     /// Genesis hash of the channel.
     pub channel: Hash,
@@ -360,7 +354,7 @@ pub struct NodeStatus {
     pub member: MemberId,
     /// Voter or learner.
     pub role: NodeRole,
-    /// Its part in Raft.
+    /// Current Raft role.
     pub raft_role: RaftRole,
     /// Raft term.
     pub term: u64,
@@ -372,7 +366,7 @@ pub struct NodeStatus {
     pub applied: u64,
     /// Height of the last executed block; 0 before the first.
     pub height: u64,
-    /// Ledger time of that block, milliseconds since 1970.
+    /// Ledger time of that block, Unix time in milliseconds.
     pub time_ms: u64,
     /// Leaves in the log.
     pub log_size: u64,
@@ -382,7 +376,7 @@ pub struct NodeStatus {
     pub state_root: Hash,
     /// Protocol version in force.
     pub protocol_version: u32,
-    /// Why the node no longer executes, for people; `None` while all is well.
+    /// Human-readable reason why the node has stopped executing; `None` if it has not.
     pub halted: Option<String>,
     /// Whether half of the members, or the leader, have another history than this node.
     pub disputed: bool,
@@ -401,24 +395,24 @@ pub struct CheckpointView {
     pub size: u64,
     /// Root over them.
     pub root: Hash,
-    /// When it was signed by the signer's clock, seconds since 1970.
+    /// When it was signed by the signer's clock, Unix time in seconds.
     pub time_s: u64,
     /// The signed note (C2SP tlog-checkpoint with a cosignature line).
     pub note: String,
 }
 
-/// Evidence that a node signed what it must not have.
+/// Evidence that a node signed something that the protocol forbids.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct EvidenceView {
     /// Its number at this node, from 1.
     pub number: u64,
-    /// The node that it speaks against.
+    /// The accused node.
     pub node: NodeId,
     /// That node's member.
     pub member: MemberId,
-    /// Of what it convicts the node; `None` if it does not, or not yet.
+    /// The misconduct that the evidence proves; `None` if it proves none, or none yet.
     pub misconduct: Option<&'static str>,
-    /// Ledger time when this node noticed, milliseconds since 1970.
+    /// Ledger time at which this node detected the evidence, Unix time in milliseconds.
     pub noticed_ms: u64,
     /// Height of the block in which such misconduct of the node was put on the ledger.
     pub notarized: Option<u64>,
@@ -426,7 +420,7 @@ pub struct EvidenceView {
     pub bytes: usize,
 }
 
-/// Place of an event: height of its block, index among all events of that block.
+/// The position of an event: the height of its block, and its index among all events of that block.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Cursor {
     /// Height of the block.
@@ -436,7 +430,7 @@ pub struct Cursor {
 }
 
 impl Cursor {
-    /// The place after this one.
+    /// Returns the next position.
     pub fn next(self) -> Cursor {
         match self.index.checked_add(1) {
             Some(index) => Cursor { index, ..self },
@@ -444,7 +438,7 @@ impl Cursor {
         }
     }
 
-    /// The place before this one, whether or not there is an event; `None` before the first.
+    /// Returns the previous position, whether or not it holds an event; `None` before the first.
     pub fn previous(self) -> Option<Cursor> {
         match self.index.checked_sub(1) {
             Some(index) => Some(Cursor { index, ..self }),
@@ -467,7 +461,7 @@ pub struct ParseCursorError;
 impl FromStr for Cursor {
     type Err = ParseCursorError;
 
-    /// A height alone stands for its first event.
+    /// Parses a cursor. A height alone means the first event of that block.
     fn from_str(text: &str) -> Result<Cursor, ParseCursorError> {
         let (height, index) = text.split_once('-').unwrap_or((text, "0"));
         // `parse` would take a sign.
@@ -481,12 +475,12 @@ impl FromStr for Cursor {
     }
 }
 
-/// An event with its place and origin.
+/// An event with its position and origin.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct EventView {
-    /// Its place.
+    /// Position of the event.
     pub cursor: Cursor,
-    /// Ledger time of the block, milliseconds since 1970.
+    /// Ledger time of the block, Unix time in milliseconds.
     pub time_ms: u64,
     /// The transaction that emitted it.
     pub transaction: TransactionId,
@@ -501,11 +495,11 @@ pub struct EventView {
 pub struct Health {
     /// Whether it knows a leader.
     pub leader_known: bool,
-    /// Whether that leader can answer linearizable reads: it committed in its term.
+    /// Whether that leader can serve linearizable reads, because it has committed an entry in its term.
     pub leader_settled: bool,
     /// Committed Raft entries not executed yet.
     pub lag: u64,
-    /// Why it no longer executes; `None` while all is well.
+    /// The reason why the node has stopped executing; `None` if it has not.
     pub halted: Option<String>,
     /// Whether half of the members, or the leader, have another history than this node.
     pub disputed: bool,

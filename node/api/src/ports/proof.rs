@@ -189,7 +189,7 @@ pub(crate) async fn with_details(
     Ok((bundle, details))
 }
 
-/// The node has checked the size of what is on the ledger alone.
+/// Checks the final size of a proof file. The node has checked only the part that comes from the ledger.
 fn check_size(file: &[u8], added: &str) -> Result<(), ApiError> {
     if file.len() > MAX_BUNDLE_BYTES {
         let message = format!("with {added}, the proof exceeds {MAX_BUNDLE_BYTES} bytes");
@@ -198,7 +198,7 @@ fn check_size(file: &[u8], added: &str) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// Like [`bundle`], with fields of a private record that is among it.
+/// Like [`bundle`], and adds disclosed fields of a private record that `what` covers.
 pub(crate) async fn bundle_with(
     node: &dyn NodePort,
     format: ProofParam,
@@ -232,7 +232,7 @@ fn with_fields(mut bundle: ProofBundle, disclosure: Disclosure) -> Result<Vec<u8
     Ok(file)
 }
 
-/// Answers with a `.precinto` file.
+/// Responds with a `.precinto` file.
 pub(crate) fn download(name: &str, file: Vec<u8>) -> Response {
     // Names come from identifiers and numbers; a header takes no quotes or controls.
     let name: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
@@ -242,19 +242,18 @@ pub(crate) fn download(name: &str, file: Vec<u8>) -> Response {
     (headers, file).into_response()
 }
 
-/// All versions of a notarized record.
+/// Selects all versions of a notarized record.
 pub(crate) fn of_record(contract: &str, member: &str, id: &RecordId) -> ProofOf {
     let components = [HISTORY, member.as_bytes(), &id.0].map(<[u8]>::to_vec).into();
     ProofOf::Records { contract: contract.into(), components }
 }
 
-/// The histories of all authorizations of an operator: they tell how each stood at any time.
+/// Selects the histories of all authorizations of an operator, which determine each one's status at any time.
 fn of_operator(operator: &Hash) -> ProofOf {
     of_aeo([aeo::HISTORY, operator.as_bytes()])
 }
 
-/// What an identifier leads to: the operator of its tag, and if it leads to others, those and the
-/// declarations that lead there.
+/// Selects the operator with this `tag`. If the identifier resolves to other operators, adds those and its aliases.
 pub(crate) fn of_identifier(tag: Hash, operators: impl Iterator<Item = Hash>) -> Vec<ProofOf> {
     let others: BTreeSet<Hash> = operators.filter(|operator| *operator != tag).collect();
     let mut what = vec![of_operator(&tag)];
@@ -292,12 +291,12 @@ pub(crate) fn of_list(tags: &BTreeSet<Hash>, meanings: impl Iterator<Item = Hash
     operators.iter().map(of_operator).chain(aliases).chain([of_aeo([aeo::MRA])]).collect()
 }
 
-/// The history of one authorization.
+/// Selects the history of one authorization.
 pub(crate) fn of_authorization(operator: &Hash, member: &str, number: &str) -> ProofOf {
     of_aeo([aeo::HISTORY, operator.as_bytes(), member.as_bytes(), number.as_bytes()])
 }
 
-/// An arrangement.
+/// Selects an arrangement.
 pub(crate) fn of_mra(id: &str) -> ProofOf {
     of_aeo([aeo::MRA, id.as_bytes()])
 }

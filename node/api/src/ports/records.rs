@@ -32,8 +32,7 @@ use crate::{
     },
 };
 
-/// The records of a node's own member, as the HTTP interface sees them. Only of types that have a
-/// [`contract`](precinto_records::contract) of notarized records.
+/// The HTTP API's access to private records, for types with a notarizing [`contract`](precinto_records::contract).
 pub trait RecordsPort: Send + Sync + 'static {
     /// Validates documents and compares each with its record; nothing is filed.
     fn check(
@@ -42,9 +41,8 @@ pub trait RecordsPort: Send + Sync + 'static {
         documents: Vec<Submission>,
     ) -> PortFuture<'_, Vec<Checked>>;
 
-    /// Keeps documents and puts them on the ledger, on behalf of an officer: one answer per document, in
-    /// order. One whose reference is known becomes a new version, unless it says the same. `strict`: none,
-    /// if anything is wrong with one of them.
+    /// Stores and notarizes documents on behalf of an officer. Returns one result per document, in order. A changed
+    /// document with a known reference becomes a new version. With `strict`, nothing is filed if any is invalid.
     ///
     /// A document with [`Submission::follows`] fails with `not-newest` if that version is not the newest, and
     /// with `pending-exists` if another person's change awaits approval. Any other document fails with
@@ -60,8 +58,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns the published tables of labels whose files this node has, the newest version first.
     fn label_tables(&self) -> BoxFuture<'_, Vec<LabelTable>>;
 
-    /// Declares on behalf of an officer that a record no longer counts. Fails with `not-newest` if `follows`
-    /// is not the newest version.
+    /// Withdraws a record on behalf of an officer. Fails with `not-newest` if `follows` is not the newest version.
     fn withdraw(
         &self,
         officer: OnBehalf,
@@ -90,7 +87,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns a page of the stored documents that mention a person or a firm, from a commitment on.
     fn mentions(&self, query: Mention, from: Hash) -> PortFuture<'_, Mentions>;
 
-    /// A page of what waits until a second person approves it, after a record.
+    /// Returns a page of the proposals that await four-eyes approval, starting after the record `after`.
     fn pending(
         &self,
         record_type: RecordType,
@@ -98,8 +95,7 @@ pub trait RecordsPort: Send + Sync + 'static {
         limit: usize,
     ) -> PortFuture<'_, PendingPage>;
 
-    /// Does what others have proposed, on their behalf, now that `officer` approves it: one answer per proposal, in
-    /// order.
+    /// Approves others' proposals as `officer`, and executes them on their behalf. Returns one result each, in order.
     fn approve(
         &self,
         officer: OnBehalf,
@@ -110,15 +106,14 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Drops a proposal.
     fn decline(&self, record_type: RecordType, proposed: Proposed) -> PortFuture<'_, ()>;
 
-    /// Records whose newest version fits, the newest first.
+    /// Finds the records whose newest version matches, newest first unless [`RecordQuestion::oldest_first`] is set.
     fn find(
         &self,
         record_type: RecordType,
         question: RecordQuestion,
     ) -> PortFuture<'_, RecordsFound>;
 
-    /// Shows that some fields are those of a version of a record, the newest if absent: for each JSON pointer the field
-    /// there, or all within that place.
+    /// Discloses the fields at or below each JSON pointer in `fields`, from a version of a record (default: newest).
     fn disclose(
         &self,
         record_type: RecordType,
@@ -135,7 +130,7 @@ pub trait RecordsPort: Send + Sync + 'static {
         version: Option<u32>,
     ) -> PortFuture<'_, Opened>;
 
-    /// A version of a record, the newest if absent; `None` if there is none.
+    /// Returns a version of a record (default: newest); `None` if there is none.
     fn show(&self, record: RecordRef, version: Option<u32>) -> PortFuture<'_, Option<KeptRecord>>;
 
     /// Returns the newest version with the fields that are shared for a purpose; `None` if it may not be used for that.
@@ -144,10 +139,10 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Returns the records whose visible state changed, for any cause, in the order of their last changes.
     fn changes(&self, question: ChangesQuestion) -> PortFuture<'_, RecordChanges>;
 
-    /// What is here of the file with this SHA-256.
+    /// Returns how much of the file with this SHA-256 the node holds.
     fn file_state(&self, digest: Hash) -> PortFuture<'_, Option<FileState>>;
 
-    /// Adds a chunk of a file of `bytes` bytes, in order; one that is here already changes nothing.
+    /// Adds the next chunk of a file of `bytes` bytes. Adding a stored chunk again changes nothing.
     fn add_chunk(
         &self,
         digest: Hash,
@@ -156,12 +151,11 @@ pub trait RecordsPort: Send + Sync + 'static {
         content: Vec<u8>,
     ) -> PortFuture<'_, FileState>;
 
-    /// A chunk of a file of a record that is here, fetched from the record's owner if need be. Chunks that are not here
-    /// must be asked for in order.
+    /// Returns a chunk of a held record's file. Missing chunks come from the owner, and must be requested in order.
     fn chunk(&self, record: RecordRef, file: Hash, index: u32) -> PortFuture<'_, Vec<u8>>;
 
-    /// A chunk of a file that is published as a reference table since a ledger time: from here, or else from the owner of a
-    /// record that is here and describes it. Empty after the last one.
+    /// Returns a chunk of a file that was published as a reference table at ledger time `published_ms`; empty after the
+    /// last. A missing chunk is fetched from the owner of a held record that describes the file.
     fn published_chunk(
         &self,
         reader: Reader,
@@ -195,7 +189,7 @@ pub trait RecordsPort: Send + Sync + 'static {
         version: Publish,
     ) -> BoxFuture<'_, Result<Filed, Unfiled>>;
 
-    /// Notes that somebody has read records, each once. Owners other than the node's member are told.
+    /// Records one read of each record for the access reports to the owners. Own records are skipped.
     fn note_reads(
         &self,
         reader: Reader,
@@ -216,20 +210,20 @@ pub trait RecordsPort: Send + Sync + 'static {
         purpose: Option<Purpose>,
     ) -> PortFuture<'_, Coverage>;
 
-    /// How the exchange of records with each other member stands.
+    /// Returns the status of the record exchange with each other member.
     fn partners(&self) -> PortFuture<'_, ExchangeStatus>;
 
-    /// To which nodes of other members a record of the node's member was given.
+    /// Returns the other members' nodes to which an own record was delivered.
     fn holders(&self, record_type: RecordType, id: RecordId) -> PortFuture<'_, Vec<Holder>>;
 
-    /// What another member's node has told of its reading, notarized in this transaction.
+    /// Returns the access report that another member's node notarized in this transaction.
     fn told(&self, transaction: TransactionId) -> PortFuture<'_, Option<Told>>;
 
-    /// Records of other members that came here and are the notarized ones, in this order, from a place on: each is an event
-    /// `<contract>.received` whose height is its number, with the newest version as payload.
+    /// Returns the verified arrivals of other members' records, in order, starting at `from`. Each is an event
+    /// `<contract>.received`, with the arrival's number as height and the record's newest version as payload.
     fn received(&self, from: Cursor, limit: usize) -> PortFuture<'_, Vec<EventView>>;
 
-    /// The height of the newest of these events; ends when the node stops.
+    /// Watches the height of the newest [`RecordsPort::received`] event. Closes when the node stops.
     fn received_heights(&self) -> watch::Receiver<u64>;
 
     /// Encrypts a note on one of the member's records, so that only the member's nodes can read the note.
@@ -238,7 +232,7 @@ pub trait RecordsPort: Send + Sync + 'static {
     /// Decrypts such a note; `None` if none of the member's keys fits.
     fn decrypt_note(&self, record: RecordId, note: Vec<u8>) -> PortFuture<'_, Option<String>>;
 
-    /// Seals the records under another key, while they are used.
+    /// Rotates the vault key. The records stay usable while they are re-wrapped in the background.
     fn rotate_key(&self) -> PortFuture<'_, ()>;
 }
 
@@ -253,14 +247,14 @@ pub struct LabelTable {
     pub labels: Vec<String>,
 }
 
-/// What is here of a file. It comes in chunks of 262,144 bytes, the last one of what is left.
+/// The part of a file that this node holds. A chunk has 262,144 bytes; the last one holds the remainder.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FileState {
     /// Size of the whole file.
     pub bytes: u64,
-    /// Chunks that are here, from the first on.
+    /// Number of stored chunks, counted from the first.
     pub chunks: u32,
-    /// Whether all of it is here, and has its digest.
+    /// Whether the whole file is stored and matches its digest.
     pub complete: bool,
 }
 
@@ -290,7 +284,7 @@ pub enum TableObstacle {
     NoAgreement,
 }
 
-/// A change that was taken. The journal of idempotency keys stores its encoding.
+/// An accepted change. The journal of idempotency keys stores its encoding.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 pub struct Filed {
     /// Id of the record.
@@ -299,15 +293,15 @@ pub struct Filed {
     /// Number of its version.
     #[n(1)]
     pub version: u32,
-    /// What puts it on the ledger; `None` if the ledger has the same already, or a second person must approve it.
+    /// The notarizing transaction; `None` if the ledger already has this version, or the change awaits approval.
     #[n(2)]
     pub transaction: Option<TransactionId>,
-    /// By what a second person names it who must approve it first.
+    /// The hash by which the approver identifies the change, if it awaits four-eyes approval.
     #[n(3)]
     pub proposal: Option<Hash>,
 }
 
-/// What one person of the member has proposed, and another one has seen.
+/// Identifies a proposal for four-eyes approval, as the approver saw it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Proposed {
     /// Id of the record.
@@ -316,40 +310,40 @@ pub struct Proposed {
     pub commitment: Hash,
 }
 
-/// What waits for a second person.
+/// A change that awaits four-eyes approval.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Pending {
-    /// About which record, and which document.
+    /// The record and the document concerned.
     pub proposed: Proposed,
     /// Why the record is to be withdrawn; `None` if the document is to be filed.
     pub withdrawal: Option<WithdrawalReason>,
     /// Whether the replaced versions are to be erased instead. The document is then the last of them.
     pub erases_replaced: bool,
-    /// Who proposed it.
+    /// The proposer.
     pub by: OnBehalf,
-    /// When, by the node's clock, milliseconds since 1970.
+    /// Time of the proposal by the node's clock, Unix time in milliseconds.
     pub proposed_ms: u64,
     /// The document.
     pub document: Option<String>,
 }
 
-/// A page of what waits.
+/// A page of the changes that await approval.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PendingPage {
-    /// By the records' ids. There may be fewer than asked for although more follow.
+    /// The changes, by record id. A page may be short although more follow.
     pub pending: Vec<Pending>,
-    /// After which record the next page begins; `None` after the last.
+    /// The `after` of the next page; `None` after the last.
     pub next: Option<RecordId>,
 }
 
-/// Why a change was not taken.
+/// The reason why a change was not accepted.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Unfiled {
-    /// Something is wrong with it.
+    /// The change has validation errors.
     Invalid(Vec<Problem>),
-    /// It is good, but others of the same request are not.
+    /// The change is valid, but others in the same request are not.
     OthersInvalid,
-    /// The node or the ledger did not take it.
+    /// The node or the ledger refused the change.
     Refused(NodeError),
 }
 
@@ -359,18 +353,18 @@ impl From<NodeError> for Unfiled {
     }
 }
 
-/// Which records are looked for.
+/// A query for records.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecordQuestion {
-    /// What a record must have, all of it.
+    /// Search terms, all of which must match.
     pub terms: Terms,
-    /// Not before this time, milliseconds since 1970.
+    /// Earliest time, inclusive, Unix time in milliseconds.
     pub from_ms: u64,
-    /// Not after this time.
+    /// Latest time, inclusive.
     pub until_ms: u64,
-    /// Where the page before ended; `None` for the first.
+    /// Cursor from the previous page; `None` for the first.
     pub after: Option<String>,
-    /// At most this many.
+    /// Maximum number of records.
     pub limit: usize,
     /// Only own records, and those that an agreement in force shares for this purpose.
     pub purpose: Option<Purpose>,
@@ -434,9 +428,9 @@ pub struct Sharing {
 /// A page of records.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecordsFound {
-    /// The newest first. There may be fewer than asked for, even none, although more follow.
+    /// The records, newest first by default. A page may be short, or empty, although more follow.
     pub records: Vec<KeptRecord>,
-    /// Where the next page begins; `None` after the last.
+    /// Cursor of the next page; `None` after the last.
     pub next: Option<String>,
     /// Records that fit the query but are not shared for its purpose.
     pub excluded: u64,
@@ -447,15 +441,15 @@ pub struct RecordsFound {
 /// A version of a record, and its document.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct KeptRecord {
-    /// What the ledger has of it.
+    /// The version as the ledger records it.
     pub version: Version<Facts>,
     /// The state of this member's copy.
     pub state: CopyState,
-    /// The transaction that put it there.
+    /// The transaction that notarized the version.
     pub transaction: TransactionId,
     /// The document as its author wrote it; `None` if this node does not have it.
     pub document: Option<String>,
-    /// Whether only some of its fields were given to this node.
+    /// Whether only some of the fields were delivered to this node.
     pub partial: bool,
     /// Whether the owner has lost the document.
     pub lost: bool,

@@ -1,5 +1,4 @@
-//! The port for lookups across records: operators' names, counts of control results, and recent
-//! transactions.
+//! The port for lookups across records: operators' names, counts of control results, and recent transactions.
 
 use std::collections::BTreeMap;
 use std::{ops::Deref, time::Duration};
@@ -19,7 +18,7 @@ use crate::ports::{
     port::{BoxFuture, Cursor, PortFuture},
 };
 
-/// Read access to an index, which does not follow the ledger meanwhile.
+/// A read guard for an index. The index is not updated from the ledger while the guard is held.
 pub type Held<T> = Box<dyn Deref<Target = T> + Send + Sync>;
 
 /// Lookups in the ledger, and in the private records that the node's member may use now. No method scans the vault.

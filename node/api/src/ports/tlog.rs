@@ -6,26 +6,26 @@ use precinto_protocol::transaction::TransactionId;
 
 use crate::ports::port::PortFuture;
 
-/// What a node proves of the log, in formats of others. As [`NodePort`](crate::NodePort), its methods
-/// answer in bounded time.
+/// Log proofs in standard formats. Methods return in bounded time, like those of [`NodePort`](crate::NodePort).
 pub trait TlogPort: Send + Sync + 'static {
     /// The statement of a committed transaction with this node's receipt, an encoded
     /// [`TransparentStatement`](precinto_protocol::receipt::TransparentStatement).
     fn receipt(&self, id: TransactionId) -> PortFuture<'_, Vec<u8>>;
 
-    /// The same statement with the receipts of this node and of every other node that responds in time.
+    /// Like [`TlogPort::receipt`], and adds the receipt of every other node that replies in time.
     fn receipts(&self, id: TransactionId) -> PortFuture<'_, Vec<u8>>;
 
-    /// An encoded receipt that the log began as it was when it had `from` leaves.
+    /// Returns an encoded consistency receipt, which proves that the log extends its first `from` leaves.
     fn consistency(&self, from: u64) -> PortFuture<'_, Vec<u8>>;
 
-    /// The statement of a committed transaction with its place in the log (C2SP tlog-proof).
+    /// Returns the statement of a committed transaction with its inclusion proof (C2SP tlog-proof).
     fn proof(&self, id: TransactionId) -> PortFuture<'_, String>;
 
-    /// The newest checkpoint that convinces others, with all its signatures (C2SP tlog-checkpoint).
+    /// Returns the newest checkpoint with all its signatures (C2SP tlog-checkpoint). Prefers one that witnesses
+    /// cosigned recently, then one that a majority of the members signed, then this node's own.
     fn checkpoint(&self) -> PortFuture<'_, String>;
 
-    /// Whose signatures to demand (C2SP tlog-policy).
+    /// Returns the policy that names the signatures that a verifier must require (C2SP tlog-policy).
     fn policy(&self) -> PortFuture<'_, String>;
 
     /// The bytes of a tile.
@@ -36,15 +36,15 @@ pub trait TlogPort: Send + Sync + 'static {
 /// and `.p/<width>` if it is not full; an index is written in groups of three digits, `x001/234`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tile {
-    /// What is in it.
+    /// Type of the content.
     pub kind: TileKind,
-    /// Its place from the left.
+    /// Index within the level, from the left.
     pub index: u64,
-    /// How many items it has, from 1 to [`Tile::FULL`].
+    /// Number of items, from 1 to [`Tile::FULL`].
     pub width: u16,
 }
 
-/// What is in a tile.
+/// The type of a tile's content.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum TileKind {
     /// Hashes of complete subtrees of 256^level leaves.
@@ -78,7 +78,7 @@ impl fmt::Display for Tile {
     }
 }
 
-/// The text is no path of a tile.
+/// The text is not a valid tile path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("expected <level>/<index> or entries/<index>, in the format of C2SP tlog-tiles")]
 pub struct ParseTileError;

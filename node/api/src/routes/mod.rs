@@ -82,7 +82,7 @@ use crate::{
     state::{ApiConfig, AppState},
 };
 
-/// What the interface says about itself beyond its paths.
+/// The parts of the OpenAPI document other than its paths.
 #[derive(OpenApi)]
 #[openapi(
     info(
@@ -113,8 +113,7 @@ impl Modify for BearerToken {
     }
 }
 
-/// Routes that need the token of an account, and whose answers hold records, or that destroy one: each
-/// leaves a line in the audit trail.
+/// Authenticated routes that return records or erase one. Each request adds an entry to the audit trail.
 fn record_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default()
         .routes(routes!(exchange::holders))
@@ -311,7 +310,7 @@ fn login_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(sso::finish))
 }
 
-/// Routes that decide for themselves.
+/// The health checks, which need no token and bypass the request limits.
 fn open_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default().routes(routes!(health::live)).routes(routes!(health::ready))
 }
@@ -320,11 +319,10 @@ fn metrics_routes() -> OpenApiRouter<AppState> {
     OpenApiRouter::default().routes(routes!(health::metrics))
 }
 
-/// The OpenAPI document of the interface. Made when somebody asks for it: that takes longer than all else that a
-/// node does when it starts.
+/// The OpenAPI document, built on first use: building it takes longer than all the rest of a node's startup.
 static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
 
-/// Makes the OpenAPI document of the interface.
+/// Builds the OpenAPI document of the HTTP API.
 pub fn openapi() -> utoipa::openapi::OpenApi {
     let mut document = OpenApiRouter::<AppState>::with_openapi(Document::openapi())
         .merge(write_routes())
@@ -339,7 +337,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     document.merge_from(open_routes().into_openapi())
 }
 
-/// The whole interface over one node.
+/// Builds the HTTP API of one node for one channel.
 pub fn router(config: ApiConfig) -> Router {
     let tlog_open = config.tlog_open;
     router_of(AppState::new(config), tlog_open)
