@@ -59,6 +59,7 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
   await step("the operator's page has the result that names its number", async () => {
     await officer.goto(`/operators/uy-dna/${number}`);
     await see(officer, `${number}/1`);
+    await see(officer, "an unpublished identifier that this node does not know");
   });
 
   await step("a request by name finds both results, unless the firm is a namesake", async () => {
@@ -69,7 +70,7 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
     await inspect(supervisor, "request-added");
     await press(supervisor, "Leave out this namesake");
     await see(supervisor, "Left out: the firms of");
-    assert.equal(await supervisor.getByText(`${number}/`).count(), 0);
+    assert.equal(await supervisor.getByText(number).count(), 0);
 
     const found = await cli("--at", "uy-dna", "--account", "supervisor", "record", "mentions", word);
     assert.equal(found.mentions.length, 3);

@@ -1,8 +1,10 @@
 /** The list of the control results that this node holds. Only `subjects`, or a search for an operator or for words, reports reads. */
+import { skipToken, useQuery } from "@tanstack/react-query";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
-import { api, ok } from "../api/client";
+import { api, ok, queries } from "../api/client";
 import { useText } from "../text";
+import { Note } from "../ui/feedback";
 import { Day, Member, Status, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
 import css from "./records.module.css";
@@ -32,78 +34,84 @@ export function ResultList({
   // The categories of a withdrawn result no longer hold.
   const categories = (it: Result): string =>
     (it.withdrawn ? [] : factsOf(it).categories).map((code) => t.code("category", code)).join(", ");
+  const unknown = ["check", "unknown-identifiers", query.identifier];
+  const { data: hasUnknown } = useQuery<boolean>({ queryKey: unknown, queryFn: skipToken });
   return (
-    <List<Result>
-      label={t("results")}
-      queryKey={["controls", "list", query]}
-      exportAs="control-results"
-      empty={empty}
-      initialSort="-date"
-      nodeSorts={["date"]}
-      count={async () => {
-        const params = {
-          path: { type },
-          query: { ...query, subjects: undefined, limit: 1, outline: true, total: true },
-        };
-        const { total } = await ok(api.GET("/v1/records/{type}", { params }));
-        return total ?? { count: 0, exact: false };
-      }}
-      load={async (cursor, forExport, order) => {
-        const oldest_first = order?.descending === false || undefined;
-        const limit = forExport ? MAX_PAGE : (query.limit ?? PAGE);
-        const params = { path: { type }, query: { ...query, limit, cursor, outline: true, oldest_first } };
-        const page = await ok(api.GET("/v1/records/{type}", { params }));
-        return { rows: page.records, next: page.next };
-      }}
-      columns={[
-        {
-          title: t("field.reference"),
-          sort: "reference",
-          text: (it) => it.reference ?? it.id,
-          cell: (it) => (
-            <Link className={css.reference} href={pathOf(it)}>
-              {it.reference ?? `${it.id.slice(0, 8)}…`}
-            </Link>
-          ),
-        },
-        {
-          title: c("date"),
-          sort: "date",
-          text: (it) => it.happened,
-          cell: (it) => it.happened && <Day at={it.happened} />,
-        },
-        {
-          title: c("administration"),
-          sort: "administration",
-          rank: (it) => members.name(it.member),
-          text: (it) => it.member,
-          cell: (it) => (
-            <>
-              <Member id={it.member} />
-              <div className={css.wrapping}>
-                <Uncovered sharing={it.sharing} />
+    <>
+      {hasUnknown && <Note tone="suspended">{t("unknownIdentifiers")}</Note>}
+      <List<Result>
+        label={t("results")}
+        queryKey={["controls", "list", query]}
+        exportAs="control-results"
+        empty={empty}
+        initialSort="-date"
+        nodeSorts={["date"]}
+        count={async () => {
+          const params = {
+            path: { type },
+            query: { ...query, subjects: undefined, limit: 1, outline: true, total: true },
+          };
+          const { total } = await ok(api.GET("/v1/records/{type}", { params }));
+          return total ?? { count: 0, exact: false };
+        }}
+        load={async (cursor, forExport, order) => {
+          const oldest_first = order?.descending === false || undefined;
+          const limit = forExport ? MAX_PAGE : (query.limit ?? PAGE);
+          const params = { path: { type }, query: { ...query, limit, cursor, outline: true, oldest_first } };
+          const page = await ok(api.GET("/v1/records/{type}", { params }));
+          queries.setQueryData(unknown, Boolean(page.unknown_identifiers));
+          return { rows: page.records, next: page.next };
+        }}
+        columns={[
+          {
+            title: t("field.reference"),
+            sort: "reference",
+            text: (it) => it.reference ?? it.id,
+            cell: (it) => (
+              <Link className={css.reference} href={pathOf(it)}>
+                {it.reference ?? `${it.id.slice(0, 8)}…`}
+              </Link>
+            ),
+          },
+          {
+            title: c("date"),
+            sort: "date",
+            text: (it) => it.happened,
+            cell: (it) => it.happened && <Day at={it.happened} />,
+          },
+          {
+            title: c("administration"),
+            sort: "administration",
+            rank: (it) => members.name(it.member),
+            text: (it) => it.member,
+            cell: (it) => (
+              <>
+                <Member id={it.member} />
+                <div className={css.wrapping}>
+                  <Uncovered sharing={it.sharing} />
+                </div>
+              </>
+            ),
+          },
+          {
+            title: t("finding"),
+            sort: "finding",
+            text: finding,
+            cell: (it) => (
+              <div className={css.marks}>
+                <Status tone={toneOf(it)}>{finding(it)}</Status>
               </div>
-            </>
-          ),
-        },
-        {
-          title: t("finding"),
-          sort: "finding",
-          text: finding,
-          cell: (it) => (
-            <div className={css.marks}>
-              <Status tone={toneOf(it)}>{finding(it)}</Status>
-            </div>
-          ),
-        },
-        { title: t("category"), sort: "category", text: categories },
-        {
-          title: t("hsChapter"),
-          sort: "chapter",
-          text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
-        },
-        ...(narrow ? [] : subject),
-      ]}
-    />
+            ),
+          },
+          { title: t("category"), sort: "category", text: categories },
+          {
+            title: t("hsChapter"),
+            sort: "chapter",
+            text: (it) => (factsOf(it).chapter ? String(factsOf(it).chapter).padStart(2, "0") : undefined),
+          },
+          ...(narrow ? [] : subject),
+        ]}
+      />
+    </>
   );
 }

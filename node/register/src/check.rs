@@ -46,7 +46,12 @@ impl Hit {
     }
 
     fn is_among(&self, hits: &[Hit]) -> bool {
-        hits.iter().any(|it| !it.operators().is_disjoint(&self.operators()))
+        // A firm keeps using the number that was annulled for a mistyped identifier.
+        let is_succeeded = |old| is_succeeded(old, &self.authorizations);
+        hits.iter().any(|it| {
+            !it.operators().is_disjoint(&self.operators())
+                || it.authorizations.iter().any(is_succeeded)
+        })
     }
 }
 
@@ -354,13 +359,15 @@ impl Checker<'_> {
             authorizations: vec![it],
             is_completed: false,
         }));
-        let Some(names) = self.names.filter(|_| hits.is_empty()) else { return hits };
+        if !hits.is_empty() {
+            return hits;
+        }
         let all = || readings.identifiers.iter().flatten();
-        let records = all().flat_map(|it| names.with_identifier(it.0, &it.1));
+        let records = all().flat_map(|it| self.listing(it.0, &it.1));
         hits = self.of_records((Match::OtherIdentifier, Part::Identifier), records, inquiry);
         if hits.is_empty() {
-            let records = all()
-                .filter_map(|it| Some(names.with_identifier(it.0, &head_office(it.0, &it.1)?)));
+            let records =
+                all().filter_map(|it| Some(self.listing(it.0, &head_office(it.0, &it.1)?)));
             hits =
                 self.of_records((Match::OtherIdentifier, Part::Branch), records.flatten(), inquiry);
         }
@@ -403,14 +410,7 @@ impl Checker<'_> {
             |it: &OperatorDetails| self.register.authorization(&it.member, &it.number, *as_of);
         let found: Vec<_> = records.filter_map(granted).collect();
         // After a mistyped identifier, the successor's record has the same name as the annulled one.
-        let is_succeeded = |old: &StandingAuthorization| {
-            old.standing == Standing::Annulled
-                && found.iter().any(|it| {
-                    it.standing != Standing::Annulled
-                        && succeeds(&it.authorization, &old.authorization)
-                })
-        };
-        let current = found.iter().filter(|it| !is_succeeded(it));
+        let current = found.iter().filter(|it| !is_succeeded(it, &found));
         let operators: BTreeSet<Hash> = current.map(|it| it.authorization.operator).collect();
         let hit = |tag| Hit {
             matched,
@@ -462,6 +462,13 @@ impl Checker<'_> {
         evidence.dedup();
         Checked { verdict, subjects, evidence, ..Checked::without_verdict(matched, others) }
     }
+}
+
+/// Whether an authorization was annulled, and one of `all` is its successor.
+fn is_succeeded(old: &StandingAuthorization, all: &[StandingAuthorization]) -> bool {
+    let mut current = all.iter().filter(|it| it.standing != Standing::Annulled);
+    old.standing == Standing::Annulled
+        && current.any(|it| succeeds(&it.authorization, &old.authorization))
 }
 
 fn is_filled(cell: &str) -> bool {

@@ -214,15 +214,14 @@ impl FindingLinks {
         self.since(keys, now_ms.saturating_sub(FIRM_WINDOW_MS))
     }
 
-    /// Returns the identifiers with which findings name a firm. These may be the only source of an unpublished one.
-    pub fn identifiers(&self, firm: &Firm, checker: &Checker<'_>) -> BTreeSet<(Scheme, String)> {
+    /// Adds the identifiers with which findings name a firm. These may be the only source of an unpublished one.
+    pub fn complete(&self, firm: &mut Firm, checker: &Checker<'_>) {
         let names = |it: &&Linked| it.named.iter().any(|it| firm.tags.contains(&it.operator));
         let operators =
             self.all.values().filter(names).flat_map(|it| &it.finding.shipment.operators);
-        operators
-            .filter(|it| firm.has(it.1, &it.2, checker.tag))
-            .map(|it| (it.1, it.2.clone()))
-            .collect()
+        let own = operators.filter(|it| firm.has(it.1, &it.2, checker.tag));
+        let identifiers: BTreeSet<_> = own.map(|it| (it.1, it.2.clone())).collect();
+        identifiers.iter().for_each(|it| firm.add(it, checker.tag));
     }
 
     fn since<'a>(

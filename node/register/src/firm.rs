@@ -16,7 +16,7 @@ use precinto_protocol::{
 };
 use precinto_records::firm::{canonical, spellings};
 
-use crate::{Checker, Links, Mention, links::read};
+use crate::{Checker, Links, Mention, OperatorDetails, links::read};
 
 /// A normalized identifier.
 type Identifier = (Scheme, String);
@@ -36,6 +36,16 @@ impl Firm {
     /// Whether the firm has an identifier that the node knows only by its tag, such as an unpublished alias.
     pub fn has_unknown_identifier(&self) -> bool {
         !self.tags.is_subset(&self.spelled)
+    }
+
+    /// Adds an identifier that [names](Firm::has) this firm.
+    pub(crate) fn add(
+        &mut self,
+        (scheme, identifier): &Identifier,
+        tag: &dyn Fn(Scheme, &str) -> Hash,
+    ) {
+        self.spelled.extend(spellings(*scheme, identifier).iter().map(|it| tag(it.0, &it.1)));
+        self.identifiers.insert(canonical(*scheme, identifier));
     }
 
     /// Whether a normalized identifier names this firm.
@@ -114,12 +124,25 @@ impl Checker<'_> {
         })
     }
 
+    /// Returns the records that list an identifier, except where their issuer has retired it as an alias of their operator.
+    pub(crate) fn listing(&self, scheme: Scheme, identifier: &str) -> Vec<&OperatorDetails> {
+        let mut records =
+            self.names.map(|it| it.with_identifier(scheme, identifier)).unwrap_or_default();
+        records.retain(|record| {
+            let holder = self.register.holder(&record.member, &record.number);
+            let mut declared = self.register.declarations(&(self.tag)(scheme, identifier));
+            !declared.any(|it| {
+                it.member == record.member && Some(it.operator) == holder && !it.is_open()
+            })
+        });
+        records
+    }
+
     /// Returns the operators that [claim](Self::claimed_by) an identifier.
     fn claimants(&self, (scheme, identifier): &Identifier) -> Vec<Hash> {
         let mut claimants = Vec::new();
         for (scheme, identifier) in spellings(*scheme, identifier) {
-            let records =
-                self.names.into_iter().flat_map(|it| it.with_identifier(scheme, &identifier));
+            let records = self.listing(scheme, &identifier).into_iter();
             claimants.extend(records.filter_map(|it| self.register.holder(&it.member, &it.number)));
         }
         // An operator that is certified under this identifier is not the holder of a similar number.

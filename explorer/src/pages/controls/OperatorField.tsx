@@ -1,5 +1,5 @@
 /** One field for an operator's name, tax number or authorization number, with the firm that the node finds. */
-import { useQuery } from "@tanstack/react-query";
+import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { type ReactElement, useEffect, useState } from "react";
 import { api, ok, type Schemas } from "../../api/client";
 import { get, type JsonObject, textAt } from "../../records/json";
@@ -11,6 +11,7 @@ import css from "./controls.module.css";
 import { Grid, Item, useEditor, useFaultText } from "./inputs";
 
 type Holder = Schemas["AuthorizationRow"];
+type Found = Schemas["CheckedAnswer"] & { readsNames: boolean };
 type Identifier = { scheme: string; value: string };
 
 /** The pause in typing after which the node is asked. */
@@ -18,16 +19,18 @@ const PAUSE_MS = 400;
 
 const identifierOf = (it: Holder): Identifier => it.identifier ?? { scheme: "aeo", value: it.number };
 
-/** Returns the identifier to record. For a branch, the node returns its head office's, so the user chooses the register. */
-function toRecord({ evidence, read_as, authorization }: Schemas["CheckedAnswer"]): Identifier | undefined {
-  if (evidence?.includes("branch")) return undefined;
-  return read_as ?? (authorization ? identifierOf(authorization) : undefined);
+/** Returns the identifier to record. For a branch, the node returns its head office's, so the typed text stays. */
+function toRecord({ evidence, read_as, authorization }: Found, text: string): Identifier | undefined {
+  if (!evidence?.includes("branch")) return read_as ?? (authorization ? identifierOf(authorization) : undefined);
+  const value = text.replace(/[\s./-]/g, "");
+  return read_as?.value.length === value.length ? { scheme: read_as.scheme, value } : undefined;
 }
 
-async function find(entry: string, scheme: string, signal: AbortSignal): Promise<Schemas["CheckedAnswer"] | null> {
+async function find(entry: string, scheme: string, signal: AbortSignal): Promise<Found | null> {
   await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   const body = { entries: [entry], scheme: scheme || undefined };
-  return (await ok(api.POST("/v1/aeo/check", { body, signal }))).rows[0] ?? null;
+  const { rows, names } = await ok(api.POST("/v1/aeo/check", { body, signal }));
+  return rows[0] ? { ...rows[0], readsNames: names } : null;
 }
 
 export function OperatorField({ at }: { at: string }): ReactElement {
@@ -37,10 +40,16 @@ export function OperatorField({ at }: { at: string }): ReactElement {
   const [isFocused, setFocused] = useState(false);
   const scheme = textAt(document, `${at}/scheme`);
   const value = textAt(document, `${at}/value`);
-  const { data: found, error } = useQuery({
+  const {
+    data: found,
+    error,
+    isPlaceholderData,
+  } = useQuery({
     queryKey: ["check", "operator", scheme, value],
     enabled: /[\p{L}\d]/u.test(value),
     gcTime: 0,
+    // A form that moves between a press and a release loses the click.
+    placeholderData: keepPreviousData,
     queryFn: ({ signal }) => find(value, scheme, signal),
   });
   function record(identifier: Partial<Identifier>): void {
@@ -48,12 +57,13 @@ export function OperatorField({ at }: { at: string }): ReactElement {
     change(at, { ...entry, scheme: identifier.scheme ?? "", value: identifier.value ?? "" });
   }
   // The text is replaced only after the user has left the field.
-  const resolved = found && !scheme && !isFocused ? toRecord(found) : undefined;
+  const proposed = found ? toRecord(found, value) : undefined;
+  const resolved = !scheme && !isFocused && !isPlaceholderData ? proposed : undefined;
   useEffect(() => {
     if (resolved) record(resolved);
   });
   const fault = faults.find((it) => it.pointer === `${at}/value`);
-  const needsRegister = Boolean(error ?? (found && !(found.authorization && (scheme || toRecord(found)))));
+  const needsRegister = Boolean(error ?? (found && value && !(found.authorization && (scheme || proposed))));
   return (
     <Grid>
       <Item at={`${at}/role`} />
@@ -67,7 +77,9 @@ export function OperatorField({ at }: { at: string }): ReactElement {
           onFocus={() => setFocused(true)}
           onBlur={() => setFocused(false)}
         />
-        <div role="status">{found && <Found of={found} scheme={scheme} onChoose={record} />}</div>
+        <div role="status">
+          {found && value && <Firm of={found} scheme={scheme || (proposed?.scheme ?? "")} onChoose={record} />}
+        </div>
         {error && <ErrorNote error={error} />}
       </div>
       {(needsRegister || faults.some((it) => it.pointer === `${at}/scheme`)) && <Item at={`${at}/scheme`} />}
@@ -75,11 +87,7 @@ export function OperatorField({ at }: { at: string }): ReactElement {
   );
 }
 
-function Found(props: {
-  of: Schemas["CheckedAnswer"];
-  scheme: string;
-  onChoose: (identifier: Identifier) => void;
-}): ReactElement {
+function Firm(props: { of: Found; scheme: string; onChoose: (identifier: Identifier) => void }): ReactElement {
   const { of, scheme, onChoose } = props;
   const t = useText("resultEntry");
   const format = useFormat();
@@ -92,7 +100,11 @@ function Found(props: {
       </p>
     );
   }
-  if (of.others.length === 0) return <p>{t(of.match === "invalid" ? "firmInvalid" : "firmUnknown")}</p>;
+  if (of.others.length === 0) {
+    const isName = !of.readsNames && !of.read_as;
+    const cause = scheme === "aeo" ? "firmNoNumber" : isName ? "firmNoNames" : "firmUnknown";
+    return <p>{t(of.match === "invalid" ? "firmInvalid" : cause)}</p>;
+  }
   return (
     <>
       <p>{t("firmCandidates")}</p>

@@ -357,7 +357,7 @@ impl Search<'_> {
                 Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
                     self.indexing = true
                 }
-                found => return found,
+                found => return found.map(|it| it.0),
             }
         }
         Ok(self.identifiers.clone())

@@ -258,6 +258,18 @@ async fn an_undated_row_ends_only_a_suspension_that_an_import_made() {
 }
 
 #[tokio::test]
+async fn an_absence_does_not_turn_a_scheduled_suspension_into_an_imports() {
+    let (api, rows) = granted(4, "2029-03-31").await;
+    let suspension = json!({ "action": "suspend", "number": "N-3", "class": "security" });
+    send(&api, &with(suspension, "effective", "2026-08-01")).await;
+    suspend_missing(&api, &rows[..3], json!({})).await;
+    executing::pass_to(day("2026-07-02"));
+    let plans = import(&api, &rows, json!({ "suspend_missing": "criteria" })).await;
+    assert_eq!(outcome(&plans[3]), "status-undated");
+    assert_eq!(reason(&api, 3, day("2026-08-02")).await, "suspended");
+}
+
+#[tokio::test]
 async fn nothing_is_suspended_for_a_file_that_may_be_incomplete() {
     let (api, rows) = granted(8, "2029-03-31").await;
     for (listed, options, expected) in [

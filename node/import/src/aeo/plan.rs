@@ -101,13 +101,14 @@ impl Facts {
             Some(last.clone()).filter(|it| (it.0, &it.1) != (recorded.valid_from, &recorded.terms));
         let status =
             &history[deciding_at(&moments, now_ms.max(moments[0].effective_ms)).status].transition;
-        let was_missing = status.action == aeo::Action::Suspend && status.reference == NOT_LISTED;
+        let is_absence = status.action == aeo::Action::Suspend && status.reference == NOT_LISTED;
         self.was_mistyped = history.iter().enumerate().any(|(at, it)| {
             it.transition.action == aeo::Action::Annul
                 && it.transition.class == Some(ReasonClass::Correction)
                 && !is_manual(&history[..at], it.recorded_ms)
         });
         let is_manual = is_manual(history, now_ms);
+        let was_missing = is_absence && !is_manual;
         self.timeline = Some(Timeline { moments, now_ms, has_proposal, was_missing, is_manual });
         self.ledger.insert(present.authorization.number, recorded);
     }
@@ -138,13 +139,16 @@ impl Facts {
     }
 }
 
-/// Whether a suspension that applies at `now_ms`, or is scheduled then, lacks the reference of an import.
+/// Whether a suspension lacks the reference of an import, and applies at `now_ms`, is scheduled then, or was replaced
+/// without a reinstatement.
 fn is_manual(history: &[standing::Recorded], now_ms: u64) -> bool {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
     let Some(first) = moments.first() else { return false };
     let at_ms = now_ms.max(first.effective_ms);
     let mut relevant = statuses_after(&moments, at_ms);
     relevant.push(deciding_at(&moments, at_ms).status);
+    let is_unlifted = |at: &usize| history[*at].transition.action != aeo::Action::Reinstate;
+    relevant.extend((0..history.len()).rev().take_while(is_unlifted));
     relevant.into_iter().map(|at| &history[at].transition).any(|it| {
         it.action == aeo::Action::Suspend && ![FROM_LIST, NOT_LISTED].contains(&&*it.reference)
     })

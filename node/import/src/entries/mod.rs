@@ -296,7 +296,7 @@ impl Sheet {
             sheets::notice(&self.head),
             titles.notice("titles", "skipped the lines above the headings"),
             decoded.notice("guessed-encoding", &guess),
-            other_role.notice("other-role", "checked another role than the headings name"),
+            other_role.notice("other-role", "the requested role is not that of the headings"),
             unclear
                 .notice(
                     "unclear-columns",

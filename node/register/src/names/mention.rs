@@ -24,8 +24,15 @@ type Tagger = Arc<dyn Fn(Scheme, &str) -> Hash + Send + Sync>;
 pub struct Mention {
     words: Vec<String>,
     identifiers: Vec<String>,
-    /// The tags of all firms.
-    firms: Option<(Firm, Tagger)>,
+    firms: Option<Firms>,
+}
+
+/// The tags of the firms that a request means, and of its namesakes.
+#[derive(Clone)]
+struct Firms {
+    meant: Firm,
+    namesakes: Firm,
+    tag: Tagger,
 }
 
 impl NameIndex {
@@ -57,29 +64,53 @@ impl Mention {
     }
 
     /// Adds firms. An authorization number counts only as an operator's identifier, because other fields have such numbers.
-    pub fn with_firms(mut self, firms: &[Firm], tag: Tagger) -> Mention {
+    /// The words no longer find the `aeo` records of the `namesakes`.
+    pub fn with_firms(mut self, firms: &[Firm], namesakes: &[Firm], tag: Tagger) -> Mention {
         let identifiers = firms.iter().flat_map(|it| &it.identifiers);
         self.identifiers.extend(identifiers.filter(|it| it.0 != Scheme::Aeo).flat_map(folded));
-        let mut all = Firm::default();
-        all.tags.extend(firms.iter().flat_map(|it| &it.tags));
-        self.firms = (!firms.is_empty()).then_some((all, tag));
+        let joined = |firms: &[Firm]| {
+            let mut all = Firm::default();
+            all.tags.extend(firms.iter().flat_map(|it| &it.tags));
+            all
+        };
+        self.firms = Some(Firms { meant: joined(firms), namesakes: joined(namesakes), tag });
         self
     }
 
     /// Whether the text at a pointer is an identifier of one of the firms.
     fn is_of_firm(&self, document: &Value, pointer: &str, text: &str) -> bool {
         let check = || {
-            let (firms, tag) = self.firms.as_ref()?;
+            let Firms { meant, tag, .. } =
+                self.firms.as_ref().filter(|it| !it.meant.tags.is_empty())?;
             let scheme = &document.pointer(pointer.strip_suffix("/value")?)?["scheme"];
             let scheme: Scheme = scheme.as_str()?.parse().ok()?;
-            Some(firms.has(scheme, &scheme.normalize_stored(text).ok()?, &**tag))
+            Some(meant.has(scheme, &scheme.normalize_stored(text).ok()?, &**tag))
         };
         check() == Some(true)
     }
 
+    /// Whether a document is the `aeo` record of a namesake.
+    fn is_of_namesake(&self, document: &Value) -> bool {
+        let Some(Firms { namesakes, tag, .. }) = &self.firms else { return false };
+        let is_theirs = |scheme: Option<Scheme>, text: &Value| {
+            let identifier = scheme
+                .zip(text.as_str())
+                .and_then(|it| Some((it.0, it.0.normalize_stored(it.1).ok()?)));
+            identifier.is_some_and(|it| namesakes.has(it.0, &it.1, &**tag))
+        };
+        let mut listed = document["identifiers"].as_array().into_iter().flatten();
+        document["names"].is_array()
+            && (is_theirs(Some(Scheme::Aeo), &document["number"])
+                || listed.any(|it| {
+                    is_theirs(it["scheme"].as_str().and_then(|it| it.parse().ok()), &it["value"])
+                }))
+    }
+
     /// Returns the JSON pointers of the fields that match; none if the document does not mention the query.
     pub fn places(&self, document: &Value) -> Vec<String> {
-        let (mut of_words, mut places) = (Vec::new(), Vec::new());
+        let mut of_words = Vec::new();
+        let mut places = Vec::new();
+        let counts_words = !self.is_of_namesake(document);
         let phrase = self.words.concat();
         let mut found = vec![false; self.words.len()];
         each_text(document, &mut String::new(), &mut |pointer, text| {
@@ -93,14 +124,14 @@ impl Mention {
             }
             if is_of_firm
                 || self.identifiers.iter().any(|it| has_identifier(&text, it))
-                || has_phrase(&text, &phrase)
+                || (counts_words && has_phrase(&text, &phrase))
             {
                 places.push(pointer.to_owned());
             } else if has_any {
                 of_words.push(pointer.to_owned());
             }
         });
-        if found.iter().all(|it| *it) {
+        if counts_words && found.iter().all(|it| *it) {
             places.extend(of_words);
         }
         places

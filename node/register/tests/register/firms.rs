@@ -13,10 +13,10 @@ use precinto_protocol::{
     records::{self, ControlFacts, RecordId, Version},
 };
 use precinto_records::{Facts, equivalent_identifier, firm::canonical};
-use precinto_register::{Checker, Finding, FindingLinks, Findings, Mention, Rows, View};
+use precinto_register::{Checker, Finding, FindingLinks, Findings, Match, Mention, Rows, View};
 use serde_json::{Value, json};
 
-use crate::world::*;
+use crate::{checks::brief, rows::check_cells, world::*};
 
 type Identifier = (Scheme, String);
 
@@ -142,18 +142,15 @@ fn the_search_the_findings_and_a_request_agree_on_the_records_of_a_firm() {
         let requested = |text: &str, operators: &[Identifier]| {
             let query = Mention::new(text, operators).unwrap();
             let added: Vec<_> = checker.mentioned(operators, &query, BR).collect();
-            let query = query.with_firms(&added, Arc::new(tag));
+            let query = query.with_firms(&added, &[], Arc::new(tag));
             Vec::from_iter(all.clone().filter(|at| !query.places(&documents[*at]).is_empty()))
         };
         assert_eq!(requested(&it.name, &[]), expected, "a request of {}", it.name);
         for typed in it.identifiers.iter().map(stored) {
-            let firm = checker.firm(typed.0, &typed.1, BR);
-            let mut searched = firm.identifiers.clone();
-            if firm.has_unknown_identifier() {
-                searched.extend(
-                    links.identifiers(&firm, &checker).iter().map(|it| canonical(it.0, &it.1)),
-                );
-            }
+            let mut firm = checker.firm(typed.0, &typed.1, BR);
+            links.complete(&mut firm, &checker);
+            assert!(!firm.has_unknown_identifier());
+            let searched = firm.identifiers;
             let is_found = |at: &usize| {
                 let (scheme, identifier) = stored(results[*at]);
                 searched.contains(&canonical(scheme, &identifier))
@@ -201,7 +198,7 @@ fn finding(at: usize, document: &Value) -> Finding {
 }
 
 /// Checks an identifier against a copy of the feed, as the manual describes.
-fn is_eligible_in(copy: &[(Verdict, Vec<Hash>)], world: &World, typed: &Identifier) -> bool {
+fn is_eligible_in(copy: &[(Verdict, Vec<Hash>)], typed: &Identifier) -> bool {
     let with_tags = |identifiers: &[Identifier]| -> Vec<&Verdict> {
         let has = |tags: &[Hash]| identifiers.iter().any(|it| tags.contains(&tag(it.0, &it.1)));
         copy.iter().filter(|it| has(&it.1)).map(|it| &it.0).collect()
@@ -214,17 +211,12 @@ fn is_eligible_in(copy: &[(Verdict, Vec<Hash>)], world: &World, typed: &Identifi
     if !decides_alone(found.iter().map(|it| &it.authorization)) && !with_tags(&heads).is_empty() {
         found = with_tags(&heads);
     }
-    let verdicts = copy.iter().map(|it| &it.0);
-    if found.is_empty() {
-        found.extend(verdicts.filter(|it| {
-            let of = &it.authorization.authorization;
-            let mut listed = world
-                .names
-                .details(&of.member, &of.number)
-                .into_iter()
-                .flat_map(|it| &it.identifiers);
-            (typed.0 == Aeo && of.number == typed.1) || listed.any(|it| it.value == typed.1)
-        }));
+    if found.is_empty() && typed.0 == Aeo {
+        found.extend(
+            copy.iter()
+                .map(|it| &it.0)
+                .filter(|it| it.authorization.authorization.number == typed.1),
+        );
     }
     found.iter().any(|it| it.is_due())
 }
@@ -250,8 +242,11 @@ fn a_copy_of_the_feed_agrees_with_the_list_check() {
     let inquiry = Inquiry::new(BR.into(), world.now());
     let mut eligible = BTreeSet::new();
     for typed in firms.iter().flat_map(|it| &it.identifiers) {
-        let is_due = world.check_as(&typed.1, Some(typed.0), &inquiry).verdict.unwrap().is_due();
-        assert_eq!(is_eligible_in(&copy, &world, typed), is_due, "{typed:?}");
+        let checked = world.check_as(&typed.1, Some(typed.0), &inquiry);
+        // The feed has no trace of an identifier that only a private record lists.
+        let is_private = checked.matched == Match::OtherIdentifier;
+        let is_due = checked.verdict.unwrap().is_due();
+        assert_eq!(is_eligible_in(&copy, typed), is_due && !is_private, "{typed:?}");
         eligible.insert(is_due);
     }
     assert_eq!(eligible.len(), 2);
@@ -295,4 +290,40 @@ fn the_number_of_an_annulled_authorization_names_its_successor() {
         world.check("Lanas S.A.").verdict.unwrap().authorization.authorization.number,
         "T-1-R1"
     );
+}
+
+#[test]
+fn a_row_with_the_annulled_number_fits_only_the_successor() {
+    let mut world = World::new();
+    world.grant(UY, "T-1", (Duns, "150000001"), "");
+    world.grant(UY, "T-1-R1", (Duns, "150000002"), "");
+    world.grant(UY, "T-2", (Duns, "150000003"), "");
+    assert!(check_cells(&world, "150000002|T-1||").verdict.is_none());
+    world.set(UY, "T-1", AeoStatus::Annulled, None);
+    assert_eq!(brief(&check_cells(&world, "150000002|T-1||")), "identifier due T-1-R1");
+    assert!(check_cells(&world, "150000003|T-1||").verdict.is_none());
+}
+
+#[test]
+fn a_retired_alias_does_not_count_although_the_record_lists_it() {
+    let (mut world, firms) = world();
+    let listed = (Duns, "200000016".to_owned());
+    let operator = tag(BrCnpj, &firms[16].identifiers[0].1);
+    assert!(world.check(&listed.1).verdict.is_some_and(|it| it.is_due()));
+    declare(&mut world, &listed, operator, false, Some(day(1)));
+    assert!(world.check(&listed.1).verdict.is_none());
+    assert!(!checker_of(&world).firm(listed.0, &listed.1, BR).tags.contains(&operator));
+}
+
+#[test]
+fn a_request_omits_the_record_of_a_namesake_but_not_a_remark() {
+    let (world, firms) = world();
+    let Generated { name, number, identifiers } = &firms[0];
+    let namesake = checker_of(&world).firm(BrCnpj, &identifiers[0].1, BR);
+    let query = Mention::new(name, &[]).unwrap().with_firms(&[], &[namesake], Arc::new(tag));
+    let record = |number: &str| json!({ "number": number, "names": [{ "name": name }] });
+    assert!(query.places(&record(number)).is_empty());
+    assert_eq!(query.places(&record("UY-OTHER")), ["/names/0/name"]);
+    let result = json!({ "operators": [operator_of(&identifiers[0])], "remarks": name });
+    assert_eq!(query.places(&result), ["/remarks"]);
 }

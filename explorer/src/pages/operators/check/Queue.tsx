@@ -43,6 +43,8 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
       announce(t("decided", { line: row.line }));
     },
   });
+  const { reset } = decision;
+  useEffect(reset, [reset, row.position]);
   const at = open.indexOf(row);
   const run = (it: Decision): void => void (decision.isPending || decision.mutate(it));
   function accept(index: number): void {
@@ -51,7 +53,6 @@ export function Queue({ checked, open, row, onMove }: Props): ReactElement {
     run({ candidate, country: members.find(candidate.member)?.country, remember: remember && mayRemember });
   }
   function skip(step: number): void {
-    decision.reset();
     onMove(open.at((at + step) % open.length)?.position);
   }
   function onKeyDown(event: KeyboardEvent): void {

@@ -134,6 +134,11 @@ pub(crate) struct FoundAnswer {
     /// change. A record may then be returned again.
     #[serde(skip_serializing_if = "Option::is_none")]
     resume: Option<String>,
+    /// Present and true if a searched firm has an unpublished identifier that this node does not know. Results that name only
+    /// that identifier are missing: search for the identifier itself.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    unknown_identifiers: bool,
     /// With `total=true`: the number of matching records on all pages.
     #[serde(skip_serializing_if = "Option::is_none")]
     total: Option<RecordTotal>,
@@ -204,9 +209,9 @@ pub(crate) async fn find(
     if params.withdrawn == Some(false) && params.changed_since.is_some() {
         return Err(ApiError::parameter("withdrawn", "`changed_since` always lists withdrawals"));
     }
-    let operators = match record_type {
+    let (operators, unknown_identifiers) = match record_type {
         RecordType::ControlResult => firms::searched(&state, &caller, &operators).await?,
-        _ => operators,
+        _ => (operators, false),
     };
     for (scheme, identifier) in operators {
         terms.operator(scheme, &identifier);
@@ -273,7 +278,14 @@ pub(crate) async fn find(
     let records = found.records.into_iter().map(answer).collect::<Result<_, _>>()?;
     let excluded = params.purpose.map(|_| found.excluded);
     let resume = found.resume.map(|it| format!("{}.{}", it.time_ms, it.arrival.unwrap_or(0)));
-    Ok(Json(FoundAnswer { records, next: found.next, excluded, resume, total }))
+    Ok(Json(FoundAnswer {
+        records,
+        next: found.next,
+        excluded,
+        resume,
+        total,
+        unknown_identifiers,
+    }))
 }
 
 /// Reads a `resume` value, a date or a time.

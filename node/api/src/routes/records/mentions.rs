@@ -35,7 +35,7 @@ pub(crate) struct MentionParams {
     identifier: Option<String>,
     /// Words of a name, an address or a number plate: up to 200 characters. Case, accents and punctuation are ignored.
     text: Option<String>,
-    /// Identifiers from `added`, in the form of `identifier`. The search does not add the firms of these namesakes.
+    /// Identifiers from `added`, in the form of `identifier`. The search omits the firms and the `aeo` records of these namesakes.
     exclude: Option<String>,
     /// Pagination cursor: `next` from the previous page. Omit for the first page.
     cursor: Option<String>,
@@ -161,10 +161,11 @@ pub(crate) async fn list(
     let excluded = read_identifiers(params.exclude.as_deref(), &mut Terms::default())?;
     let node = state.node.clone();
     let tag = move |scheme: Scheme, identifier: &str| node.lookup_tag(scheme, identifier);
-    let mut firms = firms::mentioned(&state, &caller, &operators, &query).await?;
-    firms.retain(|firm| !excluded.iter().any(|it| firm.has(it.0, &it.1, &tag)));
+    let is_excluded = |firm: &Firm| excluded.iter().any(|it| firm.has(it.0, &it.1, &tag));
+    let all = firms::mentioned(&state, &caller, &operators, &query).await?;
+    let (namesakes, firms): (Vec<_>, Vec<_>) = all.into_iter().partition(is_excluded);
     let keeper = &state.records;
-    let page = keeper.mentions(query.with_firms(&firms, Arc::new(tag)), from).await?;
+    let page = keeper.mentions(query.with_firms(&firms, &namesakes, Arc::new(tag)), from).await?;
     let mut records: Vec<_> = page.found.iter().map(|it| it.record.clone()).collect();
     records.sort();
     records.dedup();

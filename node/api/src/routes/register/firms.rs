@@ -97,25 +97,24 @@ pub(crate) async fn link(
     Ok(Json(FirmsAnswer { linked }))
 }
 
-/// Returns the identifiers under which a search finds the control results of some firms.
+/// Returns the identifiers under which a search finds the control results of some firms, and whether the firms have
+/// further identifiers that the node does not know.
 pub(in crate::routes) async fn searched(
     state: &AppState,
     caller: &Caller,
     operators: &[(Scheme, String)],
-) -> Result<Vec<(Scheme, String)>, ApiError> {
+) -> Result<(Vec<(Scheme, String)>, bool), ApiError> {
     if operators.is_empty() {
-        return Ok(Vec::new());
+        return Ok((Vec::new(), false));
     }
     let reader = Reader::new(state, caller, Unnamed::Fail).await?;
     let party = state.node.member();
     let of_firm = |checker: &Checker<'_>, it: (Scheme, String)| checker.firm(it.0, &it.1, &party);
-    let firms = reader.check_all(state, operators.to_vec(), of_firm).await?.1;
-    let mut all: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
-    for firm in firms.iter().filter(|it| it.has_unknown_identifier()) {
-        let named =
-            state.feed.findings.read(INDEX_WAIT, |it| it.links.identifiers(firm, it.checker));
-        all.extend(named.await?);
+    let mut firms = reader.check_all(state, operators.to_vec(), of_firm).await?.1;
+    for firm in firms.iter_mut().filter(|it| it.has_unknown_identifier()) {
+        state.feed.findings.read(INDEX_WAIT, |it| it.links.complete(firm, it.checker)).await?;
     }
+    let all: BTreeSet<_> = firms.iter().flat_map(|it| &it.identifiers).cloned().collect();
     if all.len() > MAX_SEARCHED {
         let detail = format!(
             "the operators have {} identifiers with their aliases, but a search takes at most {MAX_SEARCHED}",
@@ -124,7 +123,7 @@ pub(in crate::routes) async fn searched(
         return Err(ApiError::new(codes::TOO_MANY_ITEMS, detail)
             .with_hint("Search for fewer operators, or retire wrong aliases."));
     }
-    Ok(all.into_iter().collect())
+    Ok((all.into_iter().collect(), firms.iter().any(Firm::has_unknown_identifier)))
 }
 
 /// Returns the authorizations that a search lists for some identifiers, and whether the names were available.

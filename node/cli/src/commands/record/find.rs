@@ -165,9 +165,17 @@ impl Find {
                     .await
             }))
         };
+        let mut has_warned = false;
         let mut requested = Some(request(None, limit));
         while let Some(response) = requested.take() {
             let page = response.await??;
+            if page.json["unknown_identifiers"] == true && !std::mem::replace(&mut has_warned, true)
+            {
+                output::notice(format_args!(
+                    "warning: This firm has an unpublished identifier that the node does not know. To find results \
+                     that name only that identifier, search for it too. [unknown-identifiers]"
+                ));
+            }
             excluded += page.excluded;
             resume = resume.or(page.resume.clone());
             count += page.records.len();

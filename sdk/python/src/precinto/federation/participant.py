@@ -119,8 +119,8 @@ def _describe_left_out(plan: Plan, waiting: Sequence[Case], total: int) -> str:
     scans = {it.scan: "+".join(sorted(it.labels.intersection(plan.labels))) or "no label" for it in waiting}
     kinds = cautions.listed([f"{n} with {kind}" for kind, n in Counter(scans.values()).most_common()])
     causes = {
-        f"wait for a group of {plan.min_scans} with the same labels ({kinds})": len(scans),
-        "are copies, or must hide a scan that left their group or a run of release 0.4": total - len(scans),
+        f"waiting for a group of {plan.min_scans} with the same labels ({kinds})": len(scans),
+        "to protect a withdrawn, changed, copied or earlier contributed scan": total - len(scans),
     }
     return f"Scans left out: {'; '.join(f'{n} {cause}' for cause, n in causes.items() if n)}."
 
