@@ -364,6 +364,8 @@ story("a collection is uploaded as a batch, and two people annotate it in turn",
     for (const choice of await page.getByLabel("Label table").all()) await choice.selectOption("cargo-labels 2026-1");
   }
   async function draw(page: Page): Promise<void> {
+    // The buttons move when the image appears.
+    await page.getByRole("application").waitFor();
     await press(page, "Add a box");
     await page.getByRole("group", { name: "Shape 1" }).getByLabel("Label").selectOption("weapon.pistol");
   }
