@@ -45,21 +45,28 @@ story("a firm is one, whatever names it", async ({ open, step }) => {
     for (const text of [number.toLowerCase(), name]) {
       await firm.fill(text);
       await firm.blur();
+      await firm.and(officer.locator(`[value="${duns}"]`)).waitFor();
       await see(officer, "Recorded as: ");
       await see(officer, `${name}, ${number}`);
-      assert.equal(await firm.inputValue(), duns);
     }
     await firm.fill(word);
     await see(officer, "Choose the firm");
     await inspect(officer, "controls-firm");
+    await officer.getByLabel("Reference").fill(`${number}/3`);
+    for (const label of ["Direction", "Mode of transport", "Reason for selection", "Result", "Based on"])
+      await officer.getByLabel(label, { exact: true }).selectOption({ index: 1 });
+    await press(officer, "File the result");
+    await see(officer, "The result was not filed. Check each firm");
     await press(officer, `${name}, ${number}`);
     assert.equal(await firm.inputValue(), duns);
   });
 
-  await step("the operator's page has the result that names its number", async () => {
-    await officer.goto(`/operators/uy-dna/${number}`);
-    await see(officer, `${number}/1`);
-    await see(officer, "an unpublished identifier that this node does not know");
+  await step("the operator's page and the search have the result that names its number", async () => {
+    for (const path of [`/operators/uy-dna/${number}`, `/search?q=${duns}`]) {
+      await officer.goto(path);
+      await see(officer, `${number}/1`);
+      await see(officer, "an unpublished identifier that this node does not know");
+    }
   });
 
   await step("a request by name finds both results, unless the firm is a namesake", async () => {

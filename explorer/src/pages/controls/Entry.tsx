@@ -5,7 +5,7 @@ import { useLocation } from "wouter";
 import { api, filed, ok, WAIT } from "../../api/client";
 import { useSession } from "../../api/session";
 import { type Edit, now, rebased, tidy, withRows } from "../../records/draft";
-import { get, isEqual, isWithin, type Json, type JsonObject, put, textAt } from "../../records/json";
+import { get, isEqual, isWithin, type Json, type JsonObject, listAt, put, textAt } from "../../records/json";
 import { isProposed } from "../../records/proposals";
 import { documentOf } from "../../records/record";
 import { type Id, pathOf, reload, type, useResult } from "../../records/results";
@@ -114,6 +114,9 @@ function EntryForm({ name, initial, version = 0, corrects, readNewest, onFiled }
     const sent = tidy(document);
     const refuseReference = (code: string): void => refuse(sent, [{ pointer: "/reference", code, hint: "" }]);
     if (corrects && isEqual(sent, tidy(initial))) throw new Error(t("unchanged"));
+    // The user must see the firm that the node finds for a text.
+    const isOpen = (operator: Json): boolean => Boolean(textAt(operator, "/value")) && !textAt(operator, "/scheme");
+    if (listAt(sent, "/operators").some(isOpen)) throw new Error(t("firmOpen"));
     if (!corrects && (await isProposed(type, textAt(sent, "/reference")))) return refuseReference("proposed");
     // The node fills in the time of entry and the author's pseudonym.
     const record = put(put(sent, "/entered", undefined), "/author/pseudonym", undefined);

@@ -38,6 +38,7 @@ export default function Search(): ReactElement {
 
 function Results({ found }: { found: Found }): ReactElement {
   const [t, o, c, session] = [useText("search"), useText("operators"), useText("common"), useSession()];
+  const controls = useText("controls");
   const flawText = useFlawText();
   const others: { kind: string; text: string; href?: string; member?: string; mark?: ReactElement }[] = [
     ...found.records.map(({ type, member, id, reference, state, withdrawn }) => ({
@@ -93,6 +94,7 @@ function Results({ found }: { found: Found }): ReactElement {
         </Section>
       )}
       {found.indexing && <Note tone="suspended">{t("indexing")}</Note>}
+      {found.unknown_identifiers && <Note tone="suspended">{controls("unknownIdentifiers")}</Note>}
       {found.more && <Note>{t("more")}</Note>}
     </>
   );

@@ -81,6 +81,10 @@ pub(crate) struct SearchAnswer {
     more: bool,
     /// Whether matches may be missing because the node is still building an index.
     indexing: bool,
+    /// Whether control results may be missing because the node knows an identifier of the firm only by its lookup tag.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schema(required = false)]
+    unknown_identifiers: bool,
     /// The progress of the indexes that the node is loading, while `indexing` is true.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(required = false)]
@@ -179,6 +183,7 @@ pub(crate) async fn search(
         members,
         more: false,
         indexing: false,
+        unknown_identifiers: false,
     };
     let (mut operators, mut records) = (search.operators().await?, search.records().await?);
     let more = search.more || operators.len() > limit || records.len() > limit;
@@ -224,6 +229,7 @@ pub(crate) async fn search(
         documents,
         more,
         indexing: search.indexing,
+        unknown_identifiers: search.unknown_identifiers,
         loading: progress(&state, search.indexing),
         changes_ms,
     }))
@@ -279,6 +285,7 @@ struct Search<'a> {
     members: Vec<MemberId>,
     more: bool,
     indexing: bool,
+    unknown_identifiers: bool,
 }
 
 impl Search<'_> {
@@ -357,7 +364,11 @@ impl Search<'_> {
                 Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
                     self.indexing = true
                 }
-                found => return found.map(|it| it.0),
+                found => {
+                    let (identifiers, has_unknown) = found?;
+                    self.unknown_identifiers |= has_unknown;
+                    return Ok(identifiers);
+                }
             }
         }
         Ok(self.identifiers.clone())

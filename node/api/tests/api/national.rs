@@ -237,13 +237,15 @@ async fn an_undated_row_ends_only_a_suspension_that_an_import_made() {
     send(&api, &with(suspension.clone(), "number", "N-1")).await;
     // The import replaces this scheduled suspension, which must not make it an import's.
     send(&api, &with(with(suspension, "number", "N-2"), "effective", "2026-08-01")).await;
+    let end = json!({ "action": "reinstate", "number": "N-2", "class": "security" });
+    send(&api, &with(end, "effective", "2026-09-01")).await;
     import(&api, &[2, 3].map(|it| held(it, it, "suspended")), json!({})).await;
     executing::pass_to(day("2026-07-02"));
 
     let plans = import(&api, &rows, json!({})).await;
     assert_eq!(
         Vec::from_iter(plans.iter().map(outcome)),
-        ["status-undated", "status-undated", "status-undated", "status reinstate"]
+        ["status-undated", "status-undated", "status-scheduled", "status reinstate"]
     );
     let longer = with(held(0, 0, "valid"), "valid_until", "2030-03-31");
     assert_eq!(imported(&api, with(longer, "decision", "keep-suspended")).await, "amend kept");
@@ -251,8 +253,8 @@ async fn an_undated_row_ends_only_a_suspension_that_an_import_made() {
         imported(&api, with(held(1, 1, "valid"), "decision", "reinstate")).await,
         "status reinstate"
     );
-    assert_eq!(imported(&api, held(2, 2, "valid 2026-07-02")).await, "status reinstate");
-    for (operator, expected) in ["suspended", "due", "due", "due"].into_iter().enumerate() {
+    assert_eq!(imported(&api, held(2, 2, "valid 2026-07-02")).await, "status-scheduled");
+    for (operator, expected) in ["suspended", "due", "suspended", "due"].into_iter().enumerate() {
         assert_eq!(reason(&api, operator, day("2026-07-02")).await, expected, "{operator}");
     }
 }
@@ -264,8 +266,14 @@ async fn an_absence_does_not_turn_a_scheduled_suspension_into_an_imports() {
     send(&api, &with(suspension, "effective", "2026-08-01")).await;
     suspend_missing(&api, &rows[..3], json!({})).await;
     executing::pass_to(day("2026-07-02"));
+    let decided = with(held(3, 3, "valid"), "decision", "reinstate");
+    for row in [decided, held(3, 3, "valid 2026-07-02")] {
+        assert_eq!(imported(&api, row).await, "status-scheduled");
+    }
+    executing::pass_to(day("2026-08-02"));
     let plans = import(&api, &rows, json!({ "suspend_missing": "criteria" })).await;
     assert_eq!(outcome(&plans[3]), "status-undated");
+    assert!(plans[3].to_string().contains("the suspension of 2026-08-01"), "{}", plans[3]);
     assert_eq!(reason(&api, 3, day("2026-08-02")).await, "suspended");
 }
 

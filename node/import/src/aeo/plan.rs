@@ -101,15 +101,23 @@ impl Facts {
             Some(last.clone()).filter(|it| (it.0, &it.1) != (recorded.valid_from, &recorded.terms));
         let status =
             &history[deciding_at(&moments, now_ms.max(moments[0].effective_ms)).status].transition;
-        let is_absence = status.action == aeo::Action::Suspend && status.reference == NOT_LISTED;
+        let is_suspended_as =
+            |reference| status.action == aeo::Action::Suspend && status.reference == reference;
+        let is_absence = is_suspended_as(NOT_LISTED);
         self.was_mistyped = history.iter().enumerate().any(|(at, it)| {
             it.transition.action == aeo::Action::Annul
                 && it.transition.class == Some(ReasonClass::Correction)
-                && !is_manual(&history[..at], it.recorded_ms)
+                && manual_ms(&history[..at], it.recorded_ms).is_none()
         });
-        let is_manual = is_manual(history, now_ms);
-        let was_missing = is_absence && !is_manual;
-        self.timeline = Some(Timeline { moments, now_ms, has_proposal, was_missing, is_manual });
+        let manual_ms = manual_ms(history, now_ms);
+        self.timeline = Some(Timeline {
+            moments,
+            now_ms,
+            has_proposal,
+            was_missing: is_absence && manual_ms.is_none(),
+            is_manual: manual_ms.is_some(),
+            displaced_ms: manual_ms.filter(|_| is_absence || is_suspended_as(FROM_LIST)),
+        });
         self.ledger.insert(present.authorization.number, recorded);
     }
 
@@ -139,19 +147,25 @@ impl Facts {
     }
 }
 
-/// Whether a suspension lacks the reference of an import, and applies at `now_ms`, is scheduled then, or was replaced
-/// without a reinstatement.
-fn is_manual(history: &[standing::Recorded], now_ms: u64) -> bool {
+/// Returns the start of the latest suspension that lacks the reference of an import, and that applies at `now_ms`, is
+/// scheduled then, or was replaced without a reinstatement.
+fn manual_ms(history: &[standing::Recorded], now_ms: u64) -> Option<u64> {
     let moments: Vec<Moment> = history.iter().map(Moment::of).collect();
-    let Some(first) = moments.first() else { return false };
-    let at_ms = now_ms.max(first.effective_ms);
+    let at_ms = now_ms.max(moments.first()?.effective_ms);
     let mut relevant = statuses_after(&moments, at_ms);
     relevant.push(deciding_at(&moments, at_ms).status);
-    let is_unlifted = |at: &usize| history[*at].transition.action != aeo::Action::Reinstate;
+    let is_replaced = |at: usize| {
+        let mut later = moments[at + 1..].iter().filter(|it| it.status.is_some());
+        later.any(|it| it.effective_ms < moments[at].effective_ms)
+    };
+    let is_unlifted =
+        |at: &usize| history[*at].transition.action != aeo::Action::Reinstate || is_replaced(*at);
     relevant.extend((0..history.len()).rev().take_while(is_unlifted));
-    relevant.into_iter().map(|at| &history[at].transition).any(|it| {
+    relevant.retain(|at| {
+        let it = &history[*at].transition;
         it.action == aeo::Action::Suspend && ![FROM_LIST, NOT_LISTED].contains(&&*it.reference)
-    })
+    });
+    relevant.into_iter().map(|at| moments[at].effective_ms).max()
 }
 
 /// What an import does with a row.

@@ -34,6 +34,8 @@ pub struct Timeline {
     pub was_missing: bool,
     /// Whether a person, and no import, made the present suspension or a scheduled one.
     pub is_manual: bool,
+    /// The start of a person's scheduled suspension, if an import's suspension has replaced it.
+    pub displaced_ms: Option<u64>,
 }
 
 /// What an import does about a row whose status differs from the ledger.
@@ -168,7 +170,7 @@ impl Statuses {
                 self.due(
                     row,
                     change,
-                    (Action::Suspend, 1, FROM_LIST),
+                    (Action::Suspend, 1),
                     self.effective_ms(row, row.valid_from.start_ms())?,
                 )
             }
@@ -241,14 +243,12 @@ impl Statuses {
             |it: &&Moment| effective_ms.is_some_and(|time_ms| it.effective_ms <= time_ms);
         let is_scheduled = others.first().filter(|it| it.status == Some(wanted)).filter(is_by_then);
         let (began, follows) = (Date::of_ms(began_ms), moments.len() + usize::from(amends));
-        // A suspension that replaces a person's suspension remains that person's decision.
-        let reference = if timeline.is_manual { "" } else { FROM_LIST };
         let due = |code, action, detail: String| {
             let change = StatusChange {
                 undoes: undone_ms.map(|_| began.to_string()),
                 ..StatusChange::new(code, detail)
             };
-            Ok(Some(self.due(row, change, (action, follows, reference), effective_ms)))
+            Ok(Some(self.due(row, change, (action, follows), effective_ms)))
         };
         let is_out = present == AeoStatus::Suspended || is_scheduled.is_some();
         match (listed, ends.first(), is_scheduled) {
@@ -281,6 +281,16 @@ impl Statuses {
                     let hint = "correct the status, or reinstate the authorization separately";
                     return Err(status_error(row, "status-scheduled", reason, hint));
                 }
+                let listed_ms = row.since.span_ms().map_or(timeline.now_ms, |it| it.1);
+                if let Some(start_ms) = timeline.displaced_ms.filter(|it| listed_ms < *it) {
+                    let reason = format!(
+                        "would also end the suspension that a person scheduled for {}",
+                        Date::of_ms(start_ms)
+                    );
+                    let hint = "reinstate the authorization separately, and schedule that suspension again";
+                    return Err(status_error(row, "status-scheduled", reason, hint));
+                }
+                let began = timeline.displaced_ms.map_or(began, Date::of_ms);
                 if timeline.is_manual && row.since == Since::Unstated && row.decision.is_none() {
                     let reason = format!(
                         "has no date, and would end the suspension of {began}, which is not marked as an import's"
@@ -337,14 +347,14 @@ impl Statuses {
         self,
         row: &Row,
         mut change: StatusChange,
-        (action, follows, reference): (Action, usize, &str),
+        (action, follows): (Action, usize),
         effective_ms: Option<u64>,
     ) -> StatusChange {
         let mut request = json!({
             "action": action.name(),
             "number": row.number,
             "class": self.reason.name(),
-            "reference": reference,
+            "reference": FROM_LIST,
             "follows": follows,
         });
         if action == Action::Revoke && self.renews {

@@ -60,7 +60,17 @@ fn decide(row: &Row, known: Option<Known>, amends: bool, has_proposal: bool) -> 
             Moment { recorded_ms: 0, effective_ms, status }
         };
         let (moments, now_ms) = (versions.map(moment).collect(), day(TODAY).start_ms());
-        (recorded, Timeline { moments, now_ms, has_proposal, was_missing: false, is_manual: false })
+        (
+            recorded,
+            Timeline {
+                moments,
+                now_ms,
+                has_proposal,
+                was_missing: false,
+                is_manual: false,
+                displaced_ms: None,
+            },
+        )
     });
     let rules = Statuses { reason: ReasonClass::Criteria, today: day(TODAY), renews: true };
     match rules.decide(row, known.as_ref().map(|it| (&it.0, &it.1)), amends) {
