@@ -57,3 +57,9 @@ pub const ALREADY_ACCEPTED: &str = "already-accepted";
 pub const NOT_ACCEPTED: &str = "not-accepted";
 /// The member left the arrangement already.
 pub const ALREADY_LEFT: &str = "already-left";
+/// The member has accepted no arrangement with another member that authorized the operator.
+pub const NO_ARRANGEMENT: &str = "no-arrangement";
+/// The member already withholds the operator's benefits.
+pub const ALREADY_WITHHELD: &str = "already-withheld";
+/// The member did not withhold the operator's benefits at that time.
+pub const NOT_WITHHELD: &str = "not-withheld";

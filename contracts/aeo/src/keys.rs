@@ -4,6 +4,7 @@ use precinto_contract::Key;
 use precinto_protocol::{
     aeo::{
         ALIAS, ALIAS_OF, AUTHORIZATION, Authorization, HISTORY, MRA, NUMBER, PENDING, TIME_LINE,
+        withholding::{WITHHELD, WITHHOLDINGS},
     },
     hash::Hash,
 };
@@ -101,4 +102,14 @@ pub(crate) fn mras() -> Key {
 /// An arrangement.
 pub(crate) fn mra(id: &str) -> Key {
     mras().with(id)
+}
+
+/// The record log of a party's decisions on one operator's benefits.
+pub(crate) fn withheld(operator: &Hash, party: &str) -> Key {
+    Key::new(HISTORY).with(operator.as_bytes()).with(party).with(WITHHELD)
+}
+
+/// The record log of all such decisions.
+pub(crate) fn withholdings() -> Key {
+    Key::new(WITHHOLDINGS)
 }

@@ -22,17 +22,18 @@
 //! member) and a *recorded* time (ledger time, added by the host). [`precinto_protocol::aeo::standing`] derives the
 //! status from both.
 //!
-//! The contract also stores *aliases* (a member's declaration that an identifier refers to an operator) and mutual
-//! recognition *arrangements* (which members recognize each other's authorizations).
+//! The contract also stores *aliases* (a member's declaration that an identifier refers to an operator), mutual
+//! recognition *arrangements* (which members recognize each other's authorizations), and *withholdings* (a party's
+//! decision to give one operator no benefits).
 //!
 //! Methods: `certify`, `amend`, `suspend`, `reinstate`, `withdraw`, `revoke`, `annul`, `approve`, `decline`,
-//! `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`. Queries: `find`, `number`, `history`,
-//! `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments and results are defined in
-//! [`precinto_protocol::aeo`], rejection codes in [`code`].
+//! `declare-alias`, `retire-alias`, `propose-mra`, `accept-mra`, `leave-mra`, `withhold`, `lift`. Queries: `find`,
+//! `number`, `history`, `list`, `aliases`, `pending`, `mra`, `mras`, `benefit`, `revision`. Arguments and results are
+//! defined in [`precinto_protocol::aeo`], rejection codes in [`code`].
 //!
 //! # Invariants
-//! * A member writes only its own authorizations and aliases, and arrangements to which it is a party. Its id is part
-//!   of the key and comes from the author, never from the arguments. The endorsement policy requires an officer.
+//! * A member writes only its own authorizations, aliases and withholdings, and arrangements to which it is a party. Its
+//!   id is part of the key and comes from the author, never from the arguments. The endorsement policy requires an officer.
 //! * Every stored field was validated here, so partners read only well-formed values.
 //! * Only proposals that await four-eyes approval are ever deleted. An end is final. A member uses a number once.
 //! * A member can add only a bounded cost to a query, so it cannot make another member's query fail.
@@ -55,6 +56,7 @@ mod pending;
 mod queries;
 mod record;
 mod terms;
+mod withholding;
 
 pub use aliases::{MAX_ALIASES_PER_OPERATOR, MAX_OPERATORS_PER_ALIAS, MAX_PERIODS};
 pub use fields::MAX_EFFECTIVE_DISTANCE_MS;
@@ -62,11 +64,12 @@ pub use methods::MAX_PER_OPERATOR;
 pub use mra::{MAX_ACTIVATIONS, MAX_PARTIES};
 pub use queries::MAX_MRA_PAGE;
 pub use record::MAX_TRANSITIONS;
+pub use withholding::MAX_DECISIONS;
 
 use alloc::vec::Vec;
 
 use precinto_contract::{Contract, Host, Rejection, Result, encode_result};
-use precinto_protocol::aeo::{Action, schedule::RENEWING_REVISION};
+use precinto_protocol::aeo::{Action, withholding::WITHHOLDING_REVISION};
 
 /// The contract.
 pub struct Aeo;
@@ -88,6 +91,8 @@ impl Contract for Aeo {
             "propose-mra" => mra::propose(host, args),
             "accept-mra" => mra::accept(host, args),
             "leave-mra" => mra::leave(host, args),
+            "withhold" => withholding::change(host, true, args),
+            "lift" => withholding::change(host, false, args),
             other => Err(Rejection::unknown_method(other)),
         }
     }
@@ -103,7 +108,7 @@ impl Contract for Aeo {
             "mra" => queries::mra(host, args),
             "mras" => queries::mras(host, args),
             "benefit" => queries::benefit(host, args),
-            "revision" => encode_result(&RENEWING_REVISION),
+            "revision" => encode_result(&WITHHOLDING_REVISION),
             other => Err(Rejection::unknown_method(other)),
         }
     }

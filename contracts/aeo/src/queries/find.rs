@@ -9,12 +9,13 @@ use precinto_protocol::{
     aeo::{
         Alias, AliasMode, AsOf, BenefitQuery, Mra, StandingAuthorization, benefit as answer,
         query::{FindAnswer, FindQuery, FoundOperator, Via},
+        withholding::Withholdings,
     },
     hash::Hash,
 };
 
 use super::resolved;
-use crate::{keys, mra, record};
+use crate::{keys, mra, record, withholding};
 
 /// `find`: the authorizations that an identifier leads to, directly and by aliases.
 pub(crate) fn find(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
@@ -39,9 +40,16 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         as_of: resolved(host, query.as_of),
     };
     let mra: Option<Mra> = host.read(&keys::mra(&query.mra))?;
-    let operators = lookup.operators(host)?.into_iter();
-    let authorizations: Vec<_> = operators.flat_map(|found| found.authorizations).collect();
-    encode_result(&answer::benefit(&query, lookup.as_of, mra.as_ref(), &authorizations))
+    let (mut authorizations, mut decisions) = (Vec::new(), Withholdings::default());
+    for found in lookup.operators(host)? {
+        let key = keys::withheld(&found.operator, &query.member);
+        if let Some(deciding) = withholding::deciding(host, &key, lookup.as_of)? {
+            decisions.push(deciding);
+        }
+        authorizations.extend(found.authorizations);
+    }
+    let (as_of, mra) = (lookup.as_of, mra.as_ref());
+    encode_result(&answer::benefit_with(&query, as_of, mra, &authorizations, &decisions))
 }
 
 /// A look-up of an identifier.

@@ -8,7 +8,10 @@ use alloc::{
 
 use minicbor::{Decode, Encode};
 
-use super::{AeoType, AsOf, Date, Mra, Standing, StandingAuthorization, SupplyChainRole};
+use super::{
+    AeoType, AsOf, Date, Mra, Standing, StandingAuthorization, SupplyChainRole,
+    withholding::Withholdings,
+};
 use crate::{
     governance::FormerMember, hash::Hash, identity::MemberId, names::named, proof::Removals,
 };
@@ -79,7 +82,7 @@ named! {
         RoleNotHeld = 15, "role-not-held";
         /// The holder did not consent.
         NoConsent = 16, "no-consent";
-        /// The authorization is suspended.
+        /// The authorization is suspended; or it is valid, and the member withholds its holder's benefits.
         Suspended = 17, "suspended";
         /// The benefit is due.
         Due = 18, "due";
@@ -109,6 +112,36 @@ impl BenefitAnswer {
         self.reason == BenefitReason::Due
     }
 
+    /// Whether only the member's withholding keeps the benefit from being due.
+    fn is_withheld(&self) -> bool {
+        self.reason == BenefitReason::Suspended
+            && self.authorization.as_ref().is_some_and(|it| it.standing == Standing::Valid)
+    }
+
+    /// Returns the name of the reason, or `withheld`, for which [`BenefitReason`] has no variant.
+    #[doc(hidden)]
+    pub fn reason_name(&self) -> &'static str {
+        if self.is_withheld() { "withheld" } else { self.reason.name() }
+    }
+
+    /// Returns the order of results: the greatest is the closest to eligibility.
+    pub(crate) fn rank(&self) -> (BenefitReason, bool) {
+        (self.reason, self.is_withheld())
+    }
+
+    /// Applies the member's decision on the operator to a benefit that is otherwise due.
+    fn after_withholdings(self, query: &BenefitQuery, all: &Withholdings) -> BenefitAnswer {
+        let due = self.authorization.as_ref().filter(|_| self.is_due());
+        let deciding =
+            due.and_then(|it| all.deciding(&it.authorization.operator, &query.member, self.as_of));
+        let Some(decision) = deciding.map(|it| &it.decision) else { return self };
+        let since_ms = Some(decision.effective_ms);
+        match decision.is_withheld {
+            true => BenefitAnswer { reason: BenefitReason::Suspended, since_ms, ..self },
+            false => BenefitAnswer { since_ms: since_ms.max(self.since_ms), ..self },
+        }
+    }
+
     /// Returns this result adjusted so that a removed member has left the arrangement at its removal. The contract
     /// cannot read the registry, so nodes apply this function to the contract's results.
     #[must_use]
@@ -134,11 +167,24 @@ impl BenefitAnswer {
 type Reasoned = (BenefitReason, Option<u64>);
 
 /// Evaluates a benefit query against the arrangement and the operator's authorizations at `as_of`.
+#[deprecated(note = "ignores withholdings; use `ProvenOperators::decide` or `Inquiry::verdict`")]
 pub fn benefit(
     query: &BenefitQuery,
     as_of: AsOf,
     mra: Option<&Mra>,
     authorizations: &[StandingAuthorization],
+) -> BenefitAnswer {
+    benefit_with(query, as_of, mra, authorizations, &Withholdings::default())
+}
+
+/// Evaluates a benefit query against the arrangement, the operator's authorizations at `as_of`, and the withholdings.
+#[doc(hidden)]
+pub fn benefit_with(
+    query: &BenefitQuery,
+    as_of: AsOf,
+    mra: Option<&Mra>,
+    authorizations: &[StandingAuthorization],
+    withholdings: &Withholdings,
 ) -> BenefitAnswer {
     let answer = |(reason, since_ms), authorization| BenefitAnswer {
         reason,
@@ -150,15 +196,13 @@ pub fn benefit(
         Ok(since_ms) => since_ms,
         Err(refused) => return answer(refused, None),
     };
-    let judged = authorizations
+    authorizations
         .iter()
         .filter(|it| it.authorization.member == query.partner)
-        .map(|it| (judge(query, mra, it, in_force_ms), it))
-        .max_by_key(|((reason, _), _)| *reason);
-    match judged {
-        Some((reasoned, decided)) => answer(reasoned, Some(decided.clone())),
-        None => answer((BenefitReason::UnknownOperator, None), None),
-    }
+        .map(|it| answer(judge(query, mra, it, in_force_ms), Some(it.clone())))
+        .map(|it| it.after_withholdings(query, withholdings))
+        .max_by_key(BenefitAnswer::rank)
+        .unwrap_or_else(|| answer((BenefitReason::UnknownOperator, None), None))
 }
 
 /// Returns the time since which the arrangement is in force between the two members, or the reason why it is not. An
@@ -297,6 +341,9 @@ pub fn explain(query: &BenefitQuery, answer: &BenefitAnswer) -> String {
         BenefitReason::NoConsent => {
             format!("the holder of authorization {number} of {partner} did not consent")
         }
+        BenefitReason::Suspended if answer.is_withheld() => format!(
+            "{member} has withheld this operator's benefits{since}; authorization {number} of {partner} stays valid"
+        ),
         BenefitReason::Suspended => {
             format!("authorization {number} of {partner} is suspended{since}")
         }

@@ -4,9 +4,9 @@ use alloc::{collections::BTreeSet, vec::Vec};
 
 use super::{
     AeoType, AsOf, BenefitAnswer, BenefitQuery, Mra, StandingAuthorization, SupplyChainRole,
-    benefit::benefit,
+    benefit::benefit_with,
 };
-use crate::{governance::FormerMember, hash::Hash, identity::MemberId};
+use crate::{governance::FormerMember, hash::Hash, identity::MemberId, proof::Removals};
 
 /// A query for the benefits of one identifier. An absent field matches any value.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -50,12 +50,28 @@ impl Question {
 
     /// Evaluates an authorization of `issuer`, or the lack of one, at `party`. Returns `None` if the
     /// arrangement was not yet proposed at the recorded time.
+    #[deprecated(
+        note = "ignores withholdings; use `ProvenOperators::decide` or `Inquiry::verdict`"
+    )]
     pub fn evaluate(
         &self,
         mra: &Mra,
         (party, issuer): (&str, &str),
         authorization: Option<StandingAuthorization>,
         former: &[FormerMember],
+    ) -> Option<Eligibility> {
+        self.evaluate_with(mra, (party, issuer), authorization, &Removals::new(former.to_vec()))
+    }
+
+    /// Evaluates an authorization of `issuer`, or the lack of one, at `party`, after removals and withholdings. Returns
+    /// `None` if the arrangement was not yet proposed at the recorded time.
+    #[doc(hidden)]
+    pub fn evaluate_with(
+        &self,
+        mra: &Mra,
+        (party, issuer): (&str, &str),
+        authorization: Option<StandingAuthorization>,
+        removals: &Removals,
     ) -> Option<Eligibility> {
         mra.accepted_ms(&mra.proposed_by, self.as_of)?;
         let (types, roles) = match &authorization {
@@ -74,13 +90,14 @@ impl Question {
                     aeo_type,
                     as_of: Some(self.as_of),
                 };
-                let answer = benefit(&query, self.as_of, Some(mra), authorization.as_slice());
-                answers.push((answer.after_removals(&query, former), query));
+                let (found, withholdings) = (authorization.as_slice(), removals.withholdings());
+                let answer = benefit_with(&query, self.as_of, Some(mra), found, withholdings);
+                answers.push((answer.after_removals(&query, removals.former()), query));
             }
         }
         let due = answers.iter().filter(|(answer, _)| answer.is_due());
         let (types, roles) = due.map(|(_, query)| (query.aeo_type, query.role)).unzip();
-        let (answer, query) = answers.into_iter().max_by_key(|(answer, _)| answer.reason)?;
+        let (answer, query) = answers.into_iter().max_by_key(|(answer, _)| answer.rank())?;
         Some(Eligibility { query, answer, authorization, types, roles })
     }
 }

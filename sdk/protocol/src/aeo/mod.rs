@@ -15,6 +15,8 @@
 //! | ([`ALIAS`], alias tag, member, operator tag) | [`Alias`]; one prefix proof covers all declarations of an alias |
 //! | ([`ALIAS_OF`], operator tag, member, alias tag) | empty: index of aliases by operator |
 //! | ([`MRA`], id) | [`Mra`] |
+//! | ([`HISTORY`], tag, party, `withheld`) | record log of a party's decisions to withhold the operator's benefits |
+//! | (`w`) | record log of all those decisions |
 //!
 //! # Effective time and recorded time
 //! Every transition has an *effective* time, which its member states, and a *recorded* time, which the ledger adds.
@@ -35,6 +37,8 @@ pub mod schedule;
 pub(crate) mod spelling;
 pub mod standing;
 pub mod verdict;
+#[doc(hidden)]
+pub mod withholding;
 
 pub use authorization::{
     Action, AeoStatus, AeoType, Amend, Authorization, Certify, ChangeStatus, PublicIdentifier,

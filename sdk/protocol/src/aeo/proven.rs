@@ -2,6 +2,7 @@
 
 use alloc::{
     collections::{BTreeMap, BTreeSet},
+    sync::Arc,
     vec::Vec,
 };
 
@@ -10,6 +11,7 @@ use super::{
     eligibility::{Eligibility, Question},
     standing,
     standing::Recorded,
+    withholding::read_log,
 };
 use crate::{
     cbor,
@@ -39,21 +41,38 @@ pub struct Decision {
     pub results: Vec<Eligibility>,
 }
 
+impl Decision {
+    /// Returns the last of the results that come closest to eligibility.
+    pub(crate) fn closest(&self) -> Option<&Eligibility> {
+        self.results.iter().max_by_key(|it| it.answer.rank())
+    }
+
+    /// Returns the name of the reason, or `withheld`.
+    #[doc(hidden)]
+    pub fn reason_name(&self) -> &'static str {
+        self.closest().map_or(self.reason.name(), |it| it.answer.reason_name())
+    }
+}
+
 impl ProvenOperators {
     /// Reads the listings of a verified bundle, in which the `aeo` contract has the id `contract`.
     /// A listing that cannot be decoded counts as omitted.
     /// Call [`ProvenOperators::with_removals`] to detect the omitted listing of a former member.
     pub fn read(bundle: &ProofBundle, contract: u32) -> ProvenOperators {
-        let mut proven = ProvenOperators::default().with_removals(Removals::listed(bundle));
-        for listing in bundle.listings().filter(|it| it.prefix.contract() == contract) {
+        let listings = || bundle.listings().filter(|it| it.prefix.contract() == contract);
+        let decisions = listings().flat_map(Listing::records).filter_map(read_log).flatten();
+        let removals = Removals::listed(bundle).with_withholdings(Arc::new(decisions.collect()));
+        let mut proven = ProvenOperators { removals, ..ProvenOperators::default() };
+        for listing in listings() {
             proven.add(listing);
         }
         proven
     }
 
-    /// Sets the removals that decisions use: [`Removals::proven`] of the same bundle.
+    /// Sets the removals that decisions use: [`Removals::proven`] of the same bundle. The listed withholdings stay.
     #[must_use]
     pub fn with_removals(self, removals: Removals) -> ProvenOperators {
+        let removals = removals.with_withholdings(self.removals.withholdings().clone());
         ProvenOperators { removals, ..self }
     }
 
@@ -66,7 +85,8 @@ impl ProvenOperators {
         let components: Vec<_> = listing.prefix.components().collect();
         let [kind, tag] = &components[..] else { return None };
         let tag = Hash(tag[..].try_into().ok()?);
-        let values = listing.records().iter().map(|record| &record.value);
+        let records = listing.records().iter().filter(|it| read_log(it).is_none());
+        let values = records.map(|record| &record.value);
         if kind == HISTORY {
             self.histories.insert(tag, values.map(read_history).collect::<Option<_>>()?);
         } else if kind == ALIAS {
@@ -142,7 +162,7 @@ impl ProvenOperators {
                     issued.push(None);
                 }
                 let evaluate =
-                    |it| question.evaluate(mra, (party, issuer), it, self.removals.former());
+                    |it| question.evaluate_with(mra, (party, issuer), it, &self.removals);
                 results.extend(issued.into_iter().filter_map(evaluate));
             }
         }

@@ -3,7 +3,8 @@
 use alloc::vec::Vec;
 
 use super::{
-    AeoType, AsOf, BenefitReason, Mra, Standing, StandingAuthorization, SupplyChainRole,
+    AeoType, AsOf, BenefitAnswer, BenefitReason, Mra, Standing, StandingAuthorization,
+    SupplyChainRole,
     eligibility::{Eligibility, Question},
 };
 use crate::{identity::MemberId, proof::Removals};
@@ -37,20 +38,20 @@ pub struct Verdict {
 impl Verdict {
     /// Whether benefits are due under at least one arrangement.
     pub fn is_due(&self) -> bool {
-        self.closest() == Some(BenefitReason::Due)
+        self.closest().is_some_and(BenefitAnswer::is_due)
     }
 
-    /// Returns the name of a [`BenefitReason`], `own-authorization` or `no-arrangement`.
+    /// Returns the name of a [`BenefitReason`], `withheld`, `own-authorization` or `no-arrangement`.
     pub fn reason(&self) -> &'static str {
         match self.closest() {
-            Some(reason) => reason.name(),
+            Some(answer) => answer.reason_name(),
             None if self.is_own => "own-authorization",
             None => "no-arrangement",
         }
     }
 
-    fn closest(&self) -> Option<BenefitReason> {
-        self.arrangements.first().map(|it| it.answer.reason)
+    fn closest(&self) -> Option<&BenefitAnswer> {
+        self.arrangements.first().map(|it| &it.answer)
     }
 }
 
@@ -72,10 +73,10 @@ impl Inquiry {
     ) -> Option<Verdict> {
         let verdicts = authorizations.iter().map(|it| self.of_one(it, mras, removals));
         verdicts.max_by_key(|verdict| {
-            let (reason, it) = (verdict.closest(), &verdict.authorization);
+            let (reason, it) = (verdict.closest().map(BenefitAnswer::rank), &verdict.authorization);
             let is_valid = removals.authorization(it, self.as_of).0 == Standing::Valid.name();
             let it = &it.authorization;
-            let covered = reason.filter(|it| *it > BenefitReason::UnknownOperator);
+            let covered = reason.filter(|it| it.0 > BenefitReason::UnknownOperator);
             (covered, is_valid, reason, it.valid_from, it.member.clone(), it.number.clone())
         })
     }
@@ -94,10 +95,10 @@ impl Inquiry {
             !is_own && [&self.party, issuer].iter().all(|id| it.terms.parties.contains(id))
         };
         let evaluate = |mra| {
-            question.evaluate(mra, (&self.party, issuer), Some(standing.clone()), removals.former())
+            question.evaluate_with(mra, (&self.party, issuer), Some(standing.clone()), removals)
         };
         let mut arrangements: Vec<_> = mras.iter().filter(is_shared).filter_map(evaluate).collect();
-        arrangements.sort_by_key(|it| core::cmp::Reverse(it.answer.reason));
+        arrangements.sort_by_key(|it| core::cmp::Reverse(it.answer.rank()));
         Verdict { authorization: standing.clone(), is_own, arrangements }
     }
 }

@@ -7,7 +7,7 @@ use alloc::{collections::BTreeSet, vec::Vec};
 
 use super::{Claim, Listing, ProofBundle, RecordValue};
 use crate::{
-    aeo::{Alias, Date, Mra, Transition},
+    aeo::{Alias, Date, Mra, Transition, withholding::Withholding},
     cbor::decode,
     documents::DocumentChange,
     governance::FormerMember,
@@ -63,6 +63,7 @@ fn times(value: &RecordValue) -> Vec<u64> {
             for entry in entries {
                 times.push(entry.time_ms);
                 times.extend(decode::<Transition>(&entry.payload).map(|it| it.effective_ms));
+                times.extend(decode::<Withholding>(&entry.payload).map(|it| it.effective_ms));
             }
         }
         RecordValue::Plain(value) => {

@@ -44,6 +44,16 @@ impl FileFormat {
         self.decode_up_to(bytes, MAX_BUNDLE_BYTES)
     }
 
+    /// Decodes the content of a file of one of these kinds.
+    pub(crate) fn decode_any<T>(formats: &[FileFormat], bytes: &[u8]) -> Result<T, ProofError>
+    where
+        T: for<'b> Decode<'b, ()> + Encode<()>,
+    {
+        let mut results = formats.iter().map(|it| it.decode(bytes));
+        let known = results.find(|it| !matches!(it, Err(ProofError::UnknownFormat)));
+        known.unwrap_or(Err(ProofError::UnknownFormat))
+    }
+
     /// Reads a file of this kind that has up to `max_bytes`.
     pub(crate) fn decode_up_to<T>(&self, bytes: &[u8], max_bytes: usize) -> Result<T, ProofError>
     where

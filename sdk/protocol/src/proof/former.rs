@@ -1,10 +1,13 @@
-//! The effect of a member's removal on what it issued, for nodes and verifiers (docs/assurance/FORMATS.md).
+//! Removed members and withheld benefits: what overrides an issuer's own record, for nodes and verifiers (docs/assurance/FORMATS.md).
 
-use alloc::{collections::BTreeSet, string::String, vec::Vec};
+use alloc::{collections::BTreeSet, string::String, sync::Arc, vec::Vec};
 
 use super::{Listing, ProofBundle, RecordValue};
 use crate::{
-    aeo::{AsOf, Standing, StandingAuthorization},
+    aeo::{
+        AsOf, Standing, StandingAuthorization,
+        withholding::{Withholdings, read_log},
+    },
     cbor,
     documents::{DocumentAnswer, DocumentStanding},
     governance::FormerMember,
@@ -18,26 +21,43 @@ pub const ISSUER_LEFT: &str = "issuer-left";
 /// Status of an authorization or a document in a proof that does not show whether its issuer is still a member.
 pub const ISSUER_UNPROVEN: &str = "issuer-unproven";
 
-/// The removals of members that a node or a proof knows about.
+/// The removals of members, and the parties' withholdings of operators' benefits, that a node or a proof knows about.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Removals {
     former: Vec<FormerMember>,
     /// The members for which `former` is complete; `None` stands for all.
     covered: Option<BTreeSet<MemberId>>,
+    withholdings: Arc<Withholdings>,
 }
 
 impl Removals {
-    /// Creates the removals from the complete list of former members.
+    /// Creates the removals from the complete list of former members, without withholdings. To decide on the benefits in a
+    /// proof, use [`Removals::proven`].
     pub fn new(former: Vec<FormerMember>) -> Removals {
-        Removals { former, covered: None }
+        Removals { former, ..Removals::default() }
+    }
+
+    /// Replaces the withholdings.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_withholdings(self, withholdings: Arc<Withholdings>) -> Removals {
+        Removals { withholdings, ..self }
+    }
+
+    /// Returns the withholdings.
+    #[doc(hidden)]
+    pub fn withholdings(&self) -> &Arc<Withholdings> {
+        &self.withholdings
     }
 
     /// Reads the listings of a verified bundle, whose head `signers` signed.
     pub fn proven(bundle: &ProofBundle, signers: &SignerSet) -> Removals {
         let listed = bundle.listings().filter_map(Removals::read_listing).map(|(id, _)| id);
         let covered = listed.chain(signers.signers.iter().map(|it| it.member.clone())).collect();
-        Removals { covered: Some(covered), ..Removals::listed(bundle) }
+        let withholdings = bundle.listings().flat_map(Listing::records).filter_map(read_log);
+        let withholdings = Arc::new(withholdings.flatten().collect());
+        Removals { covered: Some(covered), withholdings, ..Removals::listed(bundle) }
     }
 
     /// Reads the listings of a verified bundle, and assumes that none was omitted.

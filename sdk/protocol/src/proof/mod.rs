@@ -72,6 +72,9 @@ const FORMAT: FileFormat = FileFormat { label: "precinto/proof/1", tag: "precint
 /// 0.4 cannot decode that history and would report the operator as unknown, so it must refuse the whole file.
 const CORRECTED: FileFormat = FileFormat { label: "precinto/proof/2", tag: "precinto/proof/2" };
 
+/// The same for a bundle that lists a withholding, and a verifier before release 0.5.
+const WITHHOLDING: FileFormat = FileFormat { label: "precinto/proof/3", tag: "precinto/proof/3" };
+
 /// A function that returns whether a public key signed a message, under strict Ed25519: `(key, message, signature)`.
 pub type CheckSignature<'a> = &'a dyn Fn(&[u8; 32], &[u8], &[u8; 64]) -> bool;
 
@@ -241,7 +244,18 @@ impl ProofBundle {
 
     /// Encodes the bundle as a `.precinto` file.
     pub fn encode(&self) -> Vec<u8> {
-        if self.corrects_first_day() { CORRECTED.encode(self) } else { FORMAT.encode(self) }
+        if self.lists_withholding() {
+            WITHHOLDING.encode(self)
+        } else if self.corrects_first_day() {
+            CORRECTED.encode(self)
+        } else {
+            FORMAT.encode(self)
+        }
+    }
+
+    fn lists_withholding(&self) -> bool {
+        let mut records = self.listings().flat_map(Listing::records);
+        records.any(|it| crate::aeo::withholding::read_log(it).is_some())
     }
 
     fn corrects_first_day(&self) -> bool {
@@ -264,10 +278,7 @@ impl ProofBundle {
     }
 
     fn decode_bare(bytes: &[u8]) -> Result<ProofBundle, ProofError> {
-        match FORMAT.decode(bytes) {
-            Err(ProofError::UnknownFormat) => CORRECTED.decode(bytes),
-            read => read,
-        }
+        FileFormat::decode_any(&[FORMAT, CORRECTED, WITHHOLDING], bytes)
     }
 
     /// Verifies the whole bundle, with strict Ed25519 for signatures. On success, every claim was true at the head's

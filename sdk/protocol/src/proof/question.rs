@@ -22,6 +22,10 @@ use crate::{
 
 const FORMAT: FileFormat = FileFormat { label: "precinto/answer/1", tag: "precinto/answer" };
 
+/// The format of a file whose bundle lists a withholding; the body is unchanged. Release 0.4 would report the operator as
+/// unknown, so it must refuse the whole file.
+const WITHHOLDING: FileFormat = FileFormat { label: "precinto/answer/2", tag: "precinto/answer/2" };
+
 /// An operator as an officer named it. CBOR `[tag, [scheme, value]]`.
 #[derive(Clone, PartialEq, Eq, Debug, Encode, Decode)]
 #[non_exhaustive]
@@ -146,8 +150,9 @@ impl ProofFile {
 
     /// Returns the bytes of the file.
     pub fn encode(&self) -> Vec<u8> {
+        let format = if self.bundle.lists_withholding() { WITHHOLDING } else { FORMAT };
         match &self.question {
-            Some(question) => FORMAT.encode(&(question, &self.bundle, &self.details)),
+            Some(question) => format.encode(&(question, &self.bundle, &self.details)),
             None => self.bundle.encode(),
         }
     }
@@ -157,7 +162,8 @@ impl ProofFile {
     /// # Errors
     /// As [`ProofBundle::decode`]; [`ProofError::Mismatch`] for a time that the proof cannot answer.
     pub fn decode(bytes: &[u8]) -> Result<ProofFile, ProofError> {
-        let (question, bundle, details): (Question, ProofBundle, _) = match FORMAT.decode(bytes) {
+        let read = FileFormat::decode_any(&[FORMAT, WITHHOLDING], bytes);
+        let (question, bundle, details): (Question, ProofBundle, _) = match read {
             Err(ProofError::UnknownFormat) => {
                 return ProofBundle::decode_bare(bytes).map(Into::into);
             }

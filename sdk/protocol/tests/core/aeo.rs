@@ -5,7 +5,6 @@ use precinto_protocol::{
     aeo::{
         Action, AeoStatus, Alias, AliasMode, AsOf, BenefitAnswer, BenefitQuery, Mra, PendingAction,
         Scheme, Transition,
-        benefit::benefit,
         identifier::IdentifierError,
         standing::{Moment, Recorded, standing},
     },
@@ -100,6 +99,7 @@ fn time_lines_of_other_shapes_are_refused() {
 }
 
 #[test]
+#[allow(deprecated, reason = "a released function keeps its test")]
 fn benefits_are_due_as_the_vectors_say() {
     let vectors = vectors!("aeo");
     let history = history(&vectors);
@@ -108,11 +108,11 @@ fn benefits_are_due_as_the_vectors_say() {
         let query: BenefitQuery = decoded(&vector["query"]);
         let as_of = query.as_of.unwrap();
         let stood: Vec<_> = standing(&history, as_of).into_iter().collect();
-        let answer = benefit(&query, as_of, Some(&mra), &stood);
+        let answer = precinto_protocol::aeo::benefit::benefit(&query, as_of, Some(&mra), &stood);
         assert_eq!(answer.reason.name(), text(&vector["reason"]), "{query:?}");
         assert_eq!(answer.since_ms, vector["since_ms"].as_u64(), "{query:?}");
         assert_eq!(answer, decoded::<BenefitAnswer>(&vector["answer"]));
-        let none = benefit(&query, as_of, None, &stood);
+        let none = precinto_protocol::aeo::benefit::benefit(&query, as_of, None, &stood);
         assert_eq!(none.reason.name(), "unknown-mra");
     }
 }

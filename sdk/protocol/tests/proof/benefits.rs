@@ -186,7 +186,7 @@ pub(crate) fn row(it: &Eligibility) -> String {
     let since = it.answer.since_ms.map(|it| it.to_string()).unwrap_or_default();
     let types = it.types.iter().map(|it| it.name()).collect::<Vec<_>>().join("+");
     let roles = it.roles.iter().map(|it| it.name()).collect::<Vec<_>>().join("+");
-    let (party, issuer, reason) = (&it.query.member, &it.query.partner, it.answer.reason);
+    let (party, issuer, reason) = (&it.query.member, &it.query.partner, it.answer.reason_name());
     format!("{party},{issuer},{number},{reason},{since},{types},{roles}")
 }
 

@@ -15,5 +15,6 @@ mod lists;
 mod questions;
 mod records;
 mod vectors;
+mod withholdings;
 mod world;
 mod years;

@@ -30,15 +30,20 @@ struct Operator {
     tag: Hash,
     /// The transitions with their recorded times.
     history: Vec<(u64, Vec<u8>)>,
+    /// The same for Brazil's decisions to withhold and to lift.
+    withholdings: Vec<(u64, Vec<u8>)>,
     known_day_eligible: Vec<(u32, u32, bool)>,
 }
 
 fn read(vector: &Value) -> Operator {
-    let history: Vec<(u64, String)> = serde_json::from_value(vector["history"].clone()).unwrap();
-    let history: Vec<_> = history.iter().map(|it| (it.0, hex::decode(&it.1).unwrap())).collect();
+    let [history, withholdings] = ["history", "withholdings"].map(|name| {
+        let log: Vec<(u64, String)> = serde_json::from_value(vector[name].clone()).unwrap();
+        Vec::from_iter(log.iter().map(|it| (it.0, hex::decode(&it.1).unwrap())))
+    });
     Operator {
         tag: cbor::decode::<Transition>(&history[0].1).unwrap().authorization.operator,
         history,
+        withholdings,
         known_day_eligible: serde_json::from_value(vector["known_day_eligible"].clone()).unwrap(),
     }
 }
@@ -69,13 +74,17 @@ fn south() -> Mra {
 fn world(operators: &[Operator]) -> World {
     let mut world = World::new();
     world.state.insert(key("m/south"), RecordValue::Plain(cbor::encode(&south()).into()));
-    let mut entries: Vec<_> = operators.iter().flat_map(|it| &it.history).collect();
+    let mut entries: Vec<_> =
+        operators.iter().flat_map(|it| it.history.iter().chain(&it.withholdings)).collect();
     entries.sort_by_key(|it| it.0);
     for (recorded_ms, payload) in entries {
-        let Transition { action, authorization, .. } = cbor::decode(payload).unwrap();
         world.step_ms = recorded_ms - world.now_ms();
-        let transaction = world.execute(aeo::CONTRACT, &action.to_string(), Outcome::Committed);
-        world.log_append(history_of(&authorization), transaction, payload.clone());
+        if let Ok(Transition { action, authorization, .. }) = cbor::decode(payload) {
+            let transaction = world.execute(aeo::CONTRACT, &action.to_string(), Outcome::Committed);
+            world.log_append(history_of(&authorization), transaction, payload.clone());
+        } else {
+            crate::withholdings::record(&mut world, &cbor::decode(payload).unwrap());
+        }
         world.close();
     }
     let last = operators.iter().flat_map(|it| &it.known_day_eligible).map(|it| it.0).max();
@@ -119,7 +128,7 @@ fn a_proof_of_ten_years_of_lists_gives_the_eligibility_of_their_model() {
         .flat_map(|it| [aeo::HISTORY, aeo::ALIAS].map(|kind| of_operator(kind, &it.tag)));
     let claims = prefixes.chain([key("m/south")]).map(|it| Claim::Listing(world.listing(it)));
     let file = world.bundle(&[1, 2, 3], claims.collect()).encode();
-    assert_eq!(&file[2..18], b"precinto/proof/2", "a history corrects a first day");
+    assert_eq!(&file[2..18], b"precinto/proof/3", "Brazil withholds benefits");
     let trust = Trust::in_genesis(&world.genesis);
     check(&file, &trust, &operators);
     let tags: Vec<_> = operators.iter().map(|it| it.tag.to_hex()).collect();

@@ -6,6 +6,7 @@ use crate::{
         self, AsOf, BenefitReason, HISTORY, MRA, Mra, Standing, StandingAuthorization, eligibility,
         identifier,
         proven::{ProvenOperators, read_history},
+        withholding::read_log,
     },
     cbor,
     proof::{
@@ -27,7 +28,7 @@ pub struct ProvenAnswer {
     pub proven: Proven,
     /// The issuers' details.
     pub details: Details,
-    /// For a question about an operator or an authorization: a status, the name of a [`BenefitReason`],
+    /// For a question about an operator or an authorization: a status, the name of a [`BenefitReason`], `withheld`,
     /// `no-authorization`, or `unproven` if the file lacks data on which the answer depends.
     pub reason: Option<&'static str>,
     /// The deciding authorization.
@@ -120,7 +121,8 @@ impl ProofFile {
         match subject {
             Subject::Operator { operator, party } => {
                 let histories = listing(HISTORY, operator.tag.as_bytes())?.records();
-                histories.iter().try_for_each(|it| read_history(&it.value).map(drop))?;
+                let mut histories = histories.iter().filter(|it| read_log(it).is_none());
+                histories.try_for_each(|it| read_history(&it.value).map(drop))?;
                 let reached =
                     operators.authorizations(operator.tag, Some(party), as_of).into_iter();
                 Some(of_status(reached.max_by_key(|found| {
@@ -153,10 +155,9 @@ impl ProofFile {
                 (question.party, question.issuer) = (Some(party.clone()), Some(issuer.clone()));
                 (question.aeo_type, question.role) = (Some(*aeo_type), Some(*role));
                 let decision = operators.decide(mra.as_ref(), &question);
-                let closest =
-                    decision.results.into_iter().rfind(|it| it.answer.reason == decision.reason);
+                let deciding = decision.closest().and_then(|it| it.authorization.clone());
                 (decision.complete || decision.reason == BenefitReason::Due)
-                    .then(|| (decision.reason.name(), closest.and_then(|it| it.authorization)))
+                    .then(|| (decision.reason_name(), deciding))
             }
             Subject::Document(_) | Subject::Table { .. } => None,
         }

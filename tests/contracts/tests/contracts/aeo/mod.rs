@@ -12,6 +12,7 @@ mod pending;
 mod queries;
 mod renewals;
 mod scheduled;
+mod withholding;
 
 use aeo::Aeo;
 use minicbor::{

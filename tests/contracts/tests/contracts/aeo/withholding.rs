@@ -1,0 +1,165 @@
+//! A party withholds a partner operator's benefits, and lifts that.
+
+use aeo::{MAX_DECISIONS, MAX_OPERATORS_PER_ALIAS, code};
+use precinto_contract::testing::{Failure, MockLedger};
+use precinto_contract_testing::Built;
+use precinto_protocol::{
+    aeo::{
+        AeoStatus, AeoType, AliasMode, AsOf, BenefitAnswer, BenefitQuery, DAY_MS, DeclareAlias,
+        ReasonClass, SupplyChainRole, withholding::ChangeWithholding,
+    },
+    call::ContractInput,
+    cbor,
+    limits::CALL_FUEL,
+};
+
+use super::{
+    ask, certify, change, code_of,
+    mra::{accept, mra_terms, propose},
+    native, native_and_wasm, officer, operator, status, supervisor,
+};
+
+native_and_wasm![
+    in crate::aeo;
+    a_withholding_holds_at_one_border_whatever_the_issuer_does,
+    a_backdated_decision_changes_the_past_only_as_known_afterwards,
+    a_decision_that_changes_nothing_or_has_no_basis_is_refused,
+];
+
+/// Brazil has authorized operator 1, and has an arrangement with Chile and Uruguay.
+fn arranged(mut ledger: MockLedger) -> MockLedger {
+    propose(&mut ledger, "mra", mra_terms(&["br-rfb", "cl-sna", "pe-sunat", "uy-dna"]));
+    for member in ["cl-sna", "uy-dna"] {
+        accept(&mut ledger, "mra", member);
+    }
+    ledger.call(&officer("br-rfb"), "certify", &certify(operator(1), "BR-1")).expect("granted");
+    ledger.time_ms += 30 * DAY_MS;
+    ledger
+}
+
+fn args(tag: u8, effective_ms: Option<u64>) -> ChangeWithholding {
+    ChangeWithholding {
+        operator: operator(tag),
+        mra: Some("mra".into()),
+        effective_ms,
+        class: ReasonClass::Security,
+        reference: "RES-7".into(),
+        result: None,
+    }
+}
+
+fn decide(ledger: &mut MockLedger, method: &str, ms: Option<u64>) -> Result<Vec<u8>, Failure> {
+    ledger.call(&supervisor("uy-dna"), method, &args(1, ms))
+}
+
+fn query(member: &str, tag: u8, as_of: Option<AsOf>) -> BenefitQuery {
+    BenefitQuery {
+        mra: "mra".into(),
+        member: member.into(),
+        partner: "br-rfb".into(),
+        tag: operator(tag),
+        role: SupplyChainRole::Importer,
+        aeo_type: AeoType::S,
+        as_of,
+    }
+}
+
+fn reason(ledger: &MockLedger, member: &str, tag: u8, as_of: Option<AsOf>) -> &'static str {
+    ask::<_, BenefitAnswer>(ledger, "benefit", &query(member, tag, as_of)).reason_name()
+}
+
+fn declare(ledger: &mut MockLedger, (member, mode): (&str, AliasMode), target: u8) {
+    let alias =
+        DeclareAlias { alias: operator(99), operator: operator(target), mode, identifier: None };
+    ledger.call(&officer(member), "declare-alias", &alias).expect("declared");
+}
+
+fn a_withholding_holds_at_one_border_whatever_the_issuer_does(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    decide(&mut ledger, "withhold", None).expect("withheld");
+    assert_eq!(ledger.events().last().expect("an event").0, "aeo.withheld");
+    assert_eq!(["uy-dna", "cl-sna"].map(|it| reason(&ledger, it, 1, None)), ["withheld", "due"]);
+    assert_eq!(status(&ledger, "br-rfb", "BR-1"), Some(AeoStatus::Valid));
+
+    let suspension = change(&ledger, operator(1), "BR-1");
+    ledger.call(&officer("br-rfb"), "suspend", &suspension).expect("suspended");
+    assert_eq!(reason(&ledger, "uy-dna", 1, None), "suspended");
+    ledger.call(&officer("br-rfb"), "certify", &certify(operator(1), "BR-0")).expect("granted");
+    declare(&mut ledger, ("br-rfb", AliasMode::Common), 1);
+    assert_eq!([1, 99].map(|it| reason(&ledger, "uy-dna", it, None)), ["withheld"; 2]);
+
+    decide(&mut ledger, "lift", None).expect("lifted");
+    assert_eq!(ledger.events().last().expect("an event").0, "aeo.lifted");
+    assert_eq!([1, 99].map(|it| reason(&ledger, "uy-dna", it, None)), ["due"; 2]);
+}
+
+fn a_backdated_decision_changes_the_past_only_as_known_afterwards(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    let before_ms = ledger.time_ms;
+    let ago = |days: u64| before_ms - days * DAY_MS;
+    ledger.time_ms += 1;
+    decide(&mut ledger, "withhold", Some(ago(10))).expect("withheld");
+    let withheld_ms = ledger.time_ms;
+    ledger.time_ms += 1;
+    decide(&mut ledger, "lift", Some(ago(4))).expect("lifted");
+    for (recorded_ms, expected) in [
+        (before_ms, ["due", "due", "due"]),
+        (withheld_ms, ["due", "withheld", "withheld"]),
+        (u64::MAX, ["due", "withheld", "due"]),
+    ] {
+        let at =
+            |effective_ms| reason(&ledger, "uy-dna", 1, Some(AsOf { effective_ms, recorded_ms }));
+        assert_eq!([ago(10) - 1, ago(10), ago(4)].map(at), expected);
+    }
+    let lifted: BenefitAnswer = ask(&ledger, "benefit", &query("uy-dna", 1, None));
+    assert_eq!(lifted.since_ms, Some(ago(4)));
+}
+
+fn a_decision_that_changes_nothing_or_has_no_basis_is_refused(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    let now_ms = ledger.time_ms;
+    assert_eq!(code_of(decide(&mut ledger, "lift", None)), code::NOT_WITHHELD);
+    for effective_ms in [now_ms + DAY_MS, now_ms - 367 * DAY_MS] {
+        let refused = decide(&mut ledger, "withhold", Some(effective_ms));
+        assert_eq!(code_of(refused), code::EFFECTIVE_TIME_OUT_OF_RANGE);
+    }
+    let unnamed = ChangeWithholding { mra: None, ..args(1, None) };
+    // The issuer, a party that has not accepted, no party, an unknown operator, and no arrangement.
+    for (member, args) in [
+        ("br-rfb", args(1, None)),
+        ("pe-sunat", args(1, None)),
+        ("mx-anam", args(1, None)),
+        ("uy-dna", args(2, None)),
+        ("uy-dna", unnamed),
+    ] {
+        let refused = ledger.call(&supervisor(member), "withhold", &args);
+        assert_eq!(code_of(refused), code::NO_ARRANGEMENT, "{member}");
+    }
+    decide(&mut ledger, "withhold", None).expect("withheld");
+    assert_eq!(code_of(decide(&mut ledger, "withhold", None)), code::ALREADY_WITHHELD);
+    assert_eq!(code_of(decide(&mut ledger, "lift", Some(now_ms - DAY_MS))), code::NOT_WITHHELD);
+    let by_another = ledger.call(&supervisor("cl-sna"), "lift", &args(1, None));
+    assert_eq!(code_of(by_another), code::NOT_WITHHELD);
+}
+
+#[test]
+fn full_logs_end_withheld_and_fit_the_fuel_of_a_query() {
+    let mut ledger = arranged(native());
+    let early = AsOf { effective_ms: ledger.time_ms - 1, recorded_ms: u64::MAX };
+    // The alias leads to as many operators as the issuer and the party can declare.
+    for tag in 1..=2 * MAX_OPERATORS_PER_ALIAS as u8 {
+        let granted = certify(operator(tag), &format!("BR-A{tag}"));
+        ledger.call(&officer("br-rfb"), "certify", &granted).expect("granted");
+        let declarer = [("br-rfb", AliasMode::Common), ("uy-dna", AliasMode::Receiver)];
+        declare(&mut ledger, declarer[usize::from(tag % 2)], tag);
+        for method in ["withhold", "lift"].iter().cycle().take(MAX_DECISIONS as usize + 1) {
+            ledger.call(&supervisor("uy-dna"), method, &args(tag, None)).expect(method);
+        }
+    }
+    assert_eq!(code_of(decide(&mut ledger, "lift", None)), code::HISTORY_FULL);
+    assert_eq!(reason(&ledger, "uy-dna", 99, None), "withheld");
+    let args = cbor::encode(&query("uy-dna", 99, Some(early)));
+    let fuel =
+        Built("aeo").query_fuel(&mut ledger, &ContractInput { method: "benefit".into(), args });
+    assert!(fuel < CALL_FUEL, "{fuel}");
+}
