@@ -26,6 +26,7 @@ AEO = f"{UY} aeo"
 SOON = f"--effective {datetime.now(UTC).date() + timedelta(days=9)}"
 SUSPEND = f"{AEO} suspend UP-1 --reason security"
 RENEW = f"{AEO} amend UP-2 --renew-from 2025-06-01 --no-until"
+WITHHOLD = "--at br-rfb --account supervisor aeo withhold UP-2 --reason security"
 
 
 def aeo_before(network: Network) -> None:
@@ -43,10 +44,11 @@ def aeo_before(network: Network) -> None:
     network.do(f"{AEO} certify eori UY990002 UP-2 --types AEOS --roles exporter {period}")
     refused(network, RENEW, "contract-outdated")
     refused(network, f"{AEO} amend UP-2 --no-until", "contract-outdated")
+    refused(network, WITHHOLD, "contract-outdated")
 
 
 def aeo_after(network: Network) -> None:
-    """The new module advances the suspension that the old one scheduled, and renews what the old one granted."""
+    """The new module advances the suspension that the old one scheduled, and renews and withholds what the old one granted."""
     network.do(f"{SUSPEND} --follows 5")
     shown = {"authorizations": [{"standing": "suspended"}], "schedules": [{"scheduled": [{"version": 2}]}]}
     network.await_answer("--at br-rfb aeo show UP-1", shown)
@@ -54,6 +56,8 @@ def aeo_after(network: Network) -> None:
     for day, standing in (("2025-06-01", "valid"), ("2025-05-31", "expired"), ("2024-12-31", "valid")):
         shown = {"authorizations": [{"standing": standing}]}
         network.await_answer(f"--at br-rfb aeo show UP-2 --effective {day}", shown)
+    network.do(WITHHOLD)
+    network.await_answer("--at br-rfb aeo check --entry UP-2", {"rows": [{"eligible": False, "reason": "withheld"}]})
 
 
 def documents_before(network: Network) -> None:

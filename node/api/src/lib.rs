@@ -108,7 +108,8 @@ pub use ports::{
     tlog::{Tile, TileKind, TlogPort},
 };
 pub use routes::{
-    imports::ImportJob, no_fault_tolerance, openapi, read_time, router, uploads::Upload,
+    imports::ImportJob, no_fault_tolerance, openapi, read_time,
+    register::withheld::answer as withholding_answer, router, uploads::Upload,
 };
 pub use state::ApiConfig;
 pub use training::JOB_VARIABLE;

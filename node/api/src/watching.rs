@@ -27,6 +27,10 @@ pub(crate) struct Watch {
     /// can arrive long after its recording.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) findings: BTreeMap<String, u64>,
+    /// The recording times of the dismissed decisions of partners, by `party/operator`. `seen_ms` does not cover them, so
+    /// that a client which does not show them cannot dismiss them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) withholdings: BTreeMap<String, u64>,
 }
 
 /// The watch lists of one channel.

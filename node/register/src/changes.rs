@@ -1,7 +1,7 @@
 //! Authorizations that lost or regained their validity, or are going to lose it.
 
 use precinto_protocol::{
-    aeo::{AsOf, BenefitReason, Standing, StandingAuthorization},
+    aeo::{AsOf, Standing, StandingAuthorization},
     proof::Removals,
 };
 
@@ -16,7 +16,7 @@ pub enum Cause {
     /// Its validity.
     Status,
     /// These benefits, while it stayed valid. A loss that left no benefit has the reason of that time.
-    Eligibility(Benefits, Option<BenefitReason>),
+    Eligibility(Benefits, Option<&'static str>),
     /// Its validity from a time to come, when it gets this status.
     Scheduled(Standing, u64),
 }
@@ -99,6 +99,16 @@ impl Register {
                 cause: Cause::Status,
             })
         })
+    }
+
+    /// Returns the effective time of a loss of validity that was recorded only later.
+    pub fn backdated_ms(&self, change: &Change<'_>) -> Option<u64> {
+        let (of, time_ms) = (&change.authorization.authorization, change.changed_ms);
+        let then = AsOf { effective_ms: time_ms, recorded_ms: time_ms };
+        let found = self.authorization(&of.member, &of.number, then)?;
+        (change.cause == Cause::Status && found.standing != Standing::Valid)
+            .then_some(found.since_ms)
+            .filter(|it| *it < time_ms)
     }
 
     /// Returns each authorization's next suspension or ending, if it was recorded after `after_ms` and is not yet in effect.

@@ -65,7 +65,10 @@ impl Rows {
     ) -> impl Iterator<Item = (u64, Verdict, usize)> + 'a {
         let passed = view.shared_points().range(..=view.now.effective_ms).count();
         let aliases = view.register.aliases_set;
-        let context = Some(fingerprint(&(view.register.mras(), view.removals, passed, aliases)));
+        let decisions = view.removals.withholdings().recorded();
+        let decided = decisions.partition_point(|it| *it <= view.now.recorded_ms);
+        let former = view.removals.former();
+        let context = Some(fingerprint(&(view.register.mras(), former, passed, aliases, decided)));
         if std::mem::replace(&mut self.context, context) != context {
             self.stamps.clear();
         }
@@ -110,12 +113,16 @@ impl<'a> View<'a> {
         let results = results
             .map(|it| (&it.query.mra, it.answer.reason, it.answer.since_ms, &it.types, &it.roles));
         let status = self.removals.authorization(&verdict.authorization, self.now);
+        let operator = verdict.authorization.authorization.operator;
+        let withheld = self.removals.withholdings().in_force(operator, self.now);
+        let withheld = withheld.filter(|it| verdict.is_own || it.decision.party == self.party);
         fingerprint(&(
             entry.key(),
             entry.stamp(),
             status,
             Vec::from_iter(results),
             self.tags(verdict),
+            Vec::from_iter(withheld),
         ))
     }
 
@@ -142,11 +149,18 @@ impl<'a> View<'a> {
     }
 
     /// Returns the reason why a change at a time left no benefit, under an arrangement that gave some until then.
-    fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<BenefitReason> {
+    fn refusal(&self, entry: &Entry, time_ms: u64) -> Option<&'static str> {
         let after = self.verdict(entry, then(time_ms)).filter(|it| !it.is_due())?;
         let before = self.verdict(entry, then(time_ms - 1))?.arrangements;
         let gave = before.iter().find(|it| it.answer.reason == BenefitReason::Due)?;
-        Some(after.arrangements.iter().find(|it| it.query.mra == gave.query.mra)?.answer.reason)
+        Some(
+            after
+                .arrangements
+                .iter()
+                .find(|it| it.query.mra == gave.query.mra)?
+                .answer
+                .reason_name(),
+        )
     }
 
     /// Returns the losses and gains of benefits after `after_ms` that still hold, of authorizations that stayed valid.
@@ -197,9 +211,9 @@ impl<'a> View<'a> {
         points.retain(|it| after_ms < *it && *it <= self.now.effective_ms);
         let change = |mra: &Mra, partner: &String| {
             let applies = |time_ms| {
-                let (question, former) =
-                    (Question::new(Hash::ZERO, then(time_ms)), self.removals.former());
-                let result = question.evaluate(mra, (self.party, partner), None, former);
+                let question = Question::new(Hash::ZERO, then(time_ms));
+                let result =
+                    question.evaluate_with(mra, (self.party, partner), None, self.removals);
                 result.is_some_and(|it| it.answer.reason == BenefitReason::UnknownOperator)
             };
             let changed_ms = *points.iter().rfind(|it| applies(**it - 1) != applies(**it))?;

@@ -1,4 +1,4 @@
-//! Partners' control results with an irregularity, and the firms and containers that they name.
+//! Own and partners' control results with an irregularity, and the firms and containers that they name.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -162,7 +162,7 @@ pub struct FindingLinks {
     all: BTreeMap<FindingKey, Linked>,
     by_trader: BTreeSet<(Hash, FindingKey)>,
     by_container: BTreeSet<(String, FindingKey)>,
-    /// The changes of the findings that name an authorization.
+    /// The changes of the partners' findings that name an authorization.
     journal: Journal<FindingKey>,
     /// The last change of [`Findings`] that is linked.
     followed: u64,
@@ -186,7 +186,7 @@ impl FindingLinks {
                 }
             }
             let linked = findings.all.get(key).map(|it| link(it, checker, party));
-            let naming = linked.as_ref().filter(|it| !it.named.is_empty());
+            let naming = linked.as_ref().filter(|it| !it.named.is_empty() && key.0 != party);
             self.journal.set(key.clone(), naming.map(|it| fingerprint(&(&it.finding, &it.named))));
             let Some(linked) = linked else { continue };
             self.by_trader.extend(linked.traders.iter().map(|it| (*it, key.clone())));
@@ -203,7 +203,8 @@ impl FindingLinks {
         self.journal.newest()
     }
 
-    /// Returns the findings that name or named an authorization and changed after a number; `None` for one that is gone.
+    /// Returns the partners' findings that name or named an authorization and changed after a number; `None` for one that
+    /// is gone.
     pub fn after(&self, number: u64) -> impl Iterator<Item = (u64, &FindingKey, Option<&Linked>)> {
         self.journal.after(number).map(|(number, key)| (number, key, self.all.get(key)))
     }

@@ -65,6 +65,15 @@ impl Checker<'_> {
         self.join(vec![(scheme, identifier.into())], Vec::new(), party)
     }
 
+    /// Returns the other tags of an operator's firm, and those of the firms that succeed its annulled authorizations.
+    pub fn related(&self, operator: Hash, party: &str) -> BTreeSet<Hash> {
+        let successors =
+            self.register.held_by(&operator).flat_map(|it| self.register.successors(it));
+        let mut tags = self.join(Vec::new(), successors.chain([operator]).collect(), party).tags;
+        tags.remove(&operator);
+        tags
+    }
+
     /// Returns the firms of some identifiers, and those with a name that a request mentions. A firm may come twice.
     pub fn mentioned<'s>(
         &'s self,

@@ -4,7 +4,7 @@
 //! ```text
 //! ledger --> Register (histories, aliases, arrangements) --+--> Checker: an Entry --> Checked
 //! vault ---> NameIndex (names, further identifiers) -------+--> Register::page, Register::changes, View
-//! vault ---> Findings (partners' irregular results) -------+--> FindingLinks: findings by firm and container
+//! vault ---> Findings (irregular control results) ---------+--> FindingLinks: findings by firm and container
 //! ```
 //! [`Readings`] are the possible interpretations of a typed text as identifiers or an authorization number. A
 //! [`Checker`] looks them up, and then looks up the text as a name.

@@ -288,6 +288,12 @@ impl Register {
         [&*of.number].into_iter().chain(predecessor(&of.number).filter(is_annulled)).map(bare)
     }
 
+    /// Returns the operators of the authorizations that succeed an annulled one.
+    pub(crate) fn successors(&self, of: &Authorization) -> Vec<Hash> {
+        let holders = self.bare_numbers(of).flat_map(|it| self.holders_of(&it));
+        holders.filter(|tag| self.held_by(tag).any(|it| succeeds(it, of))).collect()
+    }
+
     /// Returns the operators that have one of those numbers.
     pub(crate) fn holders_of(&self, bare_number: &str) -> Vec<Hash> {
         let entries = self.by_bare_number.get(bare_number).into_iter().flatten();
@@ -334,8 +340,14 @@ impl Register {
         entries.filter_map(|at| self.standing(*at, as_of)).filter(is_reached).collect()
     }
 
+    /// Returns the authorizations under an operator's own tag that were recorded by then.
+    pub fn of_operator(&self, operator: &Hash, as_of: AsOf) -> Vec<StandingAuthorization> {
+        let entries = self.by_operator.get(operator).into_iter().flatten();
+        entries.filter_map(|at| self.standing(*at, as_of)).collect()
+    }
+
     /// Returns the authorizations of all members that have a number.
-    pub(crate) fn numbered(&self, number: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
+    pub fn numbered(&self, number: &str, as_of: AsOf) -> Vec<StandingAuthorization> {
         let entries = self.by_number.get(number).into_iter().flatten();
         entries.filter_map(|at| self.standing(*at, as_of)).collect()
     }

@@ -1,4 +1,4 @@
-//! Links partners' findings to the operators of the register, for the explorer's Today page, the feed and list checks.
+//! Links findings to the operators of the register, for the explorer's Today page, the feed and list checks.
 
 use std::{
     collections::BTreeSet,
@@ -10,6 +10,7 @@ use precinto_protocol::{
     aeo::{self, Scheme},
     agreements::{RecordRef, reading::Content},
     hash::Hash,
+    identity::Role,
 };
 use precinto_records::RecordType;
 use precinto_register::{Checked, Checker, Finding, FindingLinks, Linked, Match, Named};
@@ -25,7 +26,7 @@ use crate::{
     routes::{filters::removals, records::check_reader},
 };
 
-/// A partner's control result with an irregularity.
+/// A control result with an irregularity.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FindingAnswer {
     /// Id of the member that owns the result.
@@ -60,6 +61,16 @@ impl From<&Finding> for FindingAnswer {
             categories: it.categories.iter().map(|it| it.name()).collect(),
         }
     }
+}
+
+/// The partners whose results are never findings.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct Unpermitted {
+    /// Ids of the partners that share control results, but neither for `mutual-recognition` nor for `joint-operation`. Their
+    /// results are not among the findings.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    findings_not_permitted: Vec<String>,
 }
 
 /// The links of one channel, shared between requests.
@@ -149,19 +160,27 @@ impl Linker {
             entries.iter().map(count).collect()
         });
         let counts = counts.await?;
-        self.report(Reader::of(caller), read).await?;
+        self.report(caller.roles().iter().copied().collect(), read).await?;
         Ok(counts)
     }
 
-    /// Counts one read of each finding for its owner's access report.
+    /// Returns the partners whose results raise no alert, for a response that `has_findings`.
+    pub(crate) async fn unpermitted(&self, has_findings: bool) -> Result<Unpermitted, ApiError> {
+        let findings_not_permitted =
+            if has_findings { self.search.without_alerts().await? } else { Vec::new() };
+        Ok(Unpermitted { findings_not_permitted })
+    }
+
+    /// Counts one read of each finding, by a reader with these roles, for its owner's access report.
     pub(crate) async fn report(
         &self,
-        reader: Reader,
+        roles: Vec<Role>,
         findings: Vec<Arc<Finding>>,
     ) -> Result<(), ApiError> {
         let keys: BTreeSet<_> = findings.iter().map(|it| it.key.clone()).collect();
         let record = |(owner, id)| RecordRef { owner, record_type: RecordType::ControlResult, id };
         let records = keys.into_iter().map(record).collect();
+        let reader = Reader { roles, purpose: None, trains: false, alerts: true };
         Ok(self.records.note_reads(reader, Content::Document, records).await?)
     }
 }

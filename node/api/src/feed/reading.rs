@@ -16,10 +16,7 @@ use crate::{
     codes,
     error::ApiError,
     model::AsOf,
-    ports::{
-        feed::ChangesQuestion, port::NodePort, reader::Reader, records::RecordsPort,
-        search::SearchPort,
-    },
+    ports::{feed::ChangesQuestion, port::NodePort, records::RecordsPort, search::SearchPort},
     routes::{aeo::names::Names, filters::removals, register::rows::Rows},
 };
 
@@ -178,10 +175,7 @@ impl StateFeed {
         });
         match read.await {
             Ok(shown) if shown.is_empty() => Ok(()),
-            Ok(shown) => {
-                let roles = page.wanted.roles.clone();
-                self.findings.report(Reader { roles, purpose: None, trains: false }, shown).await
-            }
+            Ok(shown) => self.findings.report(page.wanted.roles.clone(), shown).await,
             Err(error) if error.problem().code == codes::INDEX_INCOMPLETE => {
                 page.more = true;
                 Ok(())

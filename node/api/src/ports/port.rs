@@ -102,6 +102,11 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
     /// Returns the channel's removed members, by id.
     fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>>;
 
+    /// Returns all decisions to withhold operators' benefits, or to lift a withholding, in the order of their recording.
+    fn withholdings(
+        &self,
+    ) -> PortFuture<'_, std::sync::Arc<precinto_protocol::aeo::withholding::Withholdings>>;
+
     /// Returns the channel's nodes by id, with their status as this node sees it.
     fn nodes(&self) -> PortFuture<'_, Vec<NodeView>>;
 

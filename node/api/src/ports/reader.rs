@@ -13,11 +13,14 @@ pub struct Reader {
     pub purpose: Option<Purpose>,
     /// Whether the request is for training data.
     pub trains: bool,
+    /// Whether the node shows the record as an alert, or counts it against a firm.
+    pub alerts: bool,
 }
 
 impl Reader {
     pub(crate) fn of(caller: &Caller) -> Reader {
-        Reader { roles: caller.roles().iter().copied().collect(), purpose: None, trains: false }
+        let roles = caller.roles().iter().copied().collect();
+        Reader { roles, purpose: None, trains: false, alerts: false }
     }
 
     pub(crate) fn training(caller: &Caller) -> Reader {

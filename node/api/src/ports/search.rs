@@ -36,8 +36,11 @@ pub trait SearchPort: Send + Sync + 'static {
     /// Returns the names that the member may use now; `index-incomplete` if that takes longer than `within`.
     fn names(&self, within: Duration) -> PortFuture<'_, Held<NameIndex>>;
 
-    /// Returns the partners' findings that the member may use now; `index-incomplete` if that takes longer than `within`.
+    /// Returns the findings that may raise an alert now; `index-incomplete` if that takes longer than `within`.
     fn findings(&self, within: Duration) -> PortFuture<'_, Held<Findings>>;
+
+    /// Returns the partners that share control results, but for no purpose that permits alerts.
+    fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>>;
 
     /// Finds up to `limit` operators whose name matches `text`, and up to `limit` whose name is similar.
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches>;

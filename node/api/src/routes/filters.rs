@@ -17,9 +17,9 @@ pub(super) async fn members(node: &dyn NodePort) -> Result<Vec<MemberId>, ApiErr
     Ok(node.members().await?.into_iter().chain(former).map(|it| it.id).collect())
 }
 
-/// Returns the removals of members. Read them after the data that they apply to, so that none is missed.
+/// Returns the removals of members, and the withholdings. Read them after the data that they apply to, so that none is missed.
 pub(crate) async fn removals(node: &dyn NodePort) -> Result<Removals, ApiError> {
-    Ok(Removals::new(node.former_members().await?))
+    Ok(Removals::new(node.former_members().await?).with_withholdings(node.withholdings().await?))
 }
 
 /// Refuses a parameter that names neither a member nor a former member.

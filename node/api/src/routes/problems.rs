@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::{Json, extract::State};
 use precinto_protocol::{
-    aeo::{self, schedule::RENEWING_REVISION},
+    aeo::{self, withholding::WITHHOLDING_REVISION},
     governance::{self, Configuration},
     limits::{GOVERNED_VERSION, NEWEST_VERSION},
     records::WithdrawNewest,
@@ -268,7 +268,7 @@ async fn outdated_contracts(
 ) -> Result<Vec<&'static str>, ApiError> {
     let mut outdated = Vec::new();
     if configuration.contract(aeo::CONTRACT).is_some()
-        && revision(&*channel.node).await? < RENEWING_REVISION
+        && revision(&*channel.node).await? < WITHHOLDING_REVISION
     {
         outdated.push(aeo::CONTRACT);
     }

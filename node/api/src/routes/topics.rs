@@ -11,7 +11,7 @@ const BUILT_IN: [(&str, &str); 11] = [
     (
         "aeo",
         "certified amended suspended reinstated revoked withdrawn annulled proposed declined \
-         alias-declared alias-retired mra-proposed mra-accepted mra-left",
+         alias-declared alias-retired mra-proposed mra-accepted mra-left withheld lifted",
     ),
     ("aeo-details", "notarized corrected withdrawn"),
     (

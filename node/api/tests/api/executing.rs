@@ -4,14 +4,20 @@ use std::{cell::RefCell, collections::BTreeSet};
 
 use minicbor::{Encode, Encoder, encode};
 use precinto_api::{NodeError, OfficerCall, QueryAnswer, QueryCall};
-use precinto_contract::testing::{MockLedger, signer};
+use precinto_contract::{
+    Host, Key,
+    testing::{MockLedger, signer},
+};
 use precinto_protocol::{
     aeo::{
-        AcceptMra, AeoType, Date, Decide, MraTerms, ProposeMra, SupplyChainRole,
+        ALIAS, AcceptMra, AeoType, Date, Decide, MRA, MraTerms, ProposeMra, ReasonClass,
+        SupplyChainRole,
         query::{HistoryQuery, ListFilter, ListPage, ListQuery, PendingPage, PendingQuery},
         standing::Recorded,
+        withholding::{ChangeWithholding, RecordedWithholding, WITHHOLDINGS},
     },
     cbor,
+    hash::Hash,
     identity::Role,
     outcome::Outcome,
     state::RecordLogEntry,
@@ -94,6 +100,30 @@ pub(crate) fn approve_all() {
     });
 }
 
+/// Has a party withhold an operator's benefits, or lift that, from a day on or else now.
+pub(crate) fn withhold(party: &str, operator: Hash, withholds: bool, from: Option<Date>) {
+    let args = ChangeWithholding {
+        operator,
+        mra: Some("south".into()),
+        effective_ms: from.map(Date::start_ms),
+        class: ReasonClass::Security,
+        reference: String::new(),
+        result: None,
+    };
+    let method = if withholds { "withhold" } else { "lift" };
+    with(|it| it.call(&[signer(party, &[Role::Supervisor])], method, &args).unwrap());
+}
+
+/// Returns all decisions to withhold or to lift, oldest first.
+pub(crate) fn withholdings() -> Vec<RecordedWithholding> {
+    let read = |ledger: &mut MockLedger| {
+        let (host, key) = (&*ledger.host() as &dyn Host, Key::new(WITHHOLDINGS));
+        let entries = (0..).map_while(|index| host.log_read(&key, index));
+        entries.map(|it| RecordedWithholding::read(&it).unwrap()).collect()
+    };
+    with(read).unwrap_or_default()
+}
+
 /// Returns the histories of up to 100 authorizations with up to 100 versions, by issuer and number.
 pub(crate) fn histories() -> Vec<Vec<Recorded>> {
     let read = |ledger: &mut MockLedger| {
@@ -126,6 +156,12 @@ pub(crate) fn histories() -> Vec<Vec<Recorded>> {
 pub(crate) fn register() -> Register {
     let mut register = Register::default();
     histories().into_iter().for_each(|it| register.set_history(it));
-    with(|it| register.advance(it.height(), it.time_ms));
+    with(|ledger| {
+        let host = &*ledger.host() as &dyn Host;
+        let values = |prefix| host.scan(&Key::new(prefix), None, 100).into_iter().map(|it| it.1);
+        values(MRA).for_each(|it| register.set_mra(cbor::decode(&it).unwrap()));
+        values(ALIAS).for_each(|it| register.set_alias(cbor::decode(&it).unwrap()));
+        register.advance(ledger.height(), ledger.time_ms);
+    });
     register
 }

@@ -79,8 +79,11 @@ impl FakeNode {
         let (heights, closed) = watch::channel(HEIGHT);
         FakeNode {
             seen: Mutex::new(Seen {
-                answers: [("revision".into(), cbor::encode(&aeo::schedule::RENEWING_REVISION))]
-                    .into(),
+                answers: [(
+                    "revision".into(),
+                    cbor::encode(&aeo::withholding::WITHHOLDING_REVISION),
+                )]
+                .into(),
                 ..Seen::default()
             }),
             heights: Mutex::new(Some(heights)),
@@ -107,7 +110,8 @@ impl FakeNode {
     /// Whether a query asks for the revision, and the test has set an earlier one.
     fn is_outdated(&self, call: &QueryCall) -> bool {
         call.method == "revision"
-            && self.seen().answers["revision"] != cbor::encode(&aeo::schedule::RENEWING_REVISION)
+            && self.seen().answers["revision"]
+                != cbor::encode(&aeo::withholding::WITHHOLDING_REVISION)
     }
 
     /// Adds an event of a new block of its own.
@@ -377,6 +381,10 @@ impl NodePort for FakeNode {
 
     fn genesis(&self) -> Vec<u8> {
         cbor::encode(&genesis())
+    }
+
+    fn withholdings(&self) -> PortFuture<'_, std::sync::Arc<aeo::withholding::Withholdings>> {
+        ready(Ok(std::sync::Arc::new(crate::executing::withholdings().into_iter().collect())))
     }
 
     fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>> {

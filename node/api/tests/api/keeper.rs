@@ -487,6 +487,10 @@ impl SearchPort for FakeKeeper {
         Box::pin(async { Ok(Box::new(Box::<precinto_register::Findings>::default()) as Held<_>) })
     }
 
+    fn without_alerts(&self) -> PortFuture<'_, Vec<String>> {
+        Box::pin(async { Ok(Vec::new()) })
+    }
+
     fn find_names(&self, _: String, _: usize) -> PortFuture<'_, NameMatches> {
         Box::pin(async { Ok(NameMatches::default()) })
     }

@@ -45,4 +45,5 @@ mod tls;
 mod transactions;
 mod users;
 mod webhooks;
+mod withholdings;
 mod years;

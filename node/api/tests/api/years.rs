@@ -1,4 +1,5 @@
-//! Ten years of monthly national lists. After each import, a partner's eligibility equals a model of the lists.
+//! Ten years of monthly national lists, and of a partner's withholdings. After each import, the partner's eligibility
+//! equals a model of both.
 //!
 //! `schemas/vectors/years.json` has the resulting histories with the model's results. The three verifiers must derive
 //! those results from a signed proof of the histories, which `sdk/protocol/tests/proof/years.rs` builds.
@@ -6,12 +7,17 @@
 
 use std::collections::BTreeSet;
 
-use precinto_protocol::{aeo::Date, cbor, hash::sha256};
+use precinto_protocol::{
+    aeo::{Date, Scheme, lookup_tag},
+    cbor,
+    hash::sha256,
+};
 use serde_json::{Value, json};
 
 use crate::{
     executing,
-    national::{day, import, reason, row, suspend_missing},
+    fake::LOOKUP_KEY,
+    national::{day, duns, import, reason, row, suspend_missing},
     support::api,
 };
 
@@ -40,6 +46,8 @@ struct Model {
     /// The day from which the operator is out or in again, in the order of the lists.
     out: Vec<(u32, bool)>,
     /// The same for its consent.
+    silent: Vec<(u32, bool)>,
+    /// The same for Brazil's withholding.
     withheld: Vec<(u32, bool)>,
     was_omitted: bool,
 }
@@ -55,7 +63,18 @@ impl Model {
     }
 
     fn is_eligible(&self, day: u32) -> bool {
-        self.is_in_force(day) && !on(&self.withheld, day)
+        self.is_in_force(day) && !on(&self.silent, day) && !on(&self.withheld, day)
+    }
+
+    /// Lets Brazil withhold now and then, or lift a withholding, with effect from up to 50 days ago.
+    fn decide(&mut self, operator: usize, today: u32, dice: &[u8; 32]) {
+        let open = self.withheld.last().filter(|it| it.1).map(|it| it.0);
+        if dice[0] < if open.is_some() { 48 } else { 8 } {
+            let from = (today - u32::from(dice[1] % 50)).max(open.unwrap_or(0));
+            let tag = lookup_tag(&LOOKUP_KEY, Scheme::Duns, &duns(operator));
+            executing::withhold("br-rfb", tag, open.is_none(), Some(Date(from)));
+            self.withheld.push((from, open.is_none()));
+        }
     }
 
     fn read(&mut self, listed: &Listed, today: u32) {
@@ -69,7 +88,7 @@ impl Model {
         // Only a renewal has both another first and another last day.
         self.periods.pop_if(|it| it.0 == listed.from || it.1 == listed.until);
         self.periods.push((listed.from, listed.until));
-        self.withheld.push((today, !listed.consent));
+        self.silent.push((today, !listed.consent));
         if self.was_omitted && listed.until >= today {
             self.out.push((today, false));
             self.was_omitted = false;
@@ -192,6 +211,9 @@ async fn the_ledger_follows_ten_years_of_lists() {
         }
         for (operator, (listed, model)) in operators.iter_mut().enumerate() {
             model.read(listed, today);
+            if listed.status != "ended" {
+                model.decide(operator, today, &dice(operator, 3));
+            }
             let dice = dice(operator, 2).map(u32::from);
             if listed.status == "ended"
                 && listed.since.is_some_and(|it| it + 200 < today)
@@ -209,13 +231,21 @@ async fn the_ledger_follows_ten_years_of_lists() {
                     Date(asked),
                     Date(today)
                 );
+                seen.insert(found);
                 questions.push((format!("N-{operator}"), today, asked, expected));
             }
         }
     }
-    for kind in
-        ["renewal", "extension", "correction", "suspend", "reinstate", "revoke", "not-listed"]
-    {
+    for kind in [
+        "renewal",
+        "extension",
+        "correction",
+        "suspend",
+        "reinstate",
+        "revoke",
+        "not-listed",
+        "withheld",
+    ] {
         assert!(seen.contains(kind), "the seed gives no {kind}");
     }
     keep_vectors(&questions);
@@ -223,16 +253,23 @@ async fn the_ledger_follows_ten_years_of_lists() {
 
 /// Compares the vectors with their file; `UPDATE_VECTORS` writes that file.
 fn keep_vectors(questions: &[(String, u32, u32, bool)]) {
-    let mut lines = Vec::new();
+    let (mut lines, decisions) = (Vec::new(), executing::withholdings());
     for history in executing::histories() {
         let number = &history[0].transition.authorization.number;
         let own: Vec<_> =
             questions.iter().filter(|it| it.0 == *number).map(|it| (it.1, it.2, it.3)).collect();
+        let operator = history[0].transition.authorization.operator;
+        let withholdings: Vec<_> = (decisions.iter().filter(|it| it.decision.operator == operator))
+            .map(|it| (it.recorded_ms, hex::encode(cbor::encode(&it.decision))))
+            .collect();
         let history: Vec<_> = history
             .iter()
             .map(|it| (it.recorded_ms, hex::encode(cbor::encode(&it.transition))))
             .collect();
-        lines.push(json!({ "history": history, "known_day_eligible": own }).to_string());
+        lines.push(
+            json!({ "history": history, "withholdings": withholdings, "known_day_eligible": own })
+                .to_string(),
+        );
     }
     let text = format!("[\n{}\n]\n", lines.join(",\n"));
     if std::env::var_os("UPDATE_VECTORS").is_some() {

@@ -88,7 +88,7 @@ fn exporters() -> World {
 }
 
 fn cause(role: SupplyChainRole, reason: Option<BenefitReason>) -> Cause {
-    Cause::Eligibility([(AeoType::S, role)].into(), reason)
+    Cause::Eligibility([(AeoType::S, role)].into(), reason.map(BenefitReason::name))
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod pacing;
 mod proofs;
 mod submissions;
 mod transactions;
+mod withholdings;
 mod writes;
 
 use std::{
@@ -25,7 +26,7 @@ use precinto_exchange::VaultError;
 use precinto_execution::{CodeSource, Queries, Query, QueryAt, QueryError, Registry};
 use precinto_network::NetworkHandle;
 use precinto_protocol::{
-    aeo::{self, identifier::MAX_IDENTIFIER_CHARS},
+    aeo::{self, identifier::MAX_IDENTIFIER_CHARS, withholding::Withholdings},
     block::{BlockRange, Origin},
     cbor,
     checkpoint::SignedCheckpoint,
@@ -116,6 +117,8 @@ pub(super) struct Port {
     pub metrics: Arc<Metrics>,
     /// Who holds which blocks.
     pub history: Arc<History>,
+    /// The parties' withholdings.
+    pub withholdings: withholdings::LiveWithholdings,
     /// The channel's lookup key.
     pub lookup_key: Zeroizing<[u8; 32]>,
 }
@@ -281,6 +284,10 @@ impl NodePort for SharedPort {
         &self,
     ) -> BoxFuture<'_, Result<Vec<precinto_protocol::governance::FormerMember>, NodeError>> {
         self.read(|_, view| Ok(Registry::new(&StatePort(view)).former_members()?))
+    }
+
+    fn withholdings(&self) -> BoxFuture<'_, Result<Arc<Withholdings>, NodeError>> {
+        self.read(|port, view| port.withholdings.current(&StatePort(view)))
     }
 
     fn nodes(&self) -> BoxFuture<'_, Result<Vec<NodeView>, NodeError>> {

@@ -214,7 +214,7 @@ impl History {
         let (node, number) = (self.pick(issuers), self.pick(&["1", "2"]));
         // Such a change takes effect during a later step.
         let effective = self.pick(&[None, Some((now_ms() + 300).to_string())]);
-        match self.pick(&[0, 0, 1, 2, 2, 2, 3, 4, 5, 6]) {
+        match self.pick(&[0, 0, 1, 2, 2, 2, 3, 4, 5, 6, 6, 7]) {
             0 => {
                 let body = json!({ "class": "criteria", "effective": effective });
                 self.authorization(node, self.pick(&["/suspend", "/reinstate"]), body, number)
@@ -251,6 +251,17 @@ impl History {
                 drop(
                     supervisor.change_agreement(&self.agreements[&node], action, Some(WAIT)).await,
                 );
+            }
+            6 => {
+                // Brazil decides on a partner's operator, or the partner on Brazil's.
+                let (party, issuer, number) =
+                    self.pick(&[(READER, node, number), (node, READER, "7")]);
+                let member = self.network.member(issuer);
+                let body = json!({ "member": member, "number": number, "class": "security" });
+                let by = (party, "supervisor");
+                if self.write(by, "aeo/withholdings", body.clone()).await.is_none() {
+                    self.write(by, "aeo/withholdings/lift", body).await;
+                }
             }
             _ => {
                 let path = format!("aeo/mras/m{node}/leave");
@@ -361,6 +372,21 @@ async fn a_consumer_of_the_feed_equals_the_node() {
     assert!(!history.consumer.items.contains_key(&key));
 }
 
+async fn only_the_owner_counts_a_result_that_is_shared_for_training(history: &History) {
+    let network = &history.network;
+    let path = format!("records/{TYPE}/{}?member=uy-dna", history.filed[0].1);
+    let has_arrived = async || get(network, &path).await?["record"].is_object().then_some(());
+    eventually("the seizure", PATIENCE, has_arrived).await;
+    let check = async |node| {
+        let body = Some(json!({ "entries": ["DUNS 150000017"] }));
+        let it = call(network, (node, "officer"), "aeo/check?findings=true", body).await.unwrap();
+        json!([it["rows"][0]["findings"], it["findings_not_permitted"]])
+    };
+    assert_eq!(check(READER).await, json!([0, ["cl-sna", "uy-dna"]]));
+    assert_eq!(check(1).await, json!([1, ["br-rfb"]]));
+    assert_eq!(get(network, "aeo/changes").await.unwrap()["total_findings"], 0);
+}
+
 /// Uruguay seizes goods of Brazil's AEO number 7.
 async fn a_seizure_reaches_the_issuer_and_the_declaration(history: &mut History) {
     let (port, output) = (localhost_port(), history.network.root().join("pages"));
@@ -384,6 +410,8 @@ async fn a_seizure_reaches_the_issuer_and_the_declaration(history: &mut History)
     };
     let seized = seizure("SEIZED", 0, "150000017");
     history.file(1, seized.clone()).await;
+    only_the_owner_counts_a_result_that_is_shared_for_training(history).await;
+    history.agree(1, "alerts".into(), &[], "joint-operation", None).await;
     delivered("finding").await;
     let (id, found) = (history.filed[0].1.clone(), changes(history, &["--dismiss"]));
     let operator = &found[0]["operators"][0];

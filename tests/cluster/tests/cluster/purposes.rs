@@ -18,7 +18,7 @@ use precinto_protocol::{
 use serde_json::Value;
 
 use crate::{
-    commands::run,
+    commands::{json as cli, run},
     exchange::{TYPE, arrived, file, file_images, finding},
     reading::in_time,
 };
@@ -244,7 +244,7 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
 
     let narrow = SharingTerms {
         shares: both(&["/author"], &["/images/*/sha256"]),
-        purposes: vec!["joint-operation".into()],
+        purposes: vec!["operator-training".into(), "joint-operation".into()],
         replaces: Some("wide".into()),
         ..terms(results(&[]))
     };
@@ -267,6 +267,13 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
     }
     assert_eq!(chunk("supervisor", 1).await.unwrap_err().code(), Some("unknown-file"));
 
+    // The result names this exporter, so it is an alert for the issuer.
+    let grant =
+        "aeo certify ec-ruc 1760013210001 UY-P --types AEOS --roles exporter --from 2026-01-01";
+    cli(network, &Vec::from_iter(grant.split(' ')));
+    let alerts = cli(network, &["--account", "analyst", "aeo", "changes"]);
+    assert_eq!(alerts["findings"][0]["id"], id, "{alerts}");
+
     chief.change_agreement("narrow", "suspend", Some(WAIT)).await.unwrap();
     let uncovered = arrived(&at("auditor"), "P-1").await;
     assert!(uncovered.sharing.unwrap().agreements.is_empty());
@@ -288,9 +295,10 @@ async fn every_route_follows_the_agreement_in_force(network: &Network) {
     let last =
         async || Some(reports(TYPE, &id).await).filter(|it| it.contains("auditor document: "));
     let expected = [
+        "analyst document: joint-operation",
         "auditor document: ",
         "inspector document: risk-model-training",
-        "supervisor document: joint-operation",
+        "supervisor document: operator-training+joint-operation",
     ];
     assert_eq!(in_time("the last report", &owner, last).await, expected.map(String::from).into());
     let expected = ["training document: risk-model-training", "training file: risk-model-training"];

@@ -1,16 +1,20 @@
 //! JSON types of authorizations and related data, for responses and events.
 
 use precinto_protocol::{
-    aeo::{self, Alias, Authorization, Mra, PendingAction, Person, Standing, Terms, Transition},
+    aeo::{
+        self, Alias, Authorization, Mra, PendingAction, Person, Standing, Terms, Transition,
+        withholding::RecordedWithholding,
+    },
     cbor,
     outcome::Event,
     proof::{ISSUER_LEFT, Removals},
 };
+use precinto_wire::withholdings::WithholdingAnswer;
 use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::names::OperatorDetailsAnswer;
-use crate::model::AsOf;
+use crate::{model::AsOf, routes::register::withheld};
 
 /// The ledger state and the bitemporal times on which a response is based.
 #[derive(Debug, Clone, Copy, Serialize, ToSchema)]
@@ -484,6 +488,9 @@ pub(crate) struct AeoPayload {
     /// Payload of `aeo.mra-proposed`, `aeo.mra-accepted` and `aeo.mra-left`.
     #[serde(skip_serializing_if = "Option::is_none")]
     mra: Option<MraAnswer>,
+    /// Payload of `aeo.withheld` and `aeo.lifted`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withholding: Option<WithholdingAnswer>,
 }
 
 impl AeoPayload {
@@ -506,6 +513,11 @@ impl AeoPayload {
             }
             "aeo.mra-proposed" | "aeo.mra-accepted" | "aeo.mra-left" => {
                 payload.mra = cbor::decode::<Mra>(bytes).ok().map(MraAnswer::from);
+            }
+            "aeo.withheld" | "aeo.lifted" => {
+                let recorded = |decision| RecordedWithholding { recorded_ms: time_ms, decision };
+                payload.withholding =
+                    cbor::decode(bytes).ok().map(|it| withheld::answer(&recorded(it)));
             }
             _ => {
                 let transition = cbor::decode::<Transition>(bytes).ok();

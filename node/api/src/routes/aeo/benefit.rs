@@ -13,6 +13,7 @@ use precinto_protocol::{
     genesis::is_member_id,
     proof::question::Subject,
 };
+use precinto_wire::withholdings::WithholdingAnswer;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -36,6 +37,7 @@ use crate::{
             times,
         },
         filters,
+        register::withheld,
     },
     state::AppState,
 };
@@ -85,7 +87,8 @@ pub(crate) struct BenefitParams {
 pub(crate) struct BenefitAnswer {
     /// Whether the operator is eligible for the benefit.
     due: bool,
-    /// Reason code: `due` if the operator is eligible, otherwise the reason for ineligibility.
+    /// Reason code: `due` if the operator is eligible, otherwise the reason for ineligibility. `withheld` means that only
+    /// the member's withholding stands in the way.
     #[schema(example = "suspended")]
     reason: String,
     /// The reason as a human-readable sentence.
@@ -96,6 +99,9 @@ pub(crate) struct BenefitAnswer {
     /// The authorization on which the decision is based, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     authorization: Option<StandingAnswer>,
+    /// The member's withholding of the operator's benefits, if one is in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld: Option<WithholdingAnswer>,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
@@ -155,8 +161,10 @@ pub(crate) async fn benefit(
     let id = MraQuery { id: query.mra.clone() };
     let (mra, _): (Option<Mra>, _) = ask(&*node, "mra", &id, ConsistencyParam::Local).await?;
     let reached: Vec<_> = found.operators.into_iter().flat_map(|it| it.authorizations).collect();
-    let answer = aeo::benefit::benefit(&query, found.as_of, mra.as_ref(), &reached);
     let removals = filters::removals(&*node).await?;
+    let withholdings = removals.withholdings();
+    let answer =
+        aeo::benefit::benefit_with(&query, found.as_of, mra.as_ref(), &reached, withholdings);
     let answer = answer.after_removals(&query, removals.former());
     let asked = json!({
         "operator": query.tag.to_hex(), "partner": query.partner,
@@ -189,9 +197,11 @@ pub(crate) async fn benefit(
     }
     let as_of = AsKnown::new(at, answer.as_of);
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
+    let withheld = |it| withheld::in_force(&removals, it, &query.member, answer.as_of);
     let answer = BenefitAnswer {
+        withheld: answer.authorization.as_ref().and_then(withheld),
         due: answer.is_due(),
-        reason: answer.reason.to_string(),
+        reason: answer.reason_name().into(),
         explanation: aeo::benefit::explain_with(&query, &answer, &removals),
         since_ms: answer.since_ms,
         issuer_left_ms: left_ms(&query.partner),

@@ -8,6 +8,7 @@ use precinto_protocol::aeo::{
     eligibility::{Eligibility, Question},
     query::{MraPage, MrasQuery, NumberQuery},
 };
+use precinto_wire::withholdings::WithholdingAnswer;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
@@ -26,6 +27,7 @@ use crate::{
     routes::{
         common::{calls::ask, times},
         filters::removals,
+        register::withheld,
     },
 };
 
@@ -55,6 +57,9 @@ pub(crate) struct EligibilityAnswer {
     /// One entry for each arrangement to which this node's member and the issuer are both parties,
     /// sorted by id. Empty for the member's own authorizations.
     arrangements: Vec<ArrangementEligibility>,
+    /// This member's withholding of the operator's benefits, if one is in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld: Option<WithholdingAnswer>,
     /// Time at which the issuer was removed from the network, if it was, Unix time in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     issuer_left_ms: Option<u64>,
@@ -108,11 +113,17 @@ pub(crate) async fn eligibility(
     let question = Question::new(standing.authorization.operator, as_of);
     let (shared, removals) = (arrangements_with(&*node, issuer).await?, removals(&*node).await?);
     let evaluate =
-        |mra| question.evaluate(mra, (&party, issuer), Some(standing.clone()), removals.former());
+        |mra| question.evaluate_with(mra, (&party, issuer), Some(standing.clone()), &removals);
     let arrangements = shared.iter().filter_map(evaluate).map(Into::into).collect();
     reading.record(asked, at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
-    Ok(Json(EligibilityAnswer { arrangements, issuer_left_ms, as_of: AsKnown::new(at, as_of) }))
+    let withheld = withheld::in_force(&removals, &standing, &party, as_of);
+    Ok(Json(EligibilityAnswer {
+        arrangements,
+        withheld,
+        issuer_left_ms,
+        as_of: AsKnown::new(at, as_of),
+    }))
 }
 
 async fn arrangements_with(node: &dyn NodePort, partner: &String) -> Result<Vec<Mra>, ApiError> {
@@ -142,7 +153,7 @@ impl From<Eligibility> for ArrangementEligibility {
         ArrangementEligibility {
             mra: query.mra,
             due: answer.is_due(),
-            reason: answer.reason.to_string(),
+            reason: answer.reason_name().into(),
             since_ms: answer.since_ms,
             types: types.iter().map(ToString::to_string).collect(),
             roles: roles.iter().map(ToString::to_string).collect(),

@@ -316,7 +316,7 @@ impl ChangeForm {
     }
 }
 
-fn reference(text: String) -> Result<String, Wrong> {
+pub(in crate::routes) fn reference(text: String) -> Result<String, Wrong> {
     let allowed = |b: u8| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'/' | b'-');
     if text.len() <= MAX_REFERENCE_BYTES && text.bytes().all(allowed) {
         return Ok(text);

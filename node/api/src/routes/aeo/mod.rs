@@ -8,7 +8,7 @@ pub(super) mod cancelling;
 pub(super) mod commands;
 pub(super) mod eligibility;
 pub(super) mod fields;
-mod forms;
+pub(super) mod forms;
 pub(super) mod guarding;
 pub(super) mod history;
 pub(super) mod list;

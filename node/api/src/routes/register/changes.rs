@@ -6,20 +6,22 @@ use precinto_protocol::aeo::{
     verdict::{Inquiry, Verdict},
 };
 use precinto_register::{ArrangementChange, Cause, Change, Named, View};
+use precinto_wire::withholdings::WithholdingRow;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{
     Reader, Unnamed,
-    notices::{open_arrangements, open_changes, open_findings},
+    notices::{open_arrangements, open_changes, open_findings, open_withholdings},
     rows::{AuthorizationRow, DecisionAnswer, Rows},
     watch,
+    withheld::Case,
 };
 use crate::{
     access::{auth::Caller, reading::Reading},
     error::ApiError,
-    feed::findings::FindingAnswer,
+    feed::findings::{FindingAnswer, Unpermitted},
     http::{
         extract::ApiQuery,
         limits::{DEFAULT_PAGE, MAX_BATCH},
@@ -37,7 +39,7 @@ const FIRST_LOOK_MS: u64 = 30 * DAY_MS;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ChangesParams {
-    /// Maximum number of changes, and of findings: up to 1000, default 50. With 0, the response has only the counts, and reads no name.
+    /// Maximum number of changes, of withholdings and of findings: up to 1000, default 50. With 0, the response has only the counts, and reads no name.
     limit: Option<u32>,
 }
 
@@ -53,12 +55,20 @@ pub(crate) struct ChangesAnswer {
     /// The arrangements that began or ended with a partner: ends first.
     #[schema(required = false)]
     arrangements: Vec<ArrangementNotice>,
+    /// Partners' withholdings of the benefits of own AEOs, then the liftings of the last 90 days.
+    #[schema(required = false)]
+    withholdings: Vec<WithholdingRow>,
+    /// Number of those, including the ones beyond `limit`.
+    #[schema(required = false)]
+    total_withholdings: usize,
     /// Partners' findings of the last 90 days on own AEOs and watched operators: serious ones first, then the newest.
     #[schema(required = false)]
     findings: Vec<FindingNotice>,
     /// Number of findings, including those beyond `limit`; absent while the node cannot list them.
     #[serde(skip_serializing_if = "Option::is_none")]
     total_findings: Option<usize>,
+    #[serde(flatten)]
+    unpermitted: Unpermitted,
     /// Whether names or findings are missing because the node is still indexing them.
     indexing: bool,
     /// The progress of the indexes that the node is loading, while `indexing` is true.
@@ -99,6 +109,10 @@ struct StatusChange {
     decision: DecisionAnswer,
     /// Time of the change, Unix time in milliseconds. A backdated change counts from its recording.
     changed_ms: u64,
+    /// For a backdated loss of validity: its effective time, Unix time in milliseconds. Checks between this time and
+    /// `changed_ms` still found the authorization valid, so review those consignments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    backdated_ms: Option<u64>,
     /// Whether the operator is on the caller's watch list.
     watched: bool,
     /// After a loss: another authorization of the operator that is valid now, such as a renewal.
@@ -207,11 +221,18 @@ pub(crate) async fn list(
             view.removals,
         )
     };
-    let decide = |Change { authorization, lost, changed_ms, cause }| {
+    let logs = open_withholdings(&view, &watch);
+    let cases: Vec<_> = reader.with_checker(|checker| {
+        logs.iter().take(limit).map(|log| Case::of(log, checker, &own, now)).collect()
+    });
+    let total_withholdings = logs.len();
+    let decide = |change| {
+        let backdated_ms = register.backdated_ms(&change);
+        let Change { authorization, lost, changed_ms, cause } = change;
         let all = register.reach(authorization.authorization.operator, &own, now);
         let is_valid = |it: &_| view.removals.authorization(it, now).0 == Standing::Valid.name();
         let instead = all.into_iter().find(|it| lost && cause == Cause::Status && is_valid(it));
-        Some((verdict(authorization)?, instead, lost, changed_ms, cause))
+        Some((verdict(authorization)?, instead, lost, (changed_ms, backdated_ms), cause))
     };
     let open: Vec<_> = open.into_iter().take(limit).filter_map(decide).collect();
     let standing = |it: Named| {
@@ -224,32 +245,37 @@ pub(crate) async fn list(
     let lacks_names = reader.names.is_none() && super::reads_names(&caller);
     let indexing = limit > 0 && (lacks_names || total_findings.is_none());
     let shown = open.iter().flat_map(|it| it.1.iter().chain([&it.0.authorization]));
+    let shown = shown.chain(cases.iter().flat_map(Case::shown));
     let (names, removals) = reader
         .finish(shown.chain(findings.iter().flat_map(|it| &it.1).map(|it| &it.0.authorization)));
     let asked =
         json!({ "findings": Vec::from_iter(findings.iter().map(|it| it.0.key.1.to_string())) });
-    reading.record(names.audited(asked), height, open.len() + findings.len())?;
+    reading.record(names.audited(asked), height, open.len() + cases.len() + findings.len())?;
     let read = findings.iter().map(|it| it.0.clone()).collect();
-    state.feed.findings.report(crate::Reader::of(&caller), read).await?;
+    state.feed.findings.report(caller.roles().iter().copied().collect(), read).await?;
+    let has_findings = total_findings.is_some() && limit > 0;
+    let unpermitted = state.feed.findings.unpermitted(has_findings).await?;
     let rows = Rows { names: names.reported(&state, &caller).await, removals, as_of: now };
-    let changes = open.into_iter().map(|(verdict, instead, lost, changed_ms, cause)| {
-        let (watched, (authorization, decision)) =
-            (is_watched(&verdict.authorization), rows.verdict(verdict));
-        let (cause, benefits, reason, scheduled) = describe(cause);
-        let valid_instead = instead.map(|it| rows.authorization(it));
-        StatusChange {
-            authorization,
-            lost,
-            cause,
-            benefits,
-            reason,
-            scheduled,
-            decision,
-            changed_ms,
-            watched,
-            valid_instead,
-        }
-    });
+    let changes =
+        open.into_iter().map(|(verdict, instead, lost, (changed_ms, backdated_ms), cause)| {
+            let (watched, (authorization, decision)) =
+                (is_watched(&verdict.authorization), rows.verdict(verdict));
+            let (cause, benefits, reason, scheduled) = describe(cause);
+            let valid_instead = instead.map(|it| rows.authorization(it));
+            StatusChange {
+                authorization,
+                lost,
+                cause,
+                benefits,
+                reason,
+                scheduled,
+                decision,
+                changed_ms,
+                backdated_ms,
+                watched,
+                valid_instead,
+            }
+        });
     let operator = |(verdict, role): (Verdict, _)| {
         let (watched, (authorization, decision)) =
             (is_watched(&verdict.authorization), rows.verdict(verdict));
@@ -264,8 +290,11 @@ pub(crate) async fn list(
         total,
         watched,
         arrangements,
+        withholdings: cases.iter().map(|it| it.row(&rows)).collect(),
+        total_withholdings,
         findings: findings.collect(),
         total_findings,
+        unpermitted,
         indexing,
         loading: progress(&state, indexing),
         changes_ms,
@@ -282,7 +311,7 @@ fn describe(
         Cause::Eligibility(benefits, reason) => {
             let pairs =
                 benefits.iter().map(|it| TypeAndRole { aeo_type: it.0.name(), role: it.1.name() });
-            (name, pairs.collect(), reason.map(|it| it.name()), None)
+            (name, pairs.collect(), reason, None)
         }
         Cause::Scheduled(standing, effective_ms) => (
             name,

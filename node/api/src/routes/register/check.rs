@@ -26,6 +26,7 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
+    feed::findings::Unpermitted,
     http::extract::{ApiJson, ApiQuery},
     ports::proof::{self, ProofParam},
     routes::{
@@ -114,6 +115,8 @@ pub(crate) struct CheckAnswer {
     /// Number of the ledger's authorizations whose name this node does not have for the caller. A name cannot find them.
     unnamed: usize,
     #[serde(flatten)]
+    unpermitted: Unpermitted,
+    #[serde(flatten)]
     as_of: AsKnown,
 }
 
@@ -124,8 +127,8 @@ struct CheckRow {
     entry: String,
     #[serde(flatten)]
     result: CheckedAnswer,
-    /// With `findings=true`: the number of partners' serious findings of the last 90 days that name the firm as exporter or
-    /// importer. Absent unless the entry has one identifier, authorization number or confirmed name.
+    /// With `findings=true`: the number of own and partners' serious findings of the last 90 days that name the firm as
+    /// exporter or importer. Absent unless the entry has one identifier, authorization number or confirmed name.
     /// Each is reported to its owner as a read.
     #[serde(skip_serializing_if = "Option::is_none")]
     findings: Option<usize>,
@@ -229,7 +232,10 @@ pub(crate) async fn check(
     };
     let rows = texts.into_iter().zip(results).zip(counts).zip(decisions).map(row).collect();
     let role = inquiry.role.map(|it| it.name());
-    Ok(Json(CheckAnswer { rows, eligible, role, names: has_names, unnamed, as_of }).into_response())
+    let unpermitted = state.feed.findings.unpermitted(params.findings).await?;
+    let answer =
+        CheckAnswer { rows, eligible, role, names: has_names, unnamed, unpermitted, as_of };
+    Ok(Json(answer).into_response())
 }
 
 /// The row of a proof, the operators that its subjects' aliases mean, and the deciding authorization.

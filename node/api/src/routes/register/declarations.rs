@@ -16,7 +16,7 @@ use crate::{
     access::{auth::Caller, reading::Reading},
     codes,
     error::ApiError,
-    feed::findings::FindingAnswer,
+    feed::findings::{FindingAnswer, Unpermitted},
     http::{
         extract::{ApiJson, ApiQuery},
         limits::INDEX_WAIT,
@@ -38,13 +38,13 @@ const MAX_FINDINGS: usize = 5;
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct DeclarationsParams {
-    /// `true`: add partners' recent serious findings to each declaration. They never change a status or an eligibility,
+    /// `true`: add own and partners' recent serious findings to each declaration. They never change a status or an eligibility,
     /// and are reported to their owners as reads.
     #[serde(default)]
     findings: bool,
 }
 
-/// A partner's serious finding that has a firm or a container in common with a declaration.
+/// A serious finding that has a firm or a container in common with a declaration.
 #[derive(Serialize, ToSchema)]
 struct MatchedFinding {
     #[serde(flatten)]
@@ -60,6 +60,8 @@ pub(crate) struct DeclarationsEligibility {
     declarations: Vec<DeclarationEligibility>,
     /// Number of declarations that were refused.
     refused: usize,
+    #[serde(flatten)]
+    unpermitted: Unpermitted,
     #[serde(flatten)]
     as_of: AsOf,
 }
@@ -153,7 +155,7 @@ pub(crate) async fn check(
     }
     reading.record(asked, height, declared.len() - refused)?;
     if !matched.is_empty() {
-        state.feed.findings.report(crate::Reader::of(&caller), matched).await?;
+        state.feed.findings.report(caller.roles().iter().copied().collect(), matched).await?;
     }
     let as_of = aeo::AsOf { effective_ms: time_ms, recorded_ms: time_ms };
     let mut rows = Rows { names: names.report(&state, &caller).await?, removals, as_of };
@@ -191,6 +193,7 @@ pub(crate) async fn check(
     Ok(Json(DeclarationsEligibility {
         declarations,
         refused,
+        unpermitted: state.feed.findings.unpermitted(params.findings).await?,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
 }

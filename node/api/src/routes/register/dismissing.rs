@@ -1,11 +1,15 @@
 //! An account's dismissal of the changes and findings that it has seen.
 
 use axum::{extract::State, http::StatusCode};
+use precinto_protocol::aeo;
 use precinto_register::Cause;
 use serde::Deserialize;
 use utoipa::ToSchema;
 
-use super::notices::{FINDINGS_MS, cause_key, finding_key, key, mra_key, open_findings};
+use super::{
+    notices::{FINDINGS_MS, cause_key, finding_key, key, mra_key, open_findings},
+    withheld,
+};
 use crate::{
     access::auth::Caller,
     codes,
@@ -29,6 +33,9 @@ pub(crate) struct DismissForm {
     arrangements: Vec<DismissedArrangement>,
     /// Single findings.
     findings: Option<Vec<DismissedFinding>>,
+    /// Partners' withholdings and liftings. `until_ms` never dismisses them.
+    #[serde(default)]
+    withholdings: Vec<DismissedWithholding>,
     /// Dismiss every change up to this ledger time: `time_ms` of the response that the caller has seen. Without `findings`,
     /// also every finding that was recorded by then.
     until_ms: Option<u64>,
@@ -72,6 +79,18 @@ struct DismissedFinding {
     recorded_ms: u64,
 }
 
+/// A partner's decision, as `/v1/aeo/changes` returned it. The partner's next decision is announced again.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DismissedWithholding {
+    /// Id of the member that decided.
+    party: String,
+    /// Lookup tag of the operator.
+    operator: String,
+    /// Ledger time of recording, Unix time in milliseconds.
+    recorded_ms: u64,
+}
+
 /// Dismisses changes for the caller's account.
 #[utoipa::path(
     post, path = "/v1/aeo/changes/dismiss", operation_id = "dismiss_status_changes", tag = "aeo", request_body = DismissForm,
@@ -100,7 +119,16 @@ pub(crate) async fn dismiss(
         let shown = open.into_iter().flatten().filter(|it| it.0.recorded_ms <= until_ms);
         seen.extend(shown.map(|it| (finding_key(&it.0), it.0.recorded_ms)));
     }
+    let withholdings = state.node.withholdings().await?;
     state.watching.change(caller.name(), |watch: &mut Watch| {
+        for &DismissedWithholding { ref party, ref operator, recorded_ms } in &form.withholdings {
+            let then = aeo::AsOf { effective_ms: recorded_ms, recorded_ms };
+            let found = withholdings.deciding(&fields::hash("operator", operator)?, party, then);
+            let unknown = || ApiError::field("withholdings", "names no recorded decision");
+            let found = found.ok_or_else(unknown)?;
+            let seen_ms = watch.withholdings.entry(withheld::key(found)).or_default();
+            *seen_ms = found.recorded_ms.max(*seen_ms);
+        }
         for DismissedChange { member, number, cause, changed_ms } in &form.changes {
             let key = key(fields::bounded("member", member)?, fields::bounded("number", number)?);
             let key = match cause.as_deref() {

@@ -4,6 +4,7 @@ pub(super) mod changes;
 pub(super) mod check;
 pub(super) mod declarations;
 pub(super) mod dismissing;
+pub(super) mod findings;
 pub(super) mod firms;
 pub(super) mod list;
 pub(super) mod missing;
@@ -11,6 +12,8 @@ pub(super) mod notices;
 pub(crate) mod rows;
 pub(super) mod spellings;
 pub(super) mod watch;
+pub(crate) mod withheld;
+pub(super) mod withholding;
 
 use std::sync::Arc;
 use std::time::Instant;

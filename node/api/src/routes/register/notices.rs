@@ -2,16 +2,16 @@
 
 use std::{cmp::Reverse, sync::Arc, time::Duration};
 
-use precinto_protocol::aeo::{DAY_MS, Standing};
+use precinto_protocol::aeo::{DAY_MS, Standing, withholding::RecordedWithholding};
 use precinto_records::RecordType;
 use precinto_register::{ArrangementChange, Change, Finding, Named, View};
 
-use super::watch;
+use super::{watch, withheld};
 use crate::{
     access::auth::Caller, routes::records::check_reader, state::AppState, watching::Watch,
 };
 
-/// How long after its recording a finding is announced.
+/// How long after its recording a finding, or the lifting of a withholding, is announced.
 pub(super) const FINDINGS_MS: u64 = 90 * DAY_MS;
 
 /// Longest wait for the findings, before a response says that they are missing.
@@ -62,6 +62,25 @@ pub(super) fn open_arrangements(view: &View<'_>, watch: &Watch) -> Vec<Arrangeme
         watch.dismissed.get(&mra_key(&it.mra, &it.partner)).is_none_or(|ms| *ms < it.changed_ms)
     });
     open.sort_by_key(|it| Reverse((it.lost, it.changed_ms)));
+    open
+}
+
+/// Returns the partners' logs of decisions on own AEOs whose last decision is not dismissed: withholdings first, then the
+/// newest.
+pub(super) fn open_withholdings<'a>(
+    view: &View<'a>,
+    watch: &Watch,
+) -> Vec<&'a [RecordedWithholding]> {
+    let is_open = |last: &RecordedWithholding| {
+        let held = || view.register.of_operator(&last.decision.operator, view.now);
+        last.decision.party != view.party
+            && (last.decision.is_withheld || last.recorded_ms + FINDINGS_MS >= view.now.recorded_ms)
+            && watch.withholdings.get(&withheld::key(last)).is_none_or(|ms| *ms < last.recorded_ms)
+            && held().iter().any(|it| it.authorization.member == view.party)
+    };
+    let logs = view.removals.withholdings().logs();
+    let mut open = Vec::from_iter(logs.filter(|log| log.last().is_some_and(is_open)));
+    open.sort_by_key(|log| Reverse(log.last().map(|it| (it.decision.is_withheld, it.recorded_ms))));
     open
 }
 

@@ -7,9 +7,11 @@ use precinto_protocol::{
     proof::Removals,
 };
 use precinto_register::{Checked, Flaw};
+use precinto_wire::withholdings::{WithheldAuthorization, WithholdingAnswer};
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use super::withheld;
 use crate::routes::aeo::{
     IdentifierAnswer, OwnStanding, eligibility::ArrangementEligibility, names::Names,
 };
@@ -52,12 +54,12 @@ pub(crate) struct AuthorizationRow {
 }
 
 /// Whether this node's member owes MRA benefits.
-#[derive(Serialize, ToSchema)]
+#[derive(Default, Serialize, ToSchema)]
 pub(crate) struct DecisionAnswer {
     /// Whether benefits are due under at least one arrangement.
     eligible: bool,
-    /// A reason code of `/v1/aeo/benefit`, such as `due` or `suspended`; `own-authorization` if this node's member is
-    /// the issuer; `no-arrangement` if it has no arrangement with the issuer. An entry that names no single operator
+    /// A reason code of `/v1/aeo/benefit`, such as `due`, `suspended` or `withheld`; `own-authorization` if this node's
+    /// member is the issuer; `no-arrangement` if it has no arrangement with the issuer. An entry that names no single operator
     /// has `similar`, `ambiguous`, `not-found`, `wrong-check-digit`, `damaged-identifier`, `empty` or `too-long`. If a part
     /// contradicts the others: `identifier-differs`, `number-differs`, `name-differs` or `country-differs`. A name
     /// beside an unreadable country has `country-unreadable`.
@@ -65,6 +67,13 @@ pub(crate) struct DecisionAnswer {
     reason: &'static str,
     /// The result under each arrangement with the issuer, closest to eligibility first.
     arrangements: Vec<ArrangementEligibility>,
+    /// This member's withholding of the operator's benefits, if one is in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld: Option<WithholdingAnswer>,
+    /// For an own authorization: the partners' withholdings of its holder's benefits that are in force.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    withheld_by: Vec<WithholdingAnswer>,
 }
 
 /// The reason why a text is not the identifier that it seems to be.
@@ -148,16 +157,28 @@ impl Rows {
     /// Returns the authorization of a verdict, and its decision.
     pub(crate) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
         let (eligible, reason) = (verdict.is_due(), verdict.reason());
+        let (of, party) = (&verdict.authorization, verdict.arrangements.first());
+        let withheld = party
+            .and_then(|it| withheld::in_force(&self.removals, of, &it.query.member, self.as_of));
+        let all = self.removals.withholdings().in_force(of.authorization.operator, self.as_of);
+        let partners =
+            all.filter(|it| verdict.is_own && it.decision.party != of.authorization.member);
+        let withheld_by = partners.map(withheld::answer).collect();
         let arrangements = verdict.arrangements.into_iter().map(Into::into).collect();
         (
             self.authorization(verdict.authorization),
-            DecisionAnswer { eligible, reason, arrangements },
+            DecisionAnswer { eligible, reason, arrangements, withheld, withheld_by },
         )
     }
 
+    pub(super) fn withheld(&self, standing: &StandingAuthorization) -> WithheldAuthorization {
+        let AuthorizationRow { member, number, operator, standing, name, .. } =
+            self.authorization(standing.clone());
+        WithheldAuthorization { member, number, operator, standing: standing.into(), name }
+    }
+
     pub(super) fn checked(&self, checked: Checked) -> CheckedAnswer {
-        let undecided =
-            DecisionAnswer { eligible: false, reason: checked.reason(), arrangements: Vec::new() };
+        let undecided = DecisionAnswer { reason: checked.reason(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
         let read_as = checked.subjects.into_iter().find_map(|it| it.1);
         CheckedAnswer {

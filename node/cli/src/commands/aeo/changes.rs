@@ -2,11 +2,15 @@
 
 use clap::Args;
 use precinto_client::{
-    Client,
+    Client, Request,
     types::{FindingNotice, PartnerFinding, StatusChange, StatusChanges},
 };
 
-use super::check::yes_or_no;
+use precinto_wire::withholdings::WithholdingRow;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use super::{check::yes_or_no, withholding};
 use crate::{
     commands::network::print_as_of,
     output::{self, Table, loading::OPERATORS, received::Receive},
@@ -15,7 +19,7 @@ use crate::{
 /// `aeo changes`.
 #[derive(Debug, Args)]
 pub struct Changes {
-    /// Maximum number of changes, and of findings, to list; losses come first, then the changes of watched operators
+    /// Maximum number of changes, of withholdings and of findings to list; losses come first, then the changes of watched operators
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1000))]
     limit: u32,
     /// Dismiss what is listed, so that it is not listed for your account again
@@ -23,28 +27,71 @@ pub struct Changes {
     dismiss: bool,
 }
 
+/// The fields of the response that the Rust client's type lacks.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Further {
+    changes: Vec<Backdating>,
+    withholdings: Vec<WithholdingRow>,
+    total_withholdings: usize,
+}
+
+#[derive(Deserialize)]
+struct Backdating {
+    backdated_ms: Option<u64>,
+}
+
 impl Changes {
     /// Lists the changes, and dismisses them if requested.
     pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
         let request = || client.aeo_changes(self.limit).received();
         let open = OPERATORS.when_complete(client, request, |it| it.indexing).await?;
+        let further = Further::deserialize(&open.json)?;
         if json {
             output::json(&open)
         } else {
-            print_changes(&open)
+            print_changes(&open, &further)
         }
+        warn_of_unpermitted(&open.json);
         if open.total_findings.is_none() {
             output::notice(format_args!("warning: the node did not list partners' findings"));
         }
         if self.dismiss {
             client.aeo_dismiss_listed(&open).await?;
-            let changes = open.changes.len() + open.arrangements.len();
+            dismiss_withholdings(client, &further.withholdings).await?;
+            let changes = open.changes.len() + open.arrangements.len() + further.withholdings.len();
             output::notice(format_args!(
                 "Dismissed {changes} changes{}",
                 and_findings(open.findings.len())
             ));
         }
         Ok(())
+    }
+}
+
+async fn dismiss_withholdings(client: &Client, rows: &[WithholdingRow]) -> anyhow::Result<()> {
+    if rows.is_empty() {
+        return Ok(());
+    }
+    let seen = rows.iter().map(|it| &it.last).map(
+        |it| json!({ "party": it.party, "operator": it.operator, "recorded_ms": it.recorded_ms }),
+    );
+    let form = json!({ "withholdings": Vec::from_iter(seen) });
+    Ok(client.call(Request::Post(&form), &["v1", "aeo", "changes", "dismiss"], &()).await?)
+}
+
+/// Returns the partners whose results a response's findings leave out, because no agreement permits alerts.
+pub(super) fn unpermitted(response: &Value) -> Option<String> {
+    let partners = response["findings_not_permitted"].as_array()?.iter().filter_map(Value::as_str);
+    Some(Vec::from_iter(partners).join(", "))
+}
+
+pub(super) fn warn_of_unpermitted(response: &Value) {
+    if let Some(partners) = unpermitted(response) {
+        output::notice(format_args!(
+            "warning: no agreement permits alerts from the results of {partners}, so the findings leave them out. Alerts \
+             need the purpose mutual-recognition or joint-operation"
+        ));
     }
 }
 
@@ -110,7 +157,7 @@ fn print_findings(findings: &[FindingNotice]) {
     }
 }
 
-fn print_changes(open: &StatusChanges) {
+fn print_changes(open: &StatusChanges, further: &Further) {
     let mut table = Table::new([
         "CHANGED (UTC)",
         "CHANGE",
@@ -120,11 +167,13 @@ fn print_changes(open: &StatusChanges) {
         "NAME",
         "WATCHED",
     ]);
-    for change in &open.changes {
+    for (change, Backdating { backdated_ms }) in open.changes.iter().zip(&further.changes) {
+        let backdated = backdated_ms.map(|it| format!(", backdated to {}", output::time(it)));
+        let described = describe(change) + &backdated.unwrap_or_default();
         let it = change.authorization.clone();
         let name = output::plain(it.name.as_deref().unwrap_or("-"));
         let (time, watched) = (output::time(change.changed_ms), yes_or_no(change.watched));
-        table.row([time, describe(change), it.standing, it.member, it.number, name, watched]);
+        table.row([time, described, it.standing, it.member, it.number, name, watched]);
     }
     if !table.is_empty() {
         output::table(&table);
@@ -139,16 +188,20 @@ fn print_changes(open: &StatusChanges) {
             it.authorizations
         ));
     }
+    withholding::print(&further.withholdings, false);
     print_findings(&open.findings);
     let findings = open.total_findings.unwrap_or(0);
-    let rest = if open.changes.len() < open.total || open.findings.len() < findings {
+    let rest = if open.changes.len() < open.total
+        || further.withholdings.len() < further.total_withholdings
+        || open.findings.len() < findings
+    {
         "; more are available: use --limit or --dismiss"
     } else {
         ""
     };
     output::line(format_args!(
         "{} changes, {} of them of watched operators{}{rest}",
-        open.total + open.arrangements.len(),
+        open.total + open.arrangements.len() + further.total_withholdings,
         open.watched,
         and_findings(findings)
     ));

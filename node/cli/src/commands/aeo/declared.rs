@@ -33,6 +33,7 @@ pub(super) async fn run(
 ) -> anyhow::Result<()> {
     let documents = documents::read(file)?;
     let mut checked = Received::list();
+    let mut unpermitted = json!({});
     for batch in batches(&documents) {
         // A text that is not JSON cannot be part of a request. The node refuses the null in its place.
         let text = |it: &Document| {
@@ -42,6 +43,9 @@ pub(super) async fn run(
         let answer = OPERATORS
             .shown(client, client.aeo_check_declarations_with(&texts, findings).received())
             .await?;
+        if let Some(partners) = answer.json.get("findings_not_permitted") {
+            unpermitted["findings_not_permitted"] = partners.clone();
+        }
         checked.gather(answer, "declarations", |it| &mut it.declarations);
     }
     for (document, result) in
@@ -69,8 +73,11 @@ pub(super) async fn run(
         "the node does not support --findings: upgrade it"
     );
     let refused = checked.iter().filter(|it| !it.faults.is_empty()).count();
+    super::changes::warn_of_unpermitted(&unpermitted);
     if json {
-        output::json(&json!({ "declarations": checked, "refused": refused }));
+        let mut document = unpermitted;
+        (document["declarations"], document["refused"]) = (json!(checked), refused.into());
+        output::json(&document);
     } else {
         print(&checked);
         if findings {
@@ -138,7 +145,7 @@ fn print_findings(checked: &[CheckedDeclaration]) {
     }
     let totals = checked.iter().filter_map(|it| it.total_findings.filter(|it| *it > 0));
     output::line(format_args!(
-        "Declarations with partners' recent serious findings, of which up to five are shown: {}",
+        "Declarations with recent serious findings, of which up to five are shown: {}",
         totals.count()
     ));
 }

@@ -174,7 +174,12 @@ impl Eligibility {
                 |(found, answer): &(Received<DetailedNumber>, Received<EligibilityAnswer>)| {
                     let authorization = found.part("authorization", |it| it.authorization.clone());
                     let arrangements = answer.part("arrangements", |it| it.arrangements.clone());
-                    json!({ "authorization": authorization, "arrangements": arrangements })
+                    let mut entry =
+                        json!({ "authorization": authorization, "arrangements": arrangements });
+                    if let Some(withheld) = answer.json.get("withheld") {
+                        entry["withheld"] = withheld.clone();
+                    }
+                    entry
                 };
             let results: Vec<_> = results.iter().map(entry).collect();
             output::json(&json!({
@@ -183,6 +188,9 @@ impl Eligibility {
         } else if let Some(as_of) = &as_of {
             for (found, answer) in &results {
                 print_eligibility(&own, found, answer);
+                for words in super::withholding::describe_in(&answer.json) {
+                    output::line(format_args!("  {words}"));
+                }
                 Schedule::read(client, &found.authorization.public.authorization, as_of)
                     .await?
                     .print();

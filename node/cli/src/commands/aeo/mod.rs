@@ -14,6 +14,7 @@ pub mod mra;
 pub mod scheduled;
 pub mod show;
 pub mod watch;
+pub mod withholding;
 
 use std::path::PathBuf;
 
@@ -36,7 +37,7 @@ pub enum AeoCommand {
     /// Manage confirmed spellings: similar or ambiguous names that list checks take for one operator
     #[command(subcommand)]
     Spelling(check::SpellingCommand),
-    /// List the losses and gains of status and eligibility, and partners' findings on your AEOs, until you dismiss them
+    /// List the losses and gains of status and eligibility, and partners' findings and withholdings on your AEOs, until you dismiss them
     Changes(changes::Changes),
     /// Manage your watch list: the operators whose changes come first
     #[command(subcommand)]
@@ -63,6 +64,13 @@ pub enum AeoCommand {
     Revoke(change::Change),
     /// Propose to declare an authorization void from the start; another person must approve (four-eyes approval)
     Annul(change::Change),
+    /// Withhold a partner operator's benefits at your own border; needs the role supervisor
+    #[command(after_help = withholding::DISCLOSURE)]
+    Withhold(withholding::Decision),
+    /// Lift your member's withholding of an operator's benefits; needs the role supervisor
+    Lift(withholding::Decision),
+    /// List the operators whose benefits a member withholds
+    Withholdings(withholding::List),
     /// List your member's proposals that are waiting for approval by another person
     Pending,
     /// Approve another person's proposal
@@ -110,6 +118,9 @@ pub async fn run(command: AeoCommand, target: &Target, json: bool) -> anyhow::Re
         AeoCommand::Revoke(change) => change.run(&client, change::Kind::Revoke, json).await,
         AeoCommand::Annul(change) => change.run(&client, change::Kind::Annul, json).await,
         AeoCommand::Cancel(cancel) => cancel.run(&client, json).await,
+        AeoCommand::Withhold(decision) => decision.run(&client, true, json).await,
+        AeoCommand::Lift(decision) => decision.run(&client, false, json).await,
+        AeoCommand::Withholdings(list) => list.run(&client, json).await,
         AeoCommand::Pending => change::pending(&client, json).await,
         AeoCommand::Approve(decide) => decide.run(&client, true, json).await,
         AeoCommand::Decline(decide) => decide.run(&client, false, json).await,

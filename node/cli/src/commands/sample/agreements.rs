@@ -36,7 +36,7 @@ const AGREEMENTS: [Agreement; 7] = [
         id: "pool",
         parties: &[],
         shares: &[(ControlResult, &["/author"])],
-        purposes: &[RiskModels],
+        purposes: &[RiskModels, JointOperation],
         state: State::InForce,
     },
     Agreement {

@@ -143,7 +143,7 @@ impl BenefitArgs {
                 it.eligibility.push(ShownDecision {
                     tag: tag.to_hex(),
                     due: decision.reason == BenefitReason::Due,
-                    reason: decision.reason.name(),
+                    reason: decision.reason_name(),
                     complete: decision.complete,
                     results: decision
                         .results
@@ -171,7 +171,7 @@ fn result(it: Eligibility, removals: &Removals) -> ShownResult {
         consent: authorization.as_ref().map(|it| it.terms.consent),
         number: authorization.map(|it| it.number),
         due: it.answer.is_due(),
-        reason: it.answer.reason.name(),
+        reason: it.answer.reason_name(),
         since_ms: it.answer.since_ms,
         types: names(it.types),
         roles: names(it.roles),

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::{
-    aeo::{self, AsOf, proven::read_history, standing::Recorded},
+    aeo::{self, AsOf, proven::read_history, standing::Recorded, withholding::read_log},
     cbor, documents,
     outcome::Outcome,
     proof::{
@@ -12,6 +12,7 @@ use precinto_protocol::{
     statement::Statement,
     tables,
 };
+use precinto_wire::withholdings::WithholdingAnswer;
 use serde::Serialize;
 
 use super::{
@@ -26,6 +27,7 @@ use super::{
     tables::ShownTable,
 };
 use crate::{
+    commands::aeo::withholding,
     members,
     output::{self, Table, plain as printable, short},
 };
@@ -96,6 +98,9 @@ pub(super) struct ShownAuthorizations {
     recorded: usize,
     /// As they stood; those that were not recorded yet are left out.
     pub(super) authorizations: Vec<ShownAuthorization>,
+    /// Every party's decisions to withhold the operator's benefits or to lift that, recorded by then or later.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    withholdings: Vec<WithholdingAnswer>,
 }
 
 #[derive(Debug, Serialize)]
@@ -273,13 +278,15 @@ fn of_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> 
     // A longer prefix lists nothing, or only a part, so it proves no absence.
     let of = |kind: &[u8], most: usize| (2..=most).contains(&parts.len()) && parts[0] == kind;
     if of(aeo::HISTORY, 4) {
-        let histories =
-            listing.records().iter().map(|record| history(&record.value, removals, as_of));
+        let records = Vec::from_iter(listing.records().iter().filter(|it| read_log(it).is_none()));
+        let histories = records.iter().map(|record| history(&record.value, removals, as_of));
+        let decisions = listing.records().iter().filter_map(read_log).flatten();
         return Some(Shown::Authorizations(ShownAuthorizations {
             operator: hex::encode(&parts[1]),
             by: text(2),
             number: text(3),
-            recorded: listing.records().len(),
+            recorded: records.len(),
+            withholdings: decisions.map(|it| precinto_api::withholding_answer(&it)).collect(),
             authorizations: histories.collect::<Option<Vec<_>>>()?.into_iter().flatten().collect(),
         }));
     }
@@ -441,6 +448,10 @@ fn print_authorizations(all: &ShownAuthorizations, operator: &str) {
         }
         output::table(&table);
     }
+    for it in &all.withholdings {
+        let (words, recorded) = (withholding::describe(it), output::time(it.recorded_ms));
+        output::line(format_args!("At its own border, {words}; recorded {recorded} UTC"));
+    }
 }
 
 /// Of what there would be one more, if there was one: a bundle may list less than all of an operator's authorizations.
@@ -458,7 +469,14 @@ mod tests {
         let covered = |by: Option<&str>, number: Option<&str>| {
             let [by, number] = [by, number].map(|it| it.map(str::to_owned));
             let (operator, authorizations) = (String::new(), Vec::new());
-            covered(&ShownAuthorizations { operator, by, number, recorded: 0, authorizations })
+            covered(&ShownAuthorizations {
+                operator,
+                by,
+                number,
+                recorded: 0,
+                authorizations,
+                withholdings: vec![],
+            })
         };
         assert_eq!(covered(None, None), "authorization by any member");
         assert_eq!(covered(Some("uy-dna"), None), "authorization by uy-dna");

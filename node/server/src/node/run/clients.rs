@@ -48,6 +48,7 @@ impl Shared {
         (exchange, tlog): (Arc<Exchange>, Arc<Tlog>),
     ) -> anyhow::Result<Router> {
         let port = Port {
+            withholdings: Default::default(),
             genesis: self.genesis.clone(),
             origin: self.origin,
             node: self.node.clone(),

@@ -25,7 +25,7 @@ pub(crate) use self::results::clipped;
 use self::results::{Remarks, print_rows, print_summary, warn_of_missing_names, write_table};
 pub(super) use self::results::{cells, note, yes_or_no};
 pub use self::spellings::SpellingCommand;
-use super::declared;
+use super::{changes::warn_of_unpermitted, declared};
 use crate::{
     commands::verify,
     exit::Failure,
@@ -134,7 +134,7 @@ pub struct Check {
     /// Write the proof without the operators' names, for verifiers before release 0.4
     #[arg(long, requires = "proof")]
     bare: bool,
-    /// Also show partners' serious findings of the last 90 days on each firm; their owners are told of these reads
+    /// Also show own and partners' serious findings of the last 90 days on each firm; their owners are told of these reads
     #[arg(long)]
     findings: bool,
     /// Add every identified operator to your watch list
@@ -202,6 +202,7 @@ impl Check {
             }
             print_summary(&manifest, &checked, &remarks);
         }
+        warn_of_unpermitted(&checked.json);
         if list.scheme.is_none() {
             warn_of_missing_names(&checked);
         }

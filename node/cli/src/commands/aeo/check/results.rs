@@ -12,7 +12,7 @@ use serde::Deserialize;
 
 use super::{Manifest, spellings};
 use crate::{
-    commands::aeo::show::print_as_known,
+    commands::aeo::{changes::unpermitted, show::print_as_known, withholding},
     output::{
         self, Table,
         received::Received,
@@ -33,11 +33,25 @@ pub(super) struct Remarks {
     spelling: Option<String>,
     confirmed: Option<ConfirmedSpelling>,
     unreadable_country: bool,
+    /// The withholdings in force, in words.
+    #[serde(skip)]
+    withheld: Vec<String>,
+    /// The number of findings as a table shows it; absent for a row without one.
+    #[serde(skip)]
+    findings: Option<String>,
 }
 
 impl Remarks {
     pub(super) fn of_rows(checked: &Received<CheckedList>) -> serde_json::Result<Vec<Remarks>> {
-        Vec::deserialize(&checked.json["rows"])
+        let mut all = Vec::<Remarks>::deserialize(&checked.json["rows"])?;
+        // A plain 0 would claim that the partners found nothing either.
+        let caveat = unpermitted(&checked.json).map(|it| format!(" (without {it})"));
+        let caveat = caveat.unwrap_or_default();
+        for (at, (remarks, row)) in all.iter_mut().zip(&checked.rows).enumerate() {
+            remarks.withheld = withholding::describe_in(&checked.json["rows"][at]);
+            remarks.findings = row.findings.map(|count| format!("{count}{caveat}"));
+        }
+        Ok(all)
     }
 }
 
@@ -114,7 +128,7 @@ pub(super) fn print_rows(
         } else if row.result.evidence == ["name"] {
             results[0] = "name only".into();
         }
-        let count = findings.then(|| row.findings.map_or("-".into(), |it| it.to_string()));
+        let count = findings.then(|| remarks.findings.clone().unwrap_or_else(|| "-".into()));
         table.row([entry.line.to_string()].into_iter().chain(own).chain(results).chain(count));
         let note = row_note(entry, &row.result, remarks);
         // The rows of one spelling need one decision, and so share their note.
@@ -152,7 +166,8 @@ fn row_note(entry: &Entry, result: &CheckedEntry, remarks: &Remarks) -> String {
     let branch =
         has("branch").then(|| "a branch, which its head office's authorization covers".to_owned());
     let confirmed = remarks.confirmed.as_ref().map(spellings::describe);
-    let notes = confirmed.into_iter().chain(own).chain(branch).chain(skipped).chain(unreadable);
+    let notes = remarks.withheld.iter().cloned().chain(confirmed).chain(own).chain(branch);
+    let notes = notes.chain(skipped).chain(unreadable);
     Vec::from_iter(notes).join("; ")
 }
 
@@ -274,8 +289,7 @@ pub(super) fn write_table(
             identifier.map(|it| it.value.clone()),
             Some(row_note(own, result, remarks)).filter(|it| !it.is_empty()).or(unnamed),
         ];
-        let count =
-            list.findings.then(|| row.findings.map(|it| it.to_string()).unwrap_or_default());
+        let count = list.findings.then(|| remarks.findings.clone().unwrap_or_default());
         let row = [own.line.to_string(), entry.clone()].into_iter().chain(cells(result));
         let row = row.chain(details.map(Option::unwrap_or_default)).chain(question.clone());
         let kept =

@@ -15,7 +15,7 @@ use precinto_protocol::{
 };
 use precinto_records::{Facts, RecordType};
 
-use super::{Agreed, Basis, Exchange, Subject, state::Held, vault_error};
+use super::{Agreed, Basis, Exchange, Subject, alerts::ALERT_PURPOSES, state::Held, vault_error};
 use crate::node::health::clock::wall_clock_ms;
 
 /// The terms of one read of a partner's copy.
@@ -152,7 +152,11 @@ impl Exchange {
                         format!("no agreement in force shares record {} for {purpose}", record.id);
                     return Err(NodeError::new(codes::UNKNOWN_FILE, message));
                 }
-                if let Some(purpose) = reader.purpose
+                if reader.alerts {
+                    for purpose in ALERT_PURPOSES {
+                        purposes.extend(terms(Some(purpose))?.map(|_| purpose));
+                    }
+                } else if let Some(purpose) = reader.purpose
                     && terms(reader.purpose)?.is_some()
                     && (content == Content::Document
                         || self.shares_files_for(&agreed, of, purpose)?)

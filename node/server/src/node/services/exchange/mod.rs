@@ -17,6 +17,7 @@
 
 mod access;
 mod agreed;
+mod alerts;
 mod arrivals;
 mod copying;
 mod deliveries;

@@ -1,4 +1,5 @@
-//! Partners' control results with an irregularity, as a projection. The public facts select them, so no other document is read.
+//! Control results with an irregularity, as a projection: own ones, and those that partners share for alerts. The public
+//! facts select them, so no other document is read.
 
 use precinto_api::NodeError;
 use precinto_protocol::records::{RecordId, Version};
@@ -24,10 +25,8 @@ impl Projection for Findings {
         version: &Version<Facts>,
     ) -> Result<Option<Basis<'a>>, NodeError> {
         match &version.facts {
-            Facts::Control(facts)
-                if !facts.categories.is_empty() && version.member != exchange.member =>
-            {
-                exchange.basis(agreed, (Self::TYPE, version), None)
+            Facts::Control(facts) if !facts.categories.is_empty() => {
+                exchange.alert_basis(agreed, version)
             }
             _ => Ok(None),
         }

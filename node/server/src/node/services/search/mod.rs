@@ -80,7 +80,7 @@ impl Indexes {
             if self.findings.is_in_use().await
                 && let Err(error) = self.findings.current().await
             {
-                tracing::error!(%error, "failed to update the index of partners' findings");
+                tracing::error!(%error, "failed to update the index of findings");
                 sleep(RETRY_AFTER).await;
             }
             if self.controls.is_in_use().await
@@ -171,10 +171,13 @@ impl SearchPort for Indexes {
         Box::pin(async move {
             self.exchange.check_caught_up().await?;
             let found = timeout(within, self.findings.current()).await;
-            let found =
-                found.map_err(|_| self.incomplete(Findings::NAME, "partners' findings"))??;
+            let found = found.map_err(|_| self.incomplete(Findings::NAME, "the findings"))??;
             Ok(Box::new(OwnedRwLockReadGuard::map(found, |it| &**it)) as Held<Findings>)
         })
+    }
+
+    fn without_alerts(&self) -> PortFuture<'_, Vec<MemberId>> {
+        Box::pin(self.read(|exchange, agreed| Ok(exchange.without_alerts(agreed))))
     }
 
     fn find_names(&self, text: String, limit: usize) -> PortFuture<'_, NameMatches> {

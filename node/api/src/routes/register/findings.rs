@@ -1,0 +1,74 @@
+//! The recent serious findings on one operator.
+
+use std::{cmp::Reverse, collections::BTreeSet};
+
+use axum::{Json, extract::State};
+use precinto_records::RecordType;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use utoipa::{IntoParams, ToSchema};
+
+use crate::{
+    access::{auth::Caller, reading::Reading},
+    error::ApiError,
+    feed::findings::{FindingAnswer, Unpermitted},
+    http::{extract::ApiQuery, limits::INDEX_WAIT},
+    routes::{
+        common::fields::{self, Wrong},
+        records::check_reader,
+    },
+    state::AppState,
+};
+
+/// Findings that one response lists.
+const MAX_LISTED: usize = 20;
+
+/// The operator whose findings to list.
+#[derive(Deserialize, IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct FindingsParams {
+    /// Lookup tag of the operator.
+    operator: String,
+}
+
+/// The serious findings of the last 90 days that name a firm as exporter or importer.
+#[derive(Serialize, ToSchema)]
+pub(crate) struct FindingsAnswer {
+    /// Up to 20 findings, newest control first.
+    findings: Vec<FindingAnswer>,
+    /// Number of all these findings.
+    total: usize,
+    #[serde(flatten)]
+    unpermitted: Unpermitted,
+}
+
+/// Lists the member's own and its partners' recent serious findings on an operator.
+///
+/// A list check counts the same findings. Each listed one is reported to its owner as a read.
+#[utoipa::path(
+    get, path = "/v1/aeo/findings", operation_id = "list_operator_findings", tag = "aeo", params(FindingsParams),
+    responses((status = 200, description = "The findings", body = FindingsAnswer)),
+)]
+pub(crate) async fn list(
+    State(state): State<AppState>,
+    caller: Caller,
+    reading: Reading,
+    ApiQuery(params): ApiQuery<FindingsParams>,
+) -> Result<Json<FindingsAnswer>, ApiError> {
+    check_reader(&caller, RecordType::ControlResult)?;
+    let operator = fields::hash("operator", &params.operator).map_err(Wrong::parameter)?;
+    let linker = &state.feed.findings;
+    let read = linker.read(INDEX_WAIT, |it| {
+        let found = it.links.of_firm(&BTreeSet::from([operator]), it.now.effective_ms);
+        (Vec::from_iter(found.into_iter().cloned()), it.checker.register.state().0)
+    });
+    let (mut found, height) = read.await?;
+    let total = found.len();
+    found.sort_by_key(|it| Reverse(it.controlled_ms));
+    found.truncate(MAX_LISTED);
+    reading.record(json!({ "operator": params.operator }), height, found.len())?;
+    let findings = found.iter().map(|it| (&**it).into()).collect();
+    linker.report(caller.roles().iter().copied().collect(), found).await?;
+    Ok(Json(FindingsAnswer { findings, total, unpermitted: linker.unpermitted(true).await? }))
+}

@@ -1,0 +1,194 @@
+//! Withholdings through the routes, with the real contract. The node is Uruguay's.
+
+use precinto_api::OfficerCall;
+use precinto_protocol::{
+    aeo::{
+        AeoType, AliasMode, Certify, ChangeStatus, DeclareAlias, ReasonClass, Scheme,
+        SupplyChainRole, Terms, lookup_tag,
+    },
+    cbor,
+    hash::Hash,
+    outcome::Outcome,
+};
+use serde_json::{Value, json};
+
+use crate::{
+    executing,
+    fake::{LOOKUP_KEY, TIME_MS},
+    national::{day, duns},
+    support::{AUDITOR, Answer, Api, SUPERVISOR, api},
+};
+
+const PATH: &str = "/v1/aeo/withholdings";
+
+fn tag(operator: usize) -> Hash {
+    lookup_tag(&LOOKUP_KEY, Scheme::Duns, &duns(operator))
+}
+
+fn call(member: &str, method: &str, args: Vec<u8>) {
+    let call = OfficerCall { contract: "aeo".into(), method: method.into(), args };
+    assert_eq!(executing::call(member, &call), Some(Outcome::Committed), "{method}");
+}
+
+fn grant(member: &str, operator: usize, number: &str) {
+    let terms = Terms {
+        types: vec![AeoType::S],
+        roles: vec![SupplyChainRole::Exporter],
+        valid_until: None,
+        consent: true,
+        identifier: None,
+        record: None,
+    };
+    let (operator, number, valid_from) = (tag(operator), number.into(), day("2025-01-01"));
+    call(member, "certify", cbor::encode(&Certify { operator, number, valid_from, terms }));
+}
+
+/// Starts a ledger on which Brazil has granted `BR-1` and Uruguay `UY-2`, and lets time pass to 1 July.
+fn granted() -> Api {
+    executing::start();
+    grant("br-rfb", 1, "BR-1");
+    grant("uy-dna", 2, "UY-2");
+    executing::pass_to(day("2026-07-01"));
+    api()
+}
+
+async fn decide(api: &Api, path: &str, mut form: Value) -> Answer {
+    form["class"] = "security".into();
+    api.post_as(SUPERVISOR, &format!("{PATH}{path}?wait=committed"), form).await
+}
+
+async fn feed(api: &Api, after: &Value) -> (Vec<Value>, Value) {
+    let after = after.as_str().map(|it| format!("&after={it}")).unwrap_or_default();
+    let page = api.get(&format!("/v1/feed?types=authorization{after}")).await.json();
+    let items = page["items"].as_array().unwrap().iter().map(|it| it["authorization"].clone());
+    (items.filter(Value::is_object).collect(), page["next"].clone())
+}
+
+/// Returns what each route says about `BR-1` at the end of a day.
+async fn decisions(api: &Api, on: &str) -> [Value; 5] {
+    let benefit = format!("mra=south&partner=br-rfb&scheme=duns&identifier={}", duns(1));
+    let benefit = format!("/v1/aeo/benefit?{benefit}&role=exporter&type=AEOS&date={on}");
+    let mut eligibility =
+        api.get(&format!("/v1/aeo/numbers/br-rfb/BR-1/eligibility?date={on}")).await.json();
+    eligibility["reason"] = eligibility["arrangements"][0]["reason"].clone();
+    eligibility["due"] = eligibility["arrangements"][0]["due"].clone();
+    let list = json!({ "entries": ["BR-1", format!("DUNS {}", duns(1))], "date": on });
+    let checked = api.post("/v1/aeo/check", list).await.json();
+    let register = api.get(&format!("/v1/aeo/register?member=br-rfb&effective={on}")).await.json();
+    let [by_number, by_identifier] = [0, 1].map(|it| checked["rows"][it].clone());
+    let listed = register["authorizations"][0].clone();
+    [api.get(&benefit).await.json(), eligibility, by_number, by_identifier, listed]
+}
+
+#[tokio::test]
+async fn every_route_shows_a_withholding_for_its_days() {
+    let api = granted();
+    let (_, cursor) = feed(&api, &Value::Null).await;
+    let form = json!({ "number": "br-1", "reference": "RES-7", "effective": "2026-06-20" });
+    assert_eq!(decide(&api, "", form).await.json()["status"], "committed");
+    let (items, cursor) = feed(&api, &cursor).await;
+    assert_eq!((items.len(), &items[0]["standing"]), (1, &json!("valid")));
+    for it in decisions(&api, "2026-06-20").await.iter().chain(&items) {
+        let is_due = it.get("due").or(it.get("eligible"));
+        assert_eq!((is_due, &it["reason"]), (Some(&json!(false)), &json!("withheld")), "{it}");
+        assert_eq!(it["withheld"]["effective_ms"], day("2026-06-20").start_ms(), "{it}");
+        assert_eq!(it["withheld"]["reference"], "RES-7");
+    }
+    let open = api.get(PATH).await.json();
+    assert_eq!(open["withholdings"][0]["authorizations"][0]["number"], "BR-1", "{open}");
+
+    executing::pass_to(day("2026-07-05"));
+    decide(&api, "/lift", json!({ "number": "BR-1" })).await.json();
+    for (on, reason) in [("2026-06-19", "due"), ("2026-07-04", "withheld"), ("2026-07-05", "due")] {
+        for it in decisions(&api, on).await {
+            assert_eq!(
+                (&it["reason"], it["withheld"].is_null()),
+                (&json!(reason), reason == "due")
+            );
+        }
+    }
+    assert_eq!(feed(&api, &cursor).await.0[0]["eligible"], true);
+    assert_eq!(api.get(PATH).await.json()["total"], 0);
+    let all = api.get(&format!("{PATH}?lifted=true")).await.json();
+    let row = &all["withholdings"][0];
+    assert_eq!([&row["earlier"][0]["action"], &row["action"]], ["withhold", "lift"]);
+}
+
+#[tokio::test]
+async fn the_issuer_is_told_until_it_dismisses_that_very_decision() {
+    let api = granted();
+    let (_, cursor) = feed(&api, &Value::Null).await;
+    executing::withhold("br-rfb", tag(2), true, None);
+    let (items, _) = feed(&api, &cursor).await;
+    assert_eq!([&items[0]["number"], &items[0]["withheld_by"][0]["party"]], ["UY-2", "br-rfb"]);
+    let told = async || api.get("/v1/aeo/changes").await.json();
+    let dismiss = async |form| {
+        let answer = api.post_as(AUDITOR, "/v1/aeo/changes/dismiss", form).await;
+        assert_eq!(answer.status, 204, "{}", String::from_utf8_lossy(&answer.body));
+    };
+    dismiss(json!({ "until_ms": TIME_MS })).await;
+    let notice = told().await["withholdings"][0].clone();
+    assert_eq!([&notice["action"], &notice["authorizations"][0]["number"]], ["withhold", "UY-2"]);
+    let seen = json!({ "party": "br-rfb", "operator": notice["operator"], "recorded_ms": notice["recorded_ms"] });
+    dismiss(json!({ "withholdings": [seen] })).await;
+    assert_eq!(told().await["total_withholdings"], 0);
+    executing::pass_to(day("2026-07-02"));
+    executing::withhold("br-rfb", tag(2), false, None);
+    assert_eq!(told().await["withholdings"][0]["action"], "lift");
+}
+
+#[tokio::test]
+async fn the_list_names_the_firms_authorizations_that_stay_eligible() {
+    let api = granted();
+    grant("br-rfb", 3, "BR-3");
+    grant("br-rfb", 4, "BR-4");
+    for number in ["BR-1", "BR-4"] {
+        decide(&api, "", json!({ "number": number })).await.json();
+    }
+    let alias =
+        DeclareAlias { alias: tag(1), operator: tag(3), mode: AliasMode::Sender, identifier: None };
+    call("br-rfb", "declare-alias", cbor::encode(&alias));
+    let first = api.get(&format!("{PATH}?limit=1")).await.json();
+    assert_eq!(first["withholdings"][0]["uncovered"][0]["number"], "BR-3", "{first}");
+    let next = first["next"].as_str().unwrap();
+    let second = api.get(&format!("{PATH}?limit=1&after={next}")).await.json();
+    let row = &second["withholdings"][0];
+    assert_eq!((&row["operator"], &row["uncovered"]), (&json!(tag(4).to_hex()), &json!([])));
+    assert_eq!((&second["total"], second.get("next")), (&json!(2), None));
+}
+
+#[tokio::test]
+async fn a_decision_that_is_unclear_or_impossible_is_refused() {
+    let api = granted();
+    grant("cl-sna", 5, "BR-1");
+    grant("cl-sna", 5, "CL-5");
+    for (form, status, code, words) in [
+        (json!({ "number": "BR-1" }), 400, "invalid-field", "br-rfb, cl-sna"),
+        (json!({ "number": "UY-2" }), 400, "invalid-field", "suspend it"),
+        (json!({ "number": "BR-9" }), 404, "unknown-authorization", "BR-9"),
+        (json!({ "number": "CL-5", "result": "07".repeat(16) }), 400, "invalid-field", "your own"),
+    ] {
+        let detail = decide(&api, "", form).await.problem(status, code);
+        assert!(detail.contains(words), "{detail}");
+    }
+    decide(&api, "", json!({ "number": "CL-5" })).await.problem(409, "no-arrangement");
+    api.node.answer("revision", &3);
+    let outdated = decide(&api, "", json!({ "number": "BR-1", "member": "br-rfb" })).await;
+    assert!(outdated.problem(409, "contract-outdated").contains("release 0.5"));
+}
+
+#[tokio::test]
+async fn a_backdated_suspension_is_announced_with_its_effective_time() {
+    let api = granted();
+    grant("br-rfb", 3, "BR-3");
+    let since_ms = day("2026-06-20").start_ms();
+    for (operator, effective_ms) in [(1, Some(since_ms)), (3, None)] {
+        let (number, class) = (format!("BR-{operator}"), ReasonClass::Security);
+        let (operator, reference) = (tag(operator), String::new());
+        let change = ChangeStatus { operator, number, effective_ms, class, reference };
+        call("br-rfb", "suspend", cbor::encode(&change));
+    }
+    let changes = api.get("/v1/aeo/changes").await.json()["changes"].clone();
+    assert_eq!([1, 0].map(|it| changes[it]["backdated_ms"].as_u64()), [Some(since_ms), None]);
+    assert_eq!(changes[0]["authorization"]["number"], "BR-3");
+}

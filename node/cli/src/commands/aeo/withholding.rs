@@ -1,0 +1,186 @@
+//! `aeo withhold`, `aeo lift` and `aeo withholdings`: a party's decisions on operators' benefits at its own border.
+
+use clap::Args;
+use precinto_client::{Client, Request, types::TransactionAnswer};
+use precinto_protocol::aeo::ReasonClass;
+use precinto_wire::withholdings::{
+    WithheldAuthorization, WithholdingAnswer, WithholdingForm, WithholdingRow, WithholdingsAnswer,
+};
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::{
+    WAIT,
+    commands::tx,
+    named::Named,
+    output::{
+        self, Table,
+        loading::OPERATORS,
+        received::{Receive, Received},
+    },
+};
+
+const PATH: [&str; 3] = ["v1", "aeo", "withholdings"];
+
+/// What `aeo withhold --help` says about the consequences.
+pub(super) const DISCLOSURE: &str = "Every member and auditor permanently learns the operator, your member, the times, the \
+    reason, the reference and the id of the control result. The authorization's status stays the issuer's.";
+
+/// `aeo withhold` and `aeo lift`.
+#[derive(Debug, Args)]
+pub struct Decision {
+    /// Number of one of the operator's authorizations; the decision covers all authorizations under the same identifier
+    number: String,
+    /// Member that granted the authorization, if several partners have the number
+    #[arg(long, value_name = "MEMBER")]
+    issuer: Option<String>,
+    /// Reason for the decision
+    #[arg(long, value_parser = Named(ReasonClass::ALL, ReasonClass::name))]
+    reason: ReasonClass,
+    /// Your own reference for the decision; must not contain personal data
+    #[arg(long, default_value = "", hide_default_value = true)]
+    reference: String,
+    /// Id of your control result on which the decision rests
+    #[arg(long, value_name = "ID")]
+    result: Option<String>,
+    /// Effective time, up to 366 days ago: a date (start of that day in UTC) or a time; default: now
+    #[arg(long, value_name = "TIME")]
+    effective: Option<String>,
+}
+
+impl Decision {
+    /// Withholds the benefits, or lifts the withholding.
+    pub async fn run(self, client: &Client, withholds: bool, json: bool) -> anyhow::Result<()> {
+        let Decision { number, issuer, reason, reference, result, effective } = self;
+        let class = reason.to_string();
+        let form = WithholdingForm { number, member: issuer, class, reference, result, effective };
+        let path = [&PATH[..], if withholds { &[] } else { &["lift"] }].concat();
+        let wait = [("wait", "committed".to_owned()), ("timeout_ms", WAIT.as_millis().to_string())];
+        let request = client.call(Request::Signed(&form), &path, &wait).received();
+        let answer: Received<TransactionAnswer> = OPERATORS.shown(client, request).await?;
+        tx::report(&answer, json)?;
+        if withholds {
+            let own = client.status().await?.member;
+            let open = read(client, Some(&own), false).await?;
+            let is_new = |it: &&WithholdingRow| Some(it.last.recorded_ms) == answer.time_ms;
+            open.iter().filter(is_new).for_each(warn_of_uncovered);
+        }
+        Ok(())
+    }
+}
+
+/// `aeo withholdings`.
+#[derive(Debug, Args)]
+pub struct List {
+    /// Only the decisions of this member
+    #[arg(long, value_name = "MEMBER")]
+    party: Option<String>,
+    /// Also list lifted withholdings, and every earlier decision
+    #[arg(long)]
+    all: bool,
+}
+
+impl List {
+    /// Prints the withholdings.
+    pub async fn run(self, client: &Client, json: bool) -> anyhow::Result<()> {
+        let rows = read(client, self.party.as_deref(), self.all).await?;
+        if json {
+            output::json(&json!({ "withholdings": rows }));
+        } else {
+            print(&rows, self.all);
+            let open = rows.iter().filter(|it| it.last.action == "withhold").count();
+            output::line(format_args!("Open withholdings: {open}"));
+            crate::cut_off::print();
+        }
+        rows.iter().for_each(warn_of_uncovered);
+        Ok(())
+    }
+}
+
+async fn read(
+    client: &Client,
+    party: Option<&str>,
+    lifted: bool,
+) -> anyhow::Result<Received<Vec<WithholdingRow>>> {
+    let (mut rows, mut after) = (Received::list(), None);
+    loop {
+        let query = json!({ "party": party, "lifted": lifted, "limit": 1000, "after": after });
+        let query: Vec<_> =
+            query.as_object().into_iter().flatten().filter(|it| !it.1.is_null()).collect();
+        let request = client.call(Request::<()>::Get, &PATH, &query).received();
+        let page: Received<WithholdingsAnswer> = OPERATORS.shown(client, request).await?;
+        after = rows.gather(page, "withholdings", |it| &mut it.withholdings).next;
+        if after.is_none() {
+            return Ok(rows);
+        }
+    }
+}
+
+/// Prints the last decision of each row, after its `earlier` ones if requested.
+pub(super) fn print(rows: &[WithholdingRow], earlier: bool) {
+    let mut table = Table::new([
+        "EFFECTIVE (UTC)",
+        "DECISION",
+        "BY",
+        "REASON",
+        "REFERENCE",
+        "RESULT",
+        "AUTHORIZATIONS",
+        "NAME",
+    ]);
+    for row in rows {
+        let authorizations = Vec::from_iter(row.authorizations.iter().map(title)).join(", ");
+        let name = row.authorizations.iter().find_map(|it| it.name.as_deref());
+        for it in row.earlier.iter().filter(|_| earlier).chain([&row.last]).cloned() {
+            table.row([
+                output::time(it.effective_ms),
+                it.action,
+                it.party,
+                it.class,
+                it.reference,
+                it.result.unwrap_or_default(),
+                authorizations.clone(),
+                output::plain(name.unwrap_or("-")),
+            ]);
+        }
+    }
+    if !table.is_empty() {
+        output::table(&table);
+    }
+}
+
+fn title(it: &WithheldAuthorization) -> String {
+    format!("{} of {} ({})", it.number, it.member, it.standing)
+}
+
+fn warn_of_uncovered(row: &WithholdingRow) {
+    let withheld = row.authorizations.first().map(title).unwrap_or_default();
+    for it in &row.uncovered {
+        output::notice(format_args!(
+            "warning: the holder of {withheld} stays eligible through {}, which has another identifier. To withhold that \
+             too, run: precinto aeo withhold {} --issuer {} --reason {}",
+            title(it),
+            it.number,
+            it.member,
+            row.last.class
+        ));
+    }
+}
+
+/// Describes a decision in words.
+pub(crate) fn describe(it: &WithholdingAnswer) -> String {
+    let verb = if it.action == "lift" { "lifted its withholding" } else { "withheld the benefits" };
+    let reference = Some(&it.reference).filter(|it| !it.is_empty());
+    let result = it.result.as_ref().map(|id| format!("control result {id}"));
+    let grounds =
+        Vec::from_iter([it.class.clone()].into_iter().chain(reference.cloned()).chain(result));
+    let (since, grounds) = (output::time(it.effective_ms), output::plain(&grounds.join(", ")));
+    format!("{} {verb} from {since} UTC ({grounds})", it.party)
+}
+
+/// Describes the withholdings that a decision on eligibility names.
+pub(super) fn describe_in(decision: &Value) -> Vec<String> {
+    let partners = decision["withheld_by"].as_array().into_iter().flatten();
+    let all = [&decision["withheld"]].into_iter().chain(partners);
+    all.filter_map(|it| WithholdingAnswer::deserialize(it).ok()).map(|it| describe(&it)).collect()
+}

@@ -1,0 +1,38 @@
+//! Keeps the parties' withholdings current with their record log on the ledger.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use anyhow::Context;
+use precinto_core::StatePort;
+use precinto_execution::Registry;
+use precinto_protocol::{
+    aeo::{
+        self,
+        withholding::{RecordedWithholding, WITHHOLDINGS, Withholdings},
+    },
+    cbor,
+    state::StateKey,
+};
+
+/// The withholdings of one channel, shared between requests.
+#[derive(Default)]
+pub(in crate::node) struct LiveWithholdings(Mutex<Arc<Withholdings>>);
+
+impl LiveWithholdings {
+    /// Returns at least the decisions that a state has. The state is read without the contract, so a withholding holds
+    /// whichever module the channel runs.
+    pub(super) fn current(&self, state: &StatePort) -> anyhow::Result<Arc<Withholdings>> {
+        let Some(contract) = Registry::new(state).contract(aeo::CONTRACT)? else {
+            return Ok(Arc::default());
+        };
+        let key = StateKey::new(contract.id).component(WITHHOLDINGS)?;
+        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        while let Some(bytes) =
+            state.0.record_log_entry(key.as_bytes(), known.recorded().len() as u64)?
+        {
+            let entry = RecordedWithholding::read(&cbor::decode(&bytes)?);
+            Arc::make_mut(&mut known).push(entry.context("failed to decode a withholding")?);
+        }
+        Ok(known.clone())
+    }
+}

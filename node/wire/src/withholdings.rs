@@ -1,0 +1,92 @@
+//! Parties' decisions to withhold operators' benefits: `/v1/aeo/withholdings`.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// A decision to withhold a partner operator's benefits, or to lift the withholding.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct WithholdingForm {
+    /// Number of one of the operator's authorizations. The decision covers all authorizations under the same identifier.
+    #[schema(example = "UY-OEC-0001")]
+    pub number: String,
+    /// Id of the member that granted the authorization. Required if several partners have the number.
+    pub member: Option<String>,
+    /// Reason class, as for a suspension: `security`, `infringement`, `examination`, `correction` and others.
+    #[schema(example = "security")]
+    pub class: String,
+    /// The member's own reference for its decision: up to 64 letters, digits, dots, slashes and hyphens. Must not contain
+    /// personal data.
+    #[serde(default)]
+    pub reference: String,
+    /// Id of the member's own control result on which the decision rests. Every member can then connect the operator with
+    /// the result's public facts.
+    pub result: Option<String>,
+    /// Effective time, up to 366 days ago: a date (its first millisecond in UTC) or an RFC 3339 time. Default: now.
+    pub effective: Option<String>,
+}
+
+/// A party's decision on one operator's benefits at its own border.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+pub struct WithholdingAnswer {
+    /// Lookup tag of the operator.
+    pub operator: String,
+    /// Id of the member that decided.
+    pub party: String,
+    /// `withhold` or `lift`.
+    pub action: String,
+    /// Effective time, Unix time in milliseconds.
+    pub effective_ms: u64,
+    /// Ledger time of recording, Unix time in milliseconds.
+    pub recorded_ms: u64,
+    /// Reason class.
+    pub class: String,
+    /// The party's reference for its decision; may be empty.
+    pub reference: String,
+    /// Id of the party's control result on which the decision rests.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub result: Option<String>,
+}
+
+/// An authorization that a withholding concerns.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct WithheldAuthorization {
+    /// Id of the member that granted the authorization.
+    pub member: String,
+    /// Authorization number.
+    pub number: String,
+    /// Lookup tag of the operator.
+    pub operator: String,
+    /// The issuer's present status of the authorization.
+    pub standing: String,
+    /// Legal name, if this node holds a record that the caller may read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+}
+
+/// A party's last decision on an operator.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct WithholdingRow {
+    /// The decision.
+    #[serde(flatten)]
+    pub last: WithholdingAnswer,
+    /// The party's earlier decisions on the operator, oldest first.
+    pub earlier: Vec<WithholdingAnswer>,
+    /// The operator's authorizations, valid ones first, without those that the party granted.
+    pub authorizations: Vec<WithheldAuthorization>,
+    /// For an open withholding of this node's member: authorizations of the same firm that stay eligible, because they are
+    /// recorded under another identifier. Each needs its own withholding.
+    pub uncovered: Vec<WithheldAuthorization>,
+}
+
+/// A page of withholdings.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct WithholdingsAnswer {
+    /// One row for each party and operator, in the order of their first decisions.
+    pub withholdings: Vec<WithholdingRow>,
+    /// Number of matching rows in all pages.
+    pub total: usize,
+    /// Value of `after` for the next page; absent on the last page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
