@@ -1,4 +1,4 @@
-"""Eligibility for benefits, against benefit.json, years.json and years-proof.json in schemas/vectors."""
+"""Eligibility for benefits, against the benefit, withholding and years files in schemas/vectors."""
 
 from __future__ import annotations
 
@@ -17,6 +17,8 @@ from precinto.verify.__main__ import main
 DIRECTORY = Path(__file__).parents[3] / "schemas/vectors"
 VECTORS = json.loads((DIRECTORY / "benefit.json").read_text())
 PROOFS = {it["name"]: it for it in VECTORS["proofs"]}
+WITHHOLDING = json.loads((DIRECTORY / "withholding.json").read_text())  # of the same channel
+PROOFS |= {f"{it['name']} with withholdings": it for it in WITHHOLDING["proofs"]}
 
 
 def command(directory: Path, name: str) -> list[str]:

@@ -302,7 +302,7 @@ class Benefit(AsOf):
 
     due: bool
     reason: str
-    """`due`, or the named reason why not (`suspended`, `role-not-recognized`)."""
+    """`due`, or the named reason why not (`suspended`, `withheld`, `role-not-recognized`)."""
     explanation: str
     """The reason as a sentence."""
     since: datetime | None

@@ -9,6 +9,7 @@ This package is written from docs/assurance/FORMATS.md alone and shares no code 
 each finds the other's mistakes. For the command line, see `python -m precinto.verify --help`.
 """
 
+from precinto.verify._withholdings import Withholding
 from precinto.verify.answers import answer
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.bundle import MAX_BYTES, Proof, verify
@@ -62,6 +63,7 @@ __all__ = [
     "Trust",
     "TrustedSeal",
     "UnsupportedError",
+    "Withholding",
     "answer",
     "benefits",
     "commitment_of",

@@ -71,7 +71,10 @@ def _of_benefit(proof: Proof, asked: Question) -> Answer:
     reached = {(it.member, it.number): it for it in inputs.reached(asked.tag, asked.party)}
     last = next((it for it in reversed(decided.results) if it.reason == decided.reason), None)
     deciding = reached[last.issuer, last.number] if last and last.number is not None else None
-    return Answer(yes=decided.due, reason=decided.reason, authorization=deciding)
+    found = Answer(yes=decided.due, reason=decided.reason, authorization=deciding)
+    if last and deciding and found.reason == "withheld":
+        return replace(found, withheld=inputs.deciding(deciding, last.party))
+    return found
 
 
 _DERIVATIONS = {

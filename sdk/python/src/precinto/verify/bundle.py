@@ -23,13 +23,15 @@ from precinto.verify.unsupported import check_supported
 
 MAX_BYTES = 4 * 1024 * 1024
 
-_ANSWER = "precinto/answer/1"
+_ANSWERS = ("precinto/answer/1", "precinto/answer/2")
 _TAGS = {
     "precinto/proof/1": "precinto/proof",
     "precinto/proof/2": "precinto/proof/2",
-    _ANSWER: "precinto/answer",
+    "precinto/proof/3": "precinto/proof/3",
+    "precinto/answer/1": "precinto/answer",
+    "precinto/answer/2": "precinto/answer/2",
 }
-"""The tag of the hash for each label. Version 2 keeps earlier verifiers from a corrected first day."""
+"""The tag of the hash for each label. A later version only keeps earlier verifiers from unknown entries."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,7 +82,7 @@ def verify(bundle: bytes, trust: Trust, lookup_key: bytes | None = None) -> Proo
     if len(bundle) > MAX_BYTES:
         raise ProofError(f"the bundle exceeds the limit of {MAX_BYTES} bytes")
     label, body = read_all(bundle, "bundle", _read_file)
-    if label == _ANSWER:
+    if label in _ANSWERS:
         return read_all(body, "body of the proof", lambda it: _read_answered(it, trust, lookup_key))
     return read_all(body, "body of the bundle", lambda it: read_body(it, trust))
 
@@ -94,7 +96,7 @@ def claimed_time(bundle: bytes) -> datetime:
     """
     label, body = read_all(bundle, "bundle", _read_file)
     reader = Reader(body, "body of the bundle")
-    if label == _ANSWER:
+    if label in _ANSWERS:
         reader.array(3)
         read_question(reader)
     reader.array(3, 4)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, time, timedelta
 from itertools import product
 from typing import TYPE_CHECKING
@@ -18,6 +18,7 @@ from precinto.aeo_types import (
     Standing,
     StandingAuthorization,
 )
+from precinto.verify._withholdings import Withholding
 from precinto.verify.arrangements import read_alias, read_arrangement
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.former import Membership
@@ -45,6 +46,7 @@ REASONS = {
     "role-not-held": "the authorization does not cover the role",
     "no-consent": "the holder has not consented to benefits abroad",
     "suspended": "the authorization is suspended",
+    "withheld": "this administration withholds the operator's benefits",
     "due": "the authorization is in force and recognized",
 }
 """The reason codes with their meanings, from the farthest from eligibility to the closest."""
@@ -160,18 +162,20 @@ class Inputs:
     effective: datetime
     known: datetime
     membership: Membership
+    withholdings: Mapping[str, tuple[Withholding, ...]] = field(default_factory=dict)
 
     @classmethod
     def of(cls, proof: Proof, asked: BenefitQuestion, effective: datetime, known: datetime) -> Inputs:
         """Reads the listings of a proof."""
-        histories, aliases = {}, {}
+        histories, aliases, withholdings = {}, {}, {}
         for listing in proof.listings:
             if tag := subject(listing, b"h"):
                 histories[tag.hex()] = listing.authorizations or ()
+                withholdings[tag.hex()] = listing.withholdings
             elif tag := subject(listing, b"i"):
                 aliases[tag.hex()] = tuple(map(read_alias, listing.records))
         membership = proof.membership or Membership(tuple(it.member for it in proof.signed_by), {})
-        return cls(histories, aliases, asked, effective, known, membership)
+        return cls(histories, aliases, asked, effective, known, membership, withholdings)
 
     def decide(self, name: str, mra: Mra | None, tag: str) -> ProvenBenefit:
         """Decides the question about one identifier under one arrangement."""
@@ -233,6 +237,11 @@ class Inputs:
         answers = {it: refusal or _judge(mra, start, stood, *it) for it in kinds}
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
         due = [kind for kind, answer in answers.items() if answer[0] == "due"]
+        if due and stood and (decision := self.deciding(stood, party)):
+            if decision.action == "withhold":
+                reason, since, due = "withheld", decision.effective, []
+            else:
+                since = max(filter(None, (since, decision.effective)))
         return Eligibility(
             party=party,
             issuer=issuer,
@@ -242,6 +251,13 @@ class Inputs:
             since=since,
             types=tuple(dict.fromkeys(it for it, _ in due)),
             roles=tuple(dict.fromkeys(it for _, it in due)),
+        )
+
+    def deciding(self, stood: StandingAuthorization, party: str) -> Withholding | None:
+        """Returns the party's last decision on the holder that was recorded and effective by then."""
+        own = (it for it in reversed(self.withholdings.get(stood.operator, ())) if it.party == party)
+        return next(
+            (it for it in own if it.recorded <= self.known and it.effective <= self.effective), None
         )
 
     def _refusal(self, mra: Mra, party: str, issuer: str, start: datetime) -> _Reasoned | None:

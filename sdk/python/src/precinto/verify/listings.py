@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from precinto.verify._withholdings import Withholding, is_withholding, read_withholdings
 from precinto.verify.authorizations import ProvenAuthorization, read_history
 from precinto.verify.former import Membership, removal_time
 from precinto.verify.head import Head
@@ -60,7 +61,8 @@ class Listing:
         """
         if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
             return None
-        found = tuple(read_history(it.value) for it in self.records if it.key[:1] == (_HISTORIES,))
+        records = (it for it in self.records if it.key[:1] == (_HISTORIES,) and not is_withholding(it))
+        found = tuple(read_history(it.value) for it in records)
         if (known := self.membership) is None:
             return found
         return tuple(
@@ -69,6 +71,17 @@ class Listing:
             )
             for it in found
         )
+
+    @cached_property
+    def withholdings(self) -> tuple[Withholding, ...]:
+        """All decisions under this prefix to withhold or to lift, by operator and party, oldest first.
+
+        Raises:
+            ProofError: this version cannot decode the contract's data.
+
+        """
+        logs = filter(is_withholding, self.records) if self.contract == "aeo" else ()
+        return tuple(it for log in logs for it in read_withholdings(log))
 
     @property
     def versions(self) -> tuple[RecordVersion, ...] | None:

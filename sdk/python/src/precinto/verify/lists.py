@@ -8,6 +8,7 @@ from datetime import datetime
 from precinto.aeo_types import AeoType, Identifier, Mra, Role, Standing, StandingAuthorization
 from precinto.cbor import encode
 from precinto.signer import tagged
+from precinto.verify._withholdings import Withholding
 from precinto.verify.arrangements import read_arrangement
 from precinto.verify.bundle import Proof, read_body
 from precinto.verify.details import Holder, read_holders
@@ -50,6 +51,8 @@ class ProvenRow:
     """The identifiers for which the result is proven, whatever the entry says."""
     name: str | None = None
     """The legal name of that authorization's holder, if the file discloses it from the issuer's record."""
+    withheld: Withholding | None = None
+    """The party's decision, if the reason is `withheld`."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -196,6 +199,8 @@ class _Part:
         if not reached:
             return replace(result, reason="no-authorization")
         reason, deciding = max(((self._reason(it), it) for it in reached), key=_closeness)
+        if reason == "withheld":
+            result = replace(result, withheld=inputs.deciding(deciding, self.party))
         tie = self._tie(row, deciding)
         if holder := self.holders.get((deciding.member, deciding.number)):
             result = replace(result, name=holder.name)

@@ -8,6 +8,7 @@ from enum import StrEnum
 
 from precinto.aeo_types import AeoType, Identifier, Role, StandingAuthorization
 from precinto.signer import lookup_tag
+from precinto.verify._withholdings import Withholding
 from precinto.verify.details import Holder
 from precinto.verify.reader import ProofError, Reader, moment
 
@@ -66,6 +67,8 @@ class Answer:
     tie: str | None = None
     """The evidence that the question names that authorization: `number`, `lookup-key`, `published` or
     `issuer-record`. Without a tie, that link is the officer's claim."""
+    withheld: Withholding | None = None
+    """The party's decision, if the reason is `withheld`."""
 
 
 def read_question(reader: Reader) -> Question:

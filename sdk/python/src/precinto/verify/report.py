@@ -12,6 +12,7 @@ from typing import Any
 from precinto.aeo_types import HistoryEntry, Mra
 from precinto.decode import write
 from precinto.types import Status
+from precinto.verify._withholdings import Withholding
 from precinto.verify.answers import answer, benefit_question
 from precinto.verify.arrangements import read_alias
 from precinto.verify.authorizations import ProvenAuthorization
@@ -131,8 +132,10 @@ class Report:
             write(it) | {"authorizations": self._authorizations(it), "versions": write(it.versions)}
             for it in self.proof.listings
         ]
-        for it in listings:
+        for it, listing in zip(listings, self.proof.listings, strict=True):
             del it["membership"]  # stated once, for the proof
+            if listing.withholdings:
+                it["withholdings"] = write(listing.withholdings)
         times = {"effective_ms": write(self.effective), "known_ms": write(self.known)}
         decided = write({"arrangements": arrangements(self.proof, self.known), "benefits": self.benefits})
         asked = write(
@@ -245,6 +248,7 @@ class Report:
             yield f"  status on {_time(self.effective)}, according to data recorded by {_time(self.known)}:"
         for it in authorizations:
             yield from self._authorization_lines(it)
+        yield from (f"    {_withholding_line(it)}" for it in listing.withholdings)
 
     def _authorization_lines(self, it: ProvenAuthorization) -> Iterator[str]:
         stood = it.standing(self.effective, self.known)
@@ -288,6 +292,7 @@ class ListReport:
             parts = [f"{number}: {verdict} [{row.reason}]"]
             if stood := row.authorization:
                 parts.append(f"{stood.member} {stood.number}: {stood.standing}")
+            parts += [_withholding_line(row.withheld)] if row.withheld else []
             parts += [f"holder {row.name!r}"] if row.name else []
             parts += [f"tie: {row.tie}"] if row.tie else []
             parts += [f"for {by.scheme!r} {by.value!r}" for by in row.identifiers]
@@ -319,6 +324,8 @@ def _answer_lines(title: str, asked: Question, found: Answer | None) -> Iterator
         yield f"NOT ANSWERED: {UnsupportedError(f'the answer about a {asked.subject}')}"
         return
     yield _verdict(asked, found)
+    if found.withheld:
+        yield f"  {_withholding_line(found.withheld)}"
     if stood := found.authorization:
         yield f"  authorization {stood.member} {stood.number}: {stood.standing} since {_time(stood.since)}"
         if published := stood.identifier:
@@ -412,6 +419,15 @@ def _disclosed_lines(it: Disclosed) -> Iterator[str]:
 def _history_line(it: HistoryEntry) -> str:
     reason = f" ({it.reason})" if it.reason else ""
     return f"{it.action}{reason} as of {_time(it.effective)}, recorded at {_time(it.recorded)}"
+
+
+def _withholding_line(it: Withholding) -> str:
+    verb = "withheld the benefits" if it.action == "withhold" else "lifted its withholding"
+    grounds = ", ".join(
+        filter(None, (it.reason, it.reference, it.result and f"control result {it.result}"))
+    )
+    times = f"from {_time(it.effective)}, recorded at {_time(it.recorded)}"
+    return f"{it.party} {verb} at its own border {times} ({grounds})"
 
 
 def _whose(listing: Listing) -> str:

@@ -1,0 +1,59 @@
+"""Decodes the parties' decisions to withhold an operator's benefits at their own borders."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from precinto.aeo_types import ReasonClass
+from precinto.verify.authorizations import _read_person
+from precinto.verify.reader import ProofError, Reader
+from precinto.verify.records import LogEntry, Record
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Withholding:
+    """A party's decision on one operator's benefits. The status of an authorization stays the issuer's."""
+
+    operator: str
+    """The operator's lookup tag."""
+    party: str
+    action: str
+    """`withhold` or `lift`."""
+    effective: datetime
+    recorded: datetime
+    reason: ReasonClass = field(metadata={"json": "class"})
+    reference: str
+    result: str | None
+    """Id of the party's control result on which the decision rests."""
+
+
+def is_withholding(record: Record) -> bool:
+    """Whether a record of the contract `aeo` has the key of a party's decisions on an operator."""
+    return record.key[:1] == (b"h",) and record.key[3:] == (b"withheld",)
+
+
+def read_withholdings(record: Record) -> tuple[Withholding, ...]:
+    """Decodes a party's decisions on an operator, oldest first."""
+    found = () if isinstance(record.value, bytes) else tuple(map(_read_entry, record.value))
+    if {(bytes.fromhex(it.operator), it.party.encode()) for it in found} != {record.key[1:3]}:
+        raise ProofError("a log of withholdings does not hold the decisions that its key names")
+    return found
+
+
+def _read_entry(entry: LogEntry) -> Withholding:
+    reader = Reader(entry.payload, "withholding")
+    reader.array(8)
+    found = Withholding(
+        operator=reader.hash().hex(),
+        party=reader.text(),
+        action="withhold" if reader.truth() else "lift",
+        effective=reader.time(),
+        reason=reader.choice(ReasonClass),
+        reference=reader.text(),
+        result=reader.optional(lambda it: it.binary(16).hex()),
+        recorded=entry.time,
+    )
+    _read_person(reader)
+    reader.end()
+    return found
