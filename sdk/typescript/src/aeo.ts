@@ -9,6 +9,8 @@ import { parseKey } from "./state.js";
 export const DAY_MS = 86_400_000n;
 /** The first component of keys of histories. */
 const HISTORY = "h";
+/** The last component of the key of a party's withholdings, in the place of an authorization's number. */
+const WITHHELD = "withheld";
 export const TYPES = ["AEOC", "AEOS"] as const;
 export const SUPPLY_CHAIN_ROLES = [
   "manufacturer",
@@ -87,9 +89,36 @@ export interface Standing {
   validFrom: number;
 }
 
+/** A party's decision on one operator's benefits at its own border. The status stays the issuer's. */
+export interface Withholding {
+  /** Lookup tag of the operator's identifier, in hex. */
+  operator: string;
+  party: string;
+  action: "withhold" | "lift";
+  effectiveMs: bigint;
+  recordedMs: bigint;
+  reason: (typeof REASONS)[number];
+  reference: string;
+  /** Id of the party's control result on which the decision rests, in hex. */
+  result: string | null;
+}
+
+/** Returns the party's last decision on the holder that was recorded and effective by the two times. */
+export function decidingWithholding(
+  of: Authorization,
+  party: string,
+  { effectiveMs, knownMs }: { effectiveMs: bigint; knownMs: bigint },
+): Withholding | undefined {
+  return of.withholdings
+    ?.filter((it) => it.party === party && it.recordedMs <= knownMs && it.effectiveMs <= effectiveMs)
+    .at(-1);
+}
+
 export class Authorization {
   /** Set if the issuer has left the network, or may have. */
   issuerLeft?: Removal;
+  /** Set if the same listing has withholdings of the holder's benefits. */
+  withholdings?: readonly Withholding[];
 
   constructor(
     /** Lookup tag of the operator's identifier, in hex. */
@@ -150,6 +179,8 @@ export interface Authorizations {
   member: string | null;
   number: string | null;
   found: Authorization[];
+  /** Set if the listing has decisions to withhold or to lift: by operator and party, oldest first. */
+  withholdings?: Withholding[];
 }
 
 /**
@@ -164,11 +195,18 @@ export function authorizations(
   if (key?.contract !== aeo || key.components.length > 4) return null;
   const [kind, operator, member, number] = key.components;
   if (kind && text(kind) !== HISTORY) return null;
+  const found = records.flatMap((record) => authorization(record) ?? []);
+  const withholdings = records.flatMap(readWithholdings);
+  for (const of of found) {
+    const own = withholdings.filter((it) => it.operator === of.operator);
+    if (own.length > 0) of.withholdings = own;
+  }
   return {
     operator: operator ? toHex(operator) : null,
     member: member ? text(member) : null,
     number: number ? text(number) : null,
-    found: records.flatMap((record) => authorization(record) ?? []),
+    found,
+    ...(withholdings.length > 0 && { withholdings }),
   };
 }
 
@@ -179,9 +217,38 @@ function text(bytes: Uint8Array): string {
 function authorization({ key, entries }: StateRecord): Authorization | null {
   const [kind, operator, member, number] = parseKey(key)?.components ?? [];
   if (!entries?.length || !kind || text(kind) !== HISTORY || !operator || !member || !number) return null;
+  if (text(number) === WITHHELD) return null;
   const history = entries.map(readTransition);
   const { validFrom } = history[0] as { validFrom: number };
   return new Authorization(toHex(operator), text(member), text(number), validFrom, history);
+}
+
+/** Decodes a party's decisions on an operator; empty for a record with another key. */
+function readWithholdings({ key, entries }: StateRecord): Withholding[] {
+  const [kind, tag, member, last, ...deeper] = parseKey(key)?.components ?? [];
+  if (!kind || text(kind) !== HISTORY || !tag || !member || !last || text(last) !== WITHHELD) return [];
+  const found = (entries ?? []).map(readWithholding);
+  const isOwn = (it: Withholding): boolean => it.operator === toHex(tag) && it.party === text(member);
+  if (found.length > 0 && deeper.length === 0 && found.every(isOwn)) return found;
+  throw new Refused("malformed", "a log of withholdings does not hold the decisions that its key names");
+}
+
+function readWithholding({ payload, timeMs }: LogEntry): Withholding {
+  return decode(payload, "a withholding", (reader) => {
+    reader.array(8);
+    const found: Withholding = {
+      operator: toHex(reader.bytes(32)),
+      party: reader.text(),
+      action: reader.bool() ? "withhold" : "lift",
+      effectiveMs: reader.u64(),
+      reason: reader.oneOf(REASONS),
+      reference: reader.text(),
+      result: reader.nullable(() => toHex(reader.bytes(16))),
+      recordedMs: timeMs,
+    };
+    readPerson(reader);
+    return found;
+  });
 }
 
 function readTransition({ payload, timeMs, transaction }: LogEntry): Transition & { validFrom: number } {

@@ -1,5 +1,12 @@
 /** Eligibility for the benefits of an arrangement, decided from a verified proof. */
-import { type Authorization, DAY_MS, type Standing, type Terms } from "./aeo.js";
+import {
+  type Authorization,
+  DAY_MS,
+  decidingWithholding,
+  type Standing,
+  type Terms,
+  type Withholding,
+} from "./aeo.js";
 import type { Alias, Arrangement } from "./arrangement.js";
 import type { Proven } from "./bundle.js";
 import { hasLeft } from "./former.js";
@@ -25,6 +32,7 @@ export const REASONS = [
   "role-not-held",
   "no-consent",
   "suspended",
+  "withheld",
   "due",
 ] as const;
 
@@ -180,9 +188,11 @@ export function evaluate(
   const stood = of?.standing(asked.effectiveMs, asked.knownMs) ?? null;
   const { types, roles } = stood?.terms ?? mra;
   const start = inForce(mra, pair, asked);
+  const decision = of ? decidingWithholding(of, pair[0], asked) : undefined;
   const answers = only(asked.type, types).flatMap((type) =>
     only(asked.role, roles).map((role) => {
-      const [reason, sinceMs] = typeof start === "bigint" ? judge(mra, start, stood, type, role) : start;
+      const judged = typeof start === "bigint" ? judge(mra, start, stood, type, role) : start;
+      const [reason, sinceMs] = afterWithholding(judged, decision);
       return { reason, sinceMs, type, role };
     }),
   );
@@ -198,6 +208,13 @@ export function evaluate(
       roles: unique(due.map((it) => it.role)),
     }
   );
+}
+
+/** Applies the party's decision to a benefit that is otherwise due. */
+function afterWithholding([reason, sinceMs]: Reasoned, decision: Withholding | undefined): Reasoned {
+  if (reason !== "due" || !decision) return [reason, sinceMs];
+  const { action, effectiveMs } = decision;
+  return action === "withhold" ? ["withheld", effectiveMs] : ["due", latest(sinceMs ?? 0n, effectiveMs)];
 }
 
 /** Returns since when the arrangement applies between two members, or why it does not. */

@@ -20,12 +20,14 @@ import {
 import type { Pin, Trust } from "./trust.js";
 
 const LARGEST = 4 * 1024 * 1024;
-const ANSWER = "precinto/answer/1";
-/** The tag of the hash for each label. Version 2 has the same body, and keeps earlier verifiers from a corrected first day. */
+const ANSWERS = ["precinto/answer/1", "precinto/answer/2"];
+/** The tag of the hash for each label. A later version has the same body, and only keeps earlier verifiers from unknown entries. */
 const TAGS = new Map([
   ["precinto/proof/1", "precinto/proof"],
   ["precinto/proof/2", "precinto/proof/2"],
-  [ANSWER, "precinto/answer"],
+  ["precinto/proof/3", "precinto/proof/3"],
+  ["precinto/answer/1", "precinto/answer"],
+  ["precinto/answer/2", "precinto/answer/2"],
 ]);
 
 /** The verified content of a bundle. It proves nothing about the time after `timeMs`. */
@@ -81,7 +83,7 @@ interface Bundle {
  */
 export function verify(file: Uint8Array, trust: Trust, options: { lookupKey?: Uint8Array } = {}): Proven {
   const { label, body } = unwrap(file);
-  if (label !== ANSWER) return checkBundle(decode(body, "the bundle", readBundle), [], trust);
+  if (!ANSWERS.includes(label)) return checkBundle(decode(body, "the bundle", readBundle), [], trust);
   const [question, bundle, details] = decode(body, "the proof", (reader) => {
     reader.array(3);
     return [readQuestion(reader), readBundle(reader), reader.list(() => readDisclosure(reader))] as const;
@@ -134,7 +136,7 @@ export function shorten(file: Uint8Array): Uint8Array {
   const { label, tag, body: whole } = unwrap(file);
   const reader = new Reader(whole, "the bundle", "malformed");
   const [, start] = reader.encoded(() => {
-    if (label === ANSWER) {
+    if (ANSWERS.includes(label)) {
       reader.array(3);
       readQuestion(reader);
     }

@@ -11,7 +11,7 @@ export const MAX_MEGABYTES = 20;
 
 /** Each kind of file, by its beginning in Latin-1. The first match applies. */
 const KINDS = [
-  ["proof", /^..precinto\/(proof\/[12]|answer\/1)(?!\d)|^\s*PRECINTO:/s],
+  ["proof", /^..precinto\/(proof\/[123]|answer\/[12])(?!\d)|^\s*PRECINTO:/s],
   ["list", /^..precinto\/list\/[12](?!\d)/s],
   ["evidence", /^..precinto\/evidence\//s],
   ["trace", /^..precinto\/trace\//s],

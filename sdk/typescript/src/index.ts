@@ -4,7 +4,16 @@
  * `readTrust` reads the trust anchor, and `verify` checks a bundle and returns the proven content. For bad input,
  * both throw only `Refused`. 64-bit numbers are `bigint`, and times are Unix time in milliseconds.
  */
-export type { Action, Authorization, Authorizations, Standing, Status, Terms, Transition } from "./aeo.js";
+export type {
+  Action,
+  Authorization,
+  Authorizations,
+  Standing,
+  Status,
+  Terms,
+  Transition,
+  Withholding,
+} from "./aeo.js";
 export type { Alias, Aliases, Arrangement, ListedArrangement } from "./arrangement.js";
 export {
   type Benefit,

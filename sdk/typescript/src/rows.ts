@@ -1,5 +1,11 @@
 /** The result of each row of a checked list, decided from the verified bundle of the row's part. */
-import type { Authorization, Standing, Terms } from "./aeo.js";
+import {
+  type Authorization,
+  decidingWithholding,
+  type Standing,
+  type Terms,
+  type Withholding,
+} from "./aeo.js";
 import { arrangements } from "./arrangement.js";
 import { acceptedMs, type BenefitReason, evaluate, inputsOf, leads, REASONS } from "./benefit.js";
 import type { Proven } from "./bundle.js";
@@ -50,6 +56,8 @@ export interface ProvenRow {
   tie: "number" | "lookup-key" | "published" | "issuer-record" | null;
   /** The identifiers for which the result is proven. Without the lookup key, only a published or disclosed one can be. */
   identifiers: Identifier[];
+  /** The party's decision, if the reason is "withheld". */
+  withheld?: Withholding;
 }
 
 export const ROW_OUTCOMES = ["eligible", "untied", "ineligible", "unproven"] as const;
@@ -154,7 +162,9 @@ export function rowDecider(
     const holder = holderOf(holders, of);
     const tied = tieOf(row, deciding, holder, hasKey);
     const shown = tied.identifiers.length === 0 && keyed;
-    return { entry, match, proven: true, reason, authorization, holder, ...tied, ...shown };
+    const withheld = reason === "withheld" && decidingWithholding(of, party, asked);
+    const result = { entry, match, proven: true, reason, authorization, holder, ...tied, ...shown };
+    return withheld ? { ...result, withheld } : result;
   };
 }
 

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { aliases, arrangement } from "../src/arrangement.js";
 import { benefits, verify } from "../src/index.js";
 import { stateKey } from "../src/state.js";
-import { benefitProofs } from "./vectors.js";
+import { benefitProofs, withholdingProofs } from "./vectors.js";
 
-for (const { name, bytes, trust, proves } of benefitProofs) {
+for (const { name, bytes, trust, proves } of [...benefitProofs, ...withholdingProofs]) {
   test(`benefits of ${name}`, () => {
     const proven = verify(bytes, trust);
     assert.deepEqual(

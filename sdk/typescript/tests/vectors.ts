@@ -38,6 +38,11 @@ export const benefitProofs: Bundle[] = benefit.proofs.map((it: Json) =>
   toBundle({ ...it, trust: benefit.trust, proves: it }),
 );
 
+export const withholding = vectors("withholding");
+export const withholdingProofs: Bundle[] = withholding.proofs.map((it: Json) =>
+  toBundle({ ...it, name: `${it.name} with withholdings`, trust: withholding.trust, proves: it }),
+);
+
 export const governance = vectors("governance");
 
 /** A bundle of governance.json, with the channel's trust file and the case's pin. */

@@ -1,4 +1,5 @@
 /** The one description of a checked file, which the offline page and the explorer render. */
+import { decidingWithholding } from "../aeo.js";
 import { type BenefitReason, benefits } from "../benefit.js";
 import type { Proven } from "../bundle.js";
 import { toHex } from "../bytes.js";
@@ -188,12 +189,17 @@ function stored(w: Words, proven: Proven, question: Question, answer: Answer): L
       role: w.t(`role.${subject.role}`),
     }),
   };
+  const decision =
+    authorization && "party" in subject
+      ? decidingWithholding(authorization, subject.party, question)
+      : undefined;
   const isStatus = subject.kind === "authorization" || subject.kind === "document";
   return {
     verdict: verdictOf(w, proven, question, answer),
     subject: authorization ? operators.operatorName(w, proven, authorization, question) : named,
     question: w.t(isStatus ? "question.status" : `question.${subject.kind}`, values),
     notices: [
+      ...(decision?.action === "withhold" ? [operators.withheldText(w, decision)] : []),
       ...atProof(w, proven, question, answer),
       ...("tag" in subject && !tie ? [w.t("untied", { identifier: named })] : []),
     ],
@@ -281,7 +287,10 @@ function sectionsOf(
     if (it.formerMember || it.versions?.length) return [];
     if (it.arrangement) return operators.arrangement(w, it.arrangement, asked.knownMs);
     if (it.aliases) return operators.aliases(w, it.aliases, asked.knownMs);
-    if (it.authorizations) return operators.authorizations(w, proven, it.authorizations, asked);
+    if (it.authorizations) {
+      const issued = operators.authorizations(w, proven, it.authorizations, asked);
+      return [...issued, ...operators.withholdings(w, it.authorizations, asked.knownMs)];
+    }
     // The verdict already says all that is known of the requested document.
     if (proven.question && isNeverIssued({ ...proven, claims: [it] }, proven.question.subject)) return [];
     if (it.documents) return records.documents(w, it, asked, proven.timeMs);

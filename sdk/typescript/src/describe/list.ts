@@ -2,6 +2,7 @@
 import type { ProvenList } from "../list.js";
 import type { ProvenRow } from "../rows.js";
 import { type Cell, cells, clip, joined, type Section } from "./model.js";
+import { withheldText } from "./operators.js";
 import type { Words } from "./words.js";
 
 const TONES = { eligible: "valid", ineligible: "ended", unproven: "neutral" } as const;
@@ -11,7 +12,8 @@ const GROUPS = ["eligible", "ineligible", "unproven"] as const;
 const groupOf = ({ proven, reason }: ProvenRow): (typeof GROUPS)[number] =>
   !proven ? "unproven" : reason === "due" ? "eligible" : "ineligible";
 
-function explanation(w: Words, { reason }: ProvenRow): string {
+function explanation(w: Words, { reason, withheld }: ProvenRow): string {
+  if (withheld) return withheldText(w, withheld);
   switch (reason) {
     case "due":
       return "";

@@ -1,5 +1,5 @@
 /** Describes authorizations, benefits, arrangements and aliases in human-readable text. */
-import type { Authorization, Authorizations, Standing, Transition } from "../aeo.js";
+import type { Authorization, Authorizations, Standing, Transition, Withholding } from "../aeo.js";
 import type { Aliases, ListedArrangement } from "../arrangement.js";
 import type { Benefit, BenefitReason } from "../benefit.js";
 import type { Proven } from "../bundle.js";
@@ -34,6 +34,39 @@ export function eligibility(w: Words, reason: BenefitReason, scope = ""): Cell {
   return reason === "due"
     ? w.answer("eligible", "valid", scope)
     : w.answer("ineligible", "ended", w.t(`reason.${reason}`));
+}
+
+const grounds = (w: Words, it: Withholding): string =>
+  joined([w.t(`class.${it.reason}`), clip(it.reference)], ", ");
+
+export function withheldText(w: Words, it: Withholding): string {
+  return w.t("withheld", {
+    party: w.member(it.party),
+    time: w.time(it.effectiveMs),
+    grounds: grounds(w, it),
+  });
+}
+
+export function withholdings(w: Words, listed: Authorizations, knownMs: bigint): Section[] {
+  const known = listed.withholdings?.filter((it) => it.recordedMs <= knownMs) ?? [];
+  return [...new Set(known.map((it) => it.operator))].map((operator) => {
+    const rows = known
+      .filter((it) => it.operator === operator)
+      .map((it) =>
+        cells(
+          { text: w.t(`withholding.${it.action}`), detail: w.member(it.party) },
+          w.time(it.effectiveMs),
+          grounds(w, it),
+          w.time(it.recordedMs),
+        ),
+      );
+    return {
+      title: w.t("withholding.title"),
+      texts: [w.t("withholding.scope")],
+      facts: facts([w.t("tag"), code(operator)]),
+      table: { columns: [w.t("history"), w.t("effectiveFrom"), w.t("reason"), w.t("recorded")], rows },
+    };
+  });
 }
 
 export function authorizations(w: Words, proven: Proven, listed: Authorizations, times: Times): Section[] {
