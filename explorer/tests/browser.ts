@@ -139,6 +139,13 @@ export const see = (within: Page | Locator, text: string | RegExp): Promise<void
 export const press = (within: Page | Locator, name: string | RegExp): Promise<void> =>
   within.getByRole("button", { name, exact: true }).click();
 
+/** Opens a section that the menu has under "More" for this role. */
+export async function openMore(page: Page, name: string): Promise<void> {
+  const link = page.getByRole("link", { name, exact: true });
+  if (await link.isHidden()) await page.getByText("More", { exact: true }).click();
+  await link.click();
+}
+
 /** Checks the loaded page in both themes: no serious accessibility finding, and no sideways scrolling. */
 export async function inspect(page: Page, name: string): Promise<void> {
   await page.locator("[data-loading]").first().waitFor({ state: "detached" });

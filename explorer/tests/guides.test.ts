@@ -81,7 +81,12 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
 
   const brazil = await open("br-rfb", "officer", OPERATOR);
   await guide("check-operator", brazil, OPERATOR, async () => {
-    for (const text of ["Authorized by Uruguay", "Eligible for MRA benefits.", "Verified in this browser"])
+    for (const text of [
+      "Authorized by Uruguay",
+      "Eligible for MRA benefits.",
+      "Proof with eligibility",
+      "Verified in this browser",
+    ])
       await see(brazil, text);
     await shoot(brazil, "images/operator");
   });
@@ -223,13 +228,19 @@ story("each guide's page shows what the guide promises", async ({ open, step }) 
     await see(dialog(supervisor), "Benefits need the holder’s consent");
   });
 
+  await guide("withhold-benefits", supervisor, "/operators/br-rfb/BR-OEA-0001", async () => {
+    await press(supervisor, "Withhold benefits");
+    await dialog(supervisor).getByLabel("Reason", { exact: true }).selectOption("security");
+    await see(dialog(supervisor), "Every member and auditor permanently learns");
+  });
+
   await guide("share-records", supervisor, "/sharing", async () => {
     await see(supervisor, "Your administration shares records with");
     await shoot(supervisor, "images/sharing");
     await follow(supervisor, "Propose an agreement");
     await supervisor.getByLabel("Short name").fill("names-2027");
     await tick(supervisor, "Brazil", "Operator details", "Mutual recognition");
-    for (const text of ["Fields to withhold", "Propose and sign"]) await see(supervisor, text);
+    for (const text of ["Fields to share", "Propose and sign"]) await see(supervisor, text);
   });
 
   await guide("erase-record", supervisor, "/controls/charts", async () => {

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Locator, Page } from "playwright-core";
-import { cli, inspect, MARKUP, press, see, story, unique } from "./browser";
+import { cli, inspect, MARKUP, openMore, press, see, story, unique } from "./browser";
 
 const id = unique().toUpperCase();
 
@@ -259,7 +259,7 @@ story("files are mapped, previewed and imported", async ({ open, step }) => {
   await step(
     "a reference table with a bad code needs the publisher's consent, and a good table is published",
     async () => {
-      await follow(officer, "Tables");
+      await openMore(officer, "Tables");
       await follow(officer, "Publish a version");
       await choose(officer, "paises.csv", Buffer.from("Código;Nombre\npe;Perú\nUruguay;Uruguay\n"));
       await officer.getByLabel("Name of the table").fill("countries");

@@ -39,7 +39,7 @@ story("open pages follow the ledger or say that they are out of date", async ({ 
   }
 
   await step("a repeated search asks the node", async () => {
-    await see(page, "no control result that names this operator");
+    await see(page, "No control result of your administration names this operator");
     await search(number);
     await see(page, /^Valid$/);
     await uy(`aeo suspend ${number} --reason security`);

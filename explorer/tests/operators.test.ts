@@ -97,7 +97,7 @@ story("an operator is certified, found, proven, suspended and revoked", async ({
     await see(brazil, "Authorized by Uruguay since 1 Jan 2026.");
     await see(brazil, "Verified in this browser");
     await inspect(brazil, "operator-past");
-    await brazil.getByRole("slider").press("Home");
+    await brazil.getByLabel("Status on").fill("2025-12-01");
     await see(brazil, "Not yet valid: the authorization by Uruguay starts on 1 Jan 2026.");
     await press(brazil, "Back to today");
     await see(brazil, "Suspended by Uruguay");

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Page } from "playwright-core";
-import { cli, inspect, login, MARKUP, press, see, story, unique } from "./browser";
+import { cli, inspect, login, MARKUP, openMore, press, see, story, unique } from "./browser";
 
 const id = `test-${unique()}`;
 
@@ -55,8 +55,9 @@ story("members share under an agreement, check documents and read tables", async
 
   async function propose(name: string, option: () => Promise<unknown>): Promise<void> {
     await chile.getByLabel("Short name").fill(name);
-    for (const label of ["Peru", "Document contents", "Parties named", "Joint operations"])
+    for (const label of ["Peru", "Document contents", "Joint operations"])
       await chile.getByRole("checkbox", { name: label }).check();
+    await chile.getByRole("checkbox", { name: "Parties named" }).uncheck();
     await option();
     await press(chile, /^Propose and/);
   }
@@ -123,7 +124,7 @@ story("members share under an agreement, check documents and read tables", async
   const digest = createHash("sha256").update(carnet.buffer).digest("hex");
 
   await step("a file is unknown until an officer issues it", async () => {
-    await follow(peru, "Documents");
+    await openMore(peru, "Documents");
     await peru.getByLabel("Or enter its SHA-256 digest").fill("abc");
     await press(peru, "Check");
     await see(peru, "A digest has 64 characters");
@@ -210,7 +211,7 @@ story("members share under an agreement, check documents and read tables", async
       const options = ["--name", id, "--kind", "duties", "--label", year, "--from", `${year}-01-01`];
       await cli("--at", "cl-sna", "table", "publish", file, ...options, "--source", MARKUP);
     }
-    await follow(officer, "Tables");
+    await openMore(officer, "Tables");
     await inspect(officer, "tables");
     await follow(officer, id);
     await see(officer, "Version 2024 is in force today.");

@@ -21,6 +21,10 @@ story("logging in, languages, roles and a lost connection", async ({ open, step 
 
   await step("a role sees only its sections", async () => {
     assert.equal(await page.getByRole("link", { name: "Administration" }).count(), 0);
+    const ledger = page.getByRole("link", { name: "Ledger", exact: true });
+    assert.equal(await ledger.count(), 0);
+    await page.getByText("More", { exact: true }).click();
+    await ledger.waitFor();
     await page.goto("/admin");
     await see(page, "Your account does not have the role");
     await page.goto("/nowhere");

@@ -40,7 +40,7 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
   const officer = await open("pe-sunat", "officer", "/");
   const supervisor = await open("pe-sunat", "supervisor", "/");
 
-  await step("an officer sees expiring authorizations and the latest changes", async () => {
+  await step("an officer sees expiring authorizations", async () => {
     await post(officer, "/v1/aeo/authorizations", {
       scheme: "duns",
       identifier: String(Date.now()).slice(-9),
@@ -57,7 +57,6 @@ story("the first page shows each role what awaits it", async ({ open, step }) =>
     await press(officer, /^Dismiss all/);
     await see(officer, "Nothing awaits your decision.");
     await see(officer.getByRole("region", { name: "expire within 30 days" }), number);
-    await see(officer.getByRole("region", { name: "Latest changes" }), `Peru certifies ${number}`);
     await inspect(officer, "today-officer");
   });
 

@@ -66,8 +66,13 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert(tries < 120, "the names did not arrive");
     await brazil.waitForTimeout(500);
   }
-  const { time_ms } = await (await brazil.request.get("/v1/aeo/changes?limit=0")).json();
-  await post(brazil, "/v1/aeo/changes/dismiss", { until_ms: time_ms });
+  const old = await (await brazil.request.get("/v1/aeo/changes")).json();
+  const withholdings = old.withholdings?.map(({ party, operator, recorded_ms }: Record<string, unknown>) => ({
+    party,
+    operator,
+    recorded_ms,
+  }));
+  await post(brazil, "/v1/aeo/changes/dismiss", { until_ms: old.time_ms, withholdings });
   await post(uruguay, FILE, { records: [seizure(1, "importer")] });
   const counted = () => post(brazil, "/v1/aeo/check?findings=true", { entries: [dunsOf(1)] });
   for (let tries = 0; !(await counted()).rows[0].findings; tries++) {
@@ -135,17 +140,17 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     assert.equal(lines.length, 66);
     assert.match(lines[1] ?? "", /^1,"box 0","Lanaz .*"Yes".*"Valid".*"\d{4}-\d\d-\d\dT[\d:.]+Z"$/);
     assert(lines[2]?.startsWith(`2,"box 1","'=${word}`), lines[2]);
-    assert.match(lines[0] ?? "", /"Status","Partners’ serious findings \(90 days\)"/);
-    assert.match(lines[1] ?? "", /"Valid",0,/);
-    assert.match(lines[2] ?? "", /"Valid","Not counted",/);
-    assert.match(lines[64] ?? "", /"Valid",1,/);
+    assert.match(lines[0] ?? "", /"Eligible","Serious findings \(90 days\)"/);
+    assert.match(lines[1] ?? "", /"Yes",0,/);
+    assert.match(lines[2] ?? "", /"Yes","Not counted",/);
+    assert.match(lines[64] ?? "", /"Yes",1,/);
     const [proven] = (await cli("verify", await saved(brazil, "Download the proof"))).proves;
     assert.deepEqual([proven.rows.length, proven.rows[0].eligible], [64, true]);
     assert(!addresses.some((it) => it.includes("/proof") && it.includes("findings")));
     await brazil.route(/check\?findings=true/, (route) => route.fulfill({ status: 503, json: {} }), { times: 1 });
     await press(results, "Refresh");
     await see(results, "2 of 64 entries.");
-    await see(results, "The node could not count partners’ findings.");
+    await see(results, "The node could not count the findings.");
   });
 
   await step("a manifest's row is compared as a whole, and the answer leads the page", async () => {
@@ -249,8 +254,6 @@ story("an officer checks a list, watches it, and learns of a suspension and a re
     await post(uruguay, FILE, { records: [seizure(1, "carrier")] });
     await see(changes, "In the consignment: Carrier");
     assert.equal(await changes.getByRole("columnheader", { name: "Status now" }).count(), 2);
-    await brazil.reload();
-    await see(brazil.getByRole("row", { name: "Uruguay suspends" }), `with effect from 15 Jun ${year}`);
     await counter(5).waitFor();
     await inspect(brazil, "today-changes");
     await press(changes.getByRole("listitem"), /^Dismiss/);

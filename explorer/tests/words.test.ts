@@ -37,7 +37,7 @@ story("an officer's pages use plain words and local days", async ({ open, step }
     await page.getByText("Technical details").click();
     await see(page, page.url().slice(-64));
     await page.goto("/");
-    await isPlain(page, "All transactions");
+    await isPlain(page, "expire within 30 days");
   });
 
   await step("the filter of controls offers the kinds of identifier by name", async () => {

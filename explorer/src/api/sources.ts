@@ -48,6 +48,7 @@ const details: Concerns = (event, query) => {
 /** A grant makes no operator lose or regain anything. A record counts only if it is one of the shown findings. */
 const changesNotices: Concerns = (event, query) => {
   const findings = (query.state.data as Schemas["ChangesAnswer"] | undefined)?.findings;
+  if (event.withholding) return true;
   if (event.transition) return event.transition.action !== "certify";
   if (event.mra) return event.topic !== "aeo.mra-proposed";
   return findings?.some((it) => it.id === event.record?.id) || events()(event, query) || changesSharing(event);
@@ -63,10 +64,22 @@ const changesFindings: Concerns = (event, query) =>
 const otherAuthorizations: Concerns = (event, query) => {
   const shown = query.queryKey[1] as { member: string; number: string; operator: string };
   const others = (query.state.data as { rows: Schemas["RegisterRow"][] } | undefined)?.rows ?? [];
+  if (event.withholding) return others.some((it) => it.operator === event.withholding?.operator);
   const changed = event.transition?.authorization;
   if (!changed) return Boolean(event.alias) || (others.length > 0 && (Boolean(event.mra) || events()(event, query)));
   const isShown = changed.member === shown.member && changed.number === shown.number;
   return !isShown && [shown, ...others].some((it) => it.operator === changed.operator);
+};
+
+/** The rows show the status of their operators' authorizations. A grant or an alias can add an uncovered one. */
+const withholdings: Concerns = (event, query) => {
+  const rows = (query.state.data as Schemas["WithholdingRow"][] | undefined) ?? [];
+  const { party, operator } = query.queryKey[1] as { party?: string; operator?: string };
+  const { withholding: decision, transition } = event;
+  if (decision)
+    return decision.party === party || decision.operator === operator || rows.some((it) => it.uncovered.length > 0);
+  if (!transition || transition.action === "certify") return rows.length > 0 && events("aeo")(event, query);
+  return rows.some((row) => [row, ...row.uncovered].some((it) => it.operator === transition.authorization.operator));
 };
 
 const SOURCES: Record<string, Source> = {
@@ -90,6 +103,7 @@ const SOURCES: Record<string, Source> = {
   "status-changes": { concerns: changesNotices, follows: true },
   "status-changes/0": { concerns: changesNotices, follows: true, awaits: changesFindings },
   "other-authorizations": { concerns: otherAuthorizations, follows: true },
+  withholdings: { concerns: withholdings, follows: true },
   "details-record": { concerns: records() },
   cards: { concerns: events("models") },
   controls: { concerns: records("control-results") },

@@ -1,10 +1,13 @@
-/** The control results that name an operator by any of its identifiers. */
+/**
+ * The own control results that name an operator by any of its identifiers. A partner may share its results only for
+ * training, so they appear on an operator's page only as the findings that the node permits.
+ */
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useSession } from "../api/session";
 import { useText } from "../text";
 import { Section } from "../ui/layout";
-import { irregularitiesPath, recordPath } from "./paths";
+import { recordPath } from "./paths";
 import { ResultList } from "./ResultList";
 import { type } from "./results";
 
@@ -21,10 +24,14 @@ export function OperatorResults({
   const known = new Set(of.flatMap((it) => (it ? `${it.scheme} ${it.value}` : [])));
   const operator = [...known].join(",") || `aeo ${number}`;
   return (
-    <Section title={t("ofOperator")} screenOnly>
-      <ResultList narrow query={{ identifier: operator, limit: 10 }} empty={t("noneOfOperator")} />
+    <Section title={t("ownOfOperator")} screenOnly>
+      <ResultList
+        narrow
+        query={{ identifier: operator, member: session.member, limit: 10 }}
+        empty={t("noneOfOperator")}
+      />
       <small>
-        {t("anyRole")} <Link href={irregularitiesPath(operator)}>{t("discrepancies")}</Link>
+        <Link href={`/controls?${new URLSearchParams({ operator })}`}>{t("withPartners")}</Link>
       </small>
     </Section>
   );

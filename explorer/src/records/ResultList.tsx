@@ -22,7 +22,7 @@ export function ResultList({
   empty,
   narrow,
 }: {
-  query: { identifier?: string; limit?: number; subjects?: boolean };
+  query: { identifier?: string; member?: string; limit?: number; subjects?: boolean };
   empty: string;
   /** Whether the list has no room for the goods, the origin and the operators. */
   narrow?: boolean;

@@ -8,6 +8,7 @@ import { Note } from "../ui/feedback";
 import { Day, Issuer, useMembers } from "../ui/marks";
 import { List } from "../ui/tables";
 import { Eligible, identifierText, OperatorLink, Standing, useStandingText } from "./operators";
+import { useRefusalText } from "./withholdings";
 
 type Query = NonNullable<operations["list_register"]["parameters"]["query"]>;
 type Row = Schemas["RegisterRow"];
@@ -25,7 +26,7 @@ interface Props {
 
 export function AuthorizationList({ filters, empty, sort = "name", action }: Props): ReactElement {
   const [t, members, { member }] = [useText("operators", "company", "common"), useMembers(), useSession()];
-  const [check, standingText] = [useText("listCheck", "operators"), useStandingText()];
+  const [refusal, standingText] = [useRefusalText(), useStandingText()];
   const [isIndexing, setIndexing] = useState(false);
   const isOwn = filters.member === member;
   return (
@@ -71,7 +72,7 @@ export function AuthorizationList({ filters, empty, sort = "name", action }: Pro
           },
           !isOwn && {
             title: t("eligible"),
-            text: (it) => (it.eligible ? t("yes") : `${t("no")}. ${check.code("reason", it.reason)}`),
+            text: (it) => (it.eligible ? t("yes") : `${t("no")}. ${refusal(it)}`),
             cell: (it) => <Eligible of={it} />,
           },
           { title: t("issuer"), sort: "member", text: (it) => it.member, cell: (it) => <Issuer id={it.member} /> },

@@ -65,20 +65,10 @@ export function useSentence(): (of: Listed) => string {
   return (of) => `${members.name(of.member)} ${parts(of).join("")}`;
 }
 
-/**
- * A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. A `plain`
- * sentence leaves out a subject that has no name, and its verb links to that subject.
- */
-export function Sentence({ of, plain }: { of: Listed; plain?: boolean }): ReactElement {
-  const [[before, subject, after], session, predicate] = [useParts()(of), useSession(), usePredicate()];
+/** A transaction as a sentence. Its verb links to the transaction, and its subject to the subject's page. */
+export function Sentence({ of }: { of: Listed }): ReactElement {
+  const [[before, subject, after], session] = [useParts()(of), useSession()];
   const href = of.subject && subjectPath(session, of.subject);
-  if (plain && of.subject && isUnnamed(of.subject)) {
-    return (
-      <>
-        <Member id={of.member} /> <Link href={href ?? `/ledger/transactions/${of.id}`}>{predicate(of)}</Link>
-      </>
-    );
-  }
   const [, verb = "", gap] = /^(.*?)([\s(]*)$/s.exec(before) ?? [];
   const text = <b dir="auto">{subject}</b>;
   return (
@@ -100,13 +90,22 @@ export function BlockLink({ height }: { height: number }): ReactElement {
 }
 
 /** Fetches a file on request. A plain link would save an error response as the file. */
-export function Download(props: { label: string; name: string; load: () => Promise<unknown> }): ReactElement {
+export function Download(props: {
+  label: string;
+  name: string;
+  load: () => Promise<unknown>;
+  outlined?: boolean;
+}): ReactElement {
   const { mutate, error, isPending } = useMutation({
     mutationFn: async () => download(props.name, (await props.load()) as ArrayBuffer),
   });
   return (
     <div>
-      <Button kind="link" aria-disabled={isPending} onClick={() => isPending || mutate()}>
+      <Button
+        kind={props.outlined ? undefined : "link"}
+        aria-disabled={isPending}
+        onClick={() => isPending || mutate()}
+      >
         {props.label}
       </Button>
       {error && <ErrorNote error={error} />}

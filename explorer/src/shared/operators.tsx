@@ -6,6 +6,7 @@ import { useSession } from "../api/session";
 import { useFormat, useText } from "../text";
 import type { Options } from "../ui/fields";
 import { Status, type Tone } from "../ui/marks";
+import { useDecisionText } from "./withholdings";
 
 export const SCHEMES =
   "ar-cuit bo-nit br-cnpj cl-rut co-nit cr-cedula ec-ruc gt-nit mx-rfc pe-ruc py-ruc us-mid uy-rut eori tin aeo duns".split(
@@ -49,12 +50,24 @@ export function Standing({ standing, isRefused }: { standing: string; isRefused?
 
 /** Whether this node's member owes MRA benefits for an authorization. The question does not arise for its own. */
 export function Eligible({ of }: { of: Schemas["DecisionAnswer"] }): ReactElement {
-  const t = useText("listCheck", "operators", "common");
-  if (of.reason === "own-authorization") return <small>{t("own")}</small>;
+  const [t, text] = [useText("listCheck", "operators", "common"), useDecisionText()];
+  const withheld = [of.withheld ?? [], of.withheld_by ?? []].flat().map((it) => (
+    <div key={it.party}>
+      <small>{text(it)}</small>
+    </div>
+  ));
+  if (of.reason === "own-authorization")
+    return (
+      <>
+        <small>{t("own")}</small>
+        {withheld}
+      </>
+    );
   return (
-    <span title={of.eligible ? undefined : t.code("reason", of.reason)}>
+    <div title={of.eligible ? undefined : t.code("reason", of.reason)}>
       <Status tone={of.eligible ? "valid" : "ended"}>{t(of.eligible ? "yes" : "no")}</Status>
-    </span>
+      {withheld}
+    </div>
   );
 }
 

@@ -37,5 +37,5 @@ export const NOTICE_COUNTS = {
   },
 };
 
-export const countOf = ({ total, arrangements, total_findings }: Notices): number =>
-  total + (arrangements?.length ?? 0) + (total_findings ?? 0);
+export const countOf = ({ total, arrangements, total_findings, total_withholdings }: Notices): number =>
+  total + (arrangements?.length ?? 0) + (total_findings ?? 0) + (total_withholdings ?? 0);

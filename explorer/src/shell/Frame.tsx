@@ -57,6 +57,18 @@ export function Frame(): ReactElement {
   const [{ connection, seal }, since, format] = [useConnection(), useCutOff(), useFormat()];
   const allowed = ({ roles }: Section): boolean => !roles || can(...roles);
   const current = [...SECTIONS, SEARCH].find((it) => it.path === `/${path.split("/")[1] ?? ""}`);
+  const used = SECTIONS.filter(allowed).filter(({ usedBy }) => !usedBy || can(...usedBy));
+  const others = SECTIONS.filter(allowed).filter((it) => !used.includes(it));
+  const link = (it: Section): ReactElement => (
+    <Link
+      key={it.path}
+      href={it.path}
+      aria-current={it === current ? "page" : undefined}
+      onClick={() => setOpen(undefined)}
+    >
+      {t(it.name)}
+    </Link>
+  );
   useEffect(() => void (isReturning() || scrollTo(0, 0)), [path]);
   return (
     <div className={css.frame}>
@@ -88,16 +100,13 @@ export function Frame(): ReactElement {
         </button>
       </header>
       <nav className={css.navigation} aria-label={t("menu")} data-open={open === "menu"}>
-        {SECTIONS.filter(allowed).map((it) => (
-          <Link
-            key={it.path}
-            href={it.path}
-            aria-current={it === current ? "page" : undefined}
-            onClick={() => setOpen(undefined)}
-          >
-            {t(it.name)}
-          </Link>
-        ))}
+        {used.map(link)}
+        {others.length > 0 && (
+          <details open={others.some((it) => it === current)}>
+            <summary>{t("more")}</summary>
+            {others.map(link)}
+          </details>
+        )}
       </nav>
       <main id="content" className={css.content}>
         {connection !== "ready" && (

@@ -246,6 +246,7 @@ export function Check({ label, onChange, ...props }: CheckProps): ReactElement {
 /** Any number of choices; with `required`, at least one. */
 export function Checks(props: {
   label: string;
+  hint?: string;
   options: Options;
   value: string[];
   onChange: (value: string[]) => void;
@@ -268,6 +269,7 @@ export function Checks(props: {
           />
         ))}
       </div>
+      {props.hint && <small>{props.hint}</small>}
     </fieldset>
   );
 }

@@ -7,6 +7,7 @@ import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { recordPath } from "../../records/paths";
 import { identifierText, OperatorLink } from "../../shared/operators";
+import { ResultLink, useDecisionText } from "../../shared/withholdings";
 import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
@@ -33,6 +34,7 @@ export function Events({ events }: { events: Event[] }): ReactElement {
 
 function Subject({ of }: { of: Event }): ReactNode {
   const [t, aeo, session] = [useText("ledger"), useText("operators"), useSession()];
+  const decisionText = useDecisionText();
   const authorization = of.transition?.authorization ?? of.pending;
   if (authorization) {
     const change = of.transition ?? of.pending;
@@ -43,6 +45,12 @@ function Subject({ of }: { of: Event }): ReactNode {
       </>
     );
   }
+  if (of.withholding)
+    return (
+      <>
+        {decisionText(of.withholding)} <ResultLink of={of.withholding} />
+      </>
+    );
   if (of.mra) return <Link href="/operators/arrangements">{of.mra.id}</Link>;
   if (of.alias) return of.alias.identifier ? identifierText(of.alias.identifier) : <Hash value={of.alias.alias} />;
   if (of.record) {

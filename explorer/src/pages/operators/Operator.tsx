@@ -7,7 +7,9 @@ import { usePerson, useSession } from "../../api/session";
 import { Seal } from "../../proof/Seal";
 import { OperatorResults } from "../../records/OperatorResults";
 import { Approvals } from "../../shared/AuthorizationApprovals";
+import { Download } from "../../shared/ledger";
 import { toneOf } from "../../shared/operators";
+import { useDecisionText } from "../../shared/withholdings";
 import { DAY_MS, isoDay, useFormat, useText } from "../../text";
 import { Loaded, Note } from "../../ui/feedback";
 import { Button, DayInput } from "../../ui/fields";
@@ -15,12 +17,12 @@ import { Actions, Columns, Facts, Page, Section, Stack, TechnicalDetails } from 
 import { Day, Member, Recorded, Status, Time, TransactionId, useMembers, Verdict } from "../../ui/marks";
 import { useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
-import { Band } from "./Band";
 import { Changes } from "./Changes";
 import { BetterOne, CompanyFacts, type Other, OtherAuthorizations, useDetails, useOthers } from "./Company";
 import css from "./operators.module.css";
 import { Schedule, useVersionText } from "./Schedule";
 import { WatchToggle } from "./Watch";
+import { Concerns, Decisions } from "./Withholding";
 
 type Id = { member: string; number: string };
 
@@ -30,7 +32,7 @@ async function load(path: Id, day: string | undefined) {
     api.GET("/v1/aeo/numbers/{member}/{number}", { params: { path, query: { effective: day } } }),
   );
   const known = String(asOf.time_ms);
-  const { arrangements } = await ok(
+  const { arrangements, withheld } = await ok(
     api.GET("/v1/aeo/numbers/{member}/{number}/eligibility", {
       params: { path, query: { date: String(asOf.effective_ms), known } },
     }),
@@ -45,7 +47,7 @@ async function load(path: Id, day: string | undefined) {
         params: { path, query: { from: history.length, known } },
       }),
     );
-    if (entries.length === 0) return { authorization, asOf, arrangements, history, versions, day };
+    if (entries.length === 0) return { authorization, asOf, arrangements, withheld, history, versions, day };
     history.push(...entries);
   }
 }
@@ -85,6 +87,7 @@ export function Operator(path: Id): ReactElement {
         actions={
           <>
             {query.data && <WatchToggle operator={query.data.authorization.operator} />}
+            {query.data && <EligibilityProof state={query.data} />}
             <Button onClick={() => print()}>{t("print")}</Button>
           </>
         }
@@ -104,19 +107,19 @@ export function Operator(path: Id): ReactElement {
                 {state.day && (
                   <Note tone="suspended">{t("otherDay", { day: format.day(state.asOf.effective_ms) })}</Note>
                 )}
+                <Concerns
+                  authorization={state.authorization}
+                  name={title}
+                  isToday={!state.day}
+                  offered={state.withheld ? "lift" : state.arrangements.length > 0 ? "withhold" : undefined}
+                />
                 {!state.day && !state.authorization.issuer_left_ms && (
                   <Schedule
                     versions={state.versions}
                     own={path.member === member && can("officer") ? path.number : undefined}
                   />
                 )}
-                <div className={css.timeline}>
-                  <Band
-                    history={state.history}
-                    leftMs={state.authorization.issuer_left_ms}
-                    shownMs={state.asOf.effective_ms}
-                    onChange={(on) => filters.set({ on })}
-                  />
+                <div className={css.day}>
                   <DayInput
                     label={t("asOf")}
                     value={day ?? isoDay()}
@@ -152,9 +155,31 @@ export function Operator(path: Id): ReactElement {
   );
 }
 
-function Answer({ state: { authorization, arrangements }, others }: { state: State; others: Other[] }): ReactElement {
+/** The proof of a list with this one operator. Unlike the seal's proof, it covers eligibility and withholdings. */
+function EligibilityProof({ state: { authorization, asOf } }: { state: State }): ReactElement {
+  const [t, members, { member, number }] = [useText("operators"), useMembers(), authorization];
+  const rows = [{ number, country: members.find(member)?.country }];
+  const body = { rows, date: String(asOf.effective_ms), known: String(asOf.time_ms) };
+  const params = { query: { names: true } };
+  return (
+    <Download
+      outlined
+      label={t("eligibilityProof")}
+      name={`${member}-${number}-${isoDay(asOf.effective_ms)}.precinto`}
+      load={() => ok(api.POST("/v1/aeo/check/proof", { params, body, parseAs: "arrayBuffer" }))}
+    />
+  );
+}
+
+function Answer({
+  state: { authorization, arrangements, withheld },
+  others,
+}: {
+  state: State;
+  others: Other[];
+}): ReactElement {
   const [t, format, members, { member }] = [useText("operators"), useFormat(), useMembers(), useSession()];
-  const c = useText("common");
+  const [c, decisionText] = [useText("common"), useDecisionText()];
   const { standing, since_ms, valid_from, issuer_left_ms } = authorization;
   const values = {
     issuer: members.name(authorization.member),
@@ -166,6 +191,7 @@ function Answer({ state: { authorization, arrangements }, others }: { state: Sta
   const benefits = (
     <>
       {authorization.member !== member && t(isEligible ? "eligibleVerdict" : "notEligibleVerdict")}
+      {withheld && ` ${decisionText(withheld)}`}
       <BetterOne others={others} isValid={standing === "valid"} isEligible={isEligible} />
     </>
   );
@@ -226,7 +252,7 @@ function Terms({ of }: { of: Schemas["StandingAnswer"] }): ReactElement {
   );
 }
 
-function History({ state: { history, versions } }: { state: State }): ReactElement {
+function History({ state: { authorization, history, versions } }: { state: State }): ReactElement {
   const [t, c, text] = [useText("operators"), useText("common"), useVersionText()];
   const entries = history.flatMap((it, at) => (versions[at] ? [{ ...it, ...versions[at] }] : []));
   const isMarked = (phase: string): boolean => phase === "scheduled" || phase === "replaced";
@@ -249,6 +275,7 @@ function History({ state: { history, versions } }: { state: State }): ReactEleme
           { title: c("recorded"), cell: (it) => <Recorded {...it} /> },
         ]}
       />
+      <Decisions operator={authorization.operator} />
     </Section>
   );
 }

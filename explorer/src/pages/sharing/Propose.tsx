@@ -131,7 +131,13 @@ function Proposal(): ReactElement {
             onChange={(rule) => draft.set({ rules: { ...rules, [type]: rule } })}
           />
         ))}
-      <Checks label={t("purposes")} options={t.options("purpose")} required {...draft.bind("purposes")} />
+      <Checks
+        label={t("purposes")}
+        hint={t("purposesHint")}
+        options={t.options("purpose")}
+        required
+        {...draft.bind("purposes")}
+      />
       <Row>
         <Input type="date" label={t("firstDay")} required {...draft.bind("from")} />
         <Input type="date" label={t("lastDay")} optional min={from} {...draft.bind("until")} />
@@ -163,7 +169,7 @@ function Proposal(): ReactElement {
 function RuleFields(props: { type: string; rule: Rule; onChange: (rule: Rule) => void }): ReactElement {
   const { type, rule, onChange } = props;
   const [t, aeoOptions] = [useText("sharing", "codes"), useText("operators").options];
-  const checks = (key: Exclude<keyof Rule, "chapters">, choices: Options): ReactElement => (
+  const checks = (key: Exclude<keyof Rule, "chapters" | "withheld">, choices: Options): ReactElement => (
     <Checks
       label={t(`rule.${key}`)}
       options={choices}
@@ -171,11 +177,19 @@ function RuleFields(props: { type: string; rule: Rule; onChange: (rule: Rule) =>
       onChange={(value) => onChange({ ...rule, [key]: value })}
     />
   );
+  const fields = FIELDS[type] ?? [];
+  const without = (some: string[]): string[] => fields.filter((it) => !some.includes(it));
   const limited = [rule.chapters, rule.categories, rule.aeo_types, rule.aeo_roles].some((it) => it?.length);
   return (
     <div className={css.share} role="group" aria-label={t.code("type", type)}>
       <h2>{t.code("type", type)}</h2>
-      {checks("withheld", FIELDS[type]?.map((it) => [it, t.code("field", it)]) ?? [])}
+      <Checks
+        label={t("sharedFields")}
+        hint={t("sharedFieldsHint")}
+        options={fields.map((it) => [it, t.code("field", it)])}
+        value={without(rule.withheld ?? [])}
+        onChange={(shared) => onChange({ ...rule, withheld: without(shared) })}
+      />
       {type !== "document" && (
         // A limit that the draft has must be visible, but removing the last one must not close the group.
         <details ref={(it) => void (it && limited && (it.open = true))}>

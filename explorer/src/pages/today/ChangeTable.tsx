@@ -2,6 +2,7 @@
 import type { ReactElement, ReactNode } from "react";
 import type { Schemas } from "../../api/client";
 import { OperatorLink, Standing } from "../../shared/operators";
+import { useRefusalText } from "../../shared/withholdings";
 import { useFormat, useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { Issuer, Time } from "../../ui/marks";
@@ -15,13 +16,14 @@ type Change = Schemas["StatusChange"];
 /** Returns a function that words a change, and its reason or extent. */
 function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
   const [t, o, format] = [useText("watch"), useText("listCheck", "operators"), useFormat()];
+  const refusal = useRefusalText();
   function named(pairs: Schemas["TypeAndRole"][]): string {
     const roles = (type: string): string[] => pairs.flatMap((it) => (it.type === type ? o.code("role", it.role) : []));
     return format.list([...new Set(pairs.map((it) => it.type))].map((it) => `${it} (${roles(it).join(", ")})`));
   }
   return (change) => {
     const { cause, lost, decision, scheduled, benefits = [], valid_instead: other } = change;
-    const reason = decision && o.code("reason", decision.reason);
+    const reason = decision && refusal(decision);
     if (scheduled) {
       const status = o.code("standing", scheduled.standing);
       return [t("scheduled", { status, day: format.day(scheduled.effective_ms) })];
@@ -44,7 +46,7 @@ function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
 }
 
 export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismiss }): ReactElement {
-  const [t, wording] = [useText("watch", "operators", "common"), useWording()];
+  const [t, format, wording] = [useText("watch", "operators", "common"), useFormat(), useWording()];
   return (
     <Table
       label={t("statusChanges")}
@@ -61,6 +63,9 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
               <>
                 <span className={change.lost ? css.loss : undefined}>{what}</span>
                 {detail && <small className={css.detail}>{detail}</small>}
+                {typeof change.backdated_ms === "number" && (
+                  <small className={css.detail}>{t("backdated", { day: format.day(change.backdated_ms) })}</small>
+                )}
               </>
             );
           },

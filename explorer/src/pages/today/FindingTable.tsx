@@ -2,14 +2,14 @@
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../../api/client";
-import { useSession } from "../../api/session";
 import { pathOf } from "../../records/results";
-import { operatorPath, Standing } from "../../shared/operators";
+import { useFoundText } from "../../shared/findings";
+import { operatorPath } from "../../shared/operators";
 import { useText } from "../../text";
 import { Button } from "../../ui/fields";
 import { Day, Member, Status } from "../../ui/marks";
 import { Table } from "../../ui/tables";
-import { Holder } from "./Holder";
+import { Holder, HolderStatus } from "./Holder";
 import { type Dismiss, isRefused } from "./notices";
 import css from "./today.module.css";
 
@@ -40,24 +40,8 @@ function NamedHolder({ of }: { of: Row["holder"] }): ReactElement {
   );
 }
 
-function HolderStatus({ of }: { of: Named }): ReactElement {
-  const [t, { member, can }, it] = [useText("watch"), useSession(), of.authorization];
-  return (
-    <div className={css.status}>
-      <Standing standing={it.standing} isRefused={isRefused(of)} />
-      {it.member === member && it.standing === "valid" && can("officer") && (
-        <Link href={`${operatorPath(it)}?do=suspend`} aria-label={`${t("suspend")} ${it.name ?? it.number}`}>
-          {t("suspend")}
-        </Link>
-      )}
-    </div>
-  );
-}
-
 export function FindingTable({ rows, dismiss }: { rows: Finding[]; dismiss: Dismiss }): ReactElement {
-  const [t, codes, links] = [useText("watch", "common"), useText("codes"), useText("resultLinks")];
-  const found = ({ categories }: Finding): string =>
-    categories.map((it) => codes.code("category", it)).join(", ") || t("irregularity");
+  const [t, found, links] = [useText("watch", "common"), useFoundText(), useText("resultLinks")];
   return (
     <>
       <div className={css.findings}>
@@ -85,7 +69,10 @@ export function FindingTable({ rows, dismiss }: { rows: Finding[]; dismiss: Dism
           { title: t("foundBy"), cell: (it) => <Member id={it.member} /> },
           { title: links("controlled"), cell: (it) => <Day at={it.controlled_on ?? it.controlled_ms} /> },
           { title: t("operator"), cell: (it) => <NamedHolder of={it.holder} /> },
-          { title: t("statusNow"), cell: (it) => <HolderStatus of={it.holder[0]} /> },
+          {
+            title: t("statusNow"),
+            cell: ({ holder: [it] }) => <HolderStatus of={it.authorization} isRefused={isRefused(it)} />,
+          },
           {
             title: t("actions"),
             numeric: true,

@@ -1,15 +1,20 @@
-/** The operator of a change or a finding. */
+/** The operator of a change, a finding or a withholding. */
 import type { ReactElement } from "react";
-import { type Authorization, OperatorLink } from "../../shared/operators";
+import { Link } from "wouter";
+import type { Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { OperatorLink, operatorPath, Standing } from "../../shared/operators";
 import { useText } from "../../text";
 import css from "./today.module.css";
+
+type Authorization = Schemas["WithheldAuthorization"];
 
 export function Holder({
   authorization: it,
   watched,
 }: {
   authorization: Authorization;
-  watched: boolean;
+  watched?: boolean;
 }): ReactElement {
   const t = useText("watch");
   return (
@@ -17,5 +22,20 @@ export function Holder({
       <OperatorLink of={it} name={it.name} /> {watched && <b className={css.tag}>{t("watched")}</b>}
       {it.name && <code className={css.detail}>{it.number}</code>}
     </>
+  );
+}
+
+/** The present status. Unless the matter `isSettled`, the issuer's officer can suspend from here. */
+export function HolderStatus(props: { of: Authorization; isRefused: boolean; isSettled?: boolean }): ReactElement {
+  const [t, { member, can }, it] = [useText("watch"), useSession(), props.of];
+  return (
+    <div className={css.status}>
+      <Standing standing={it.standing} isRefused={props.isRefused} />
+      {!props.isSettled && it.member === member && it.standing === "valid" && can("officer") && (
+        <Link href={`${operatorPath(it)}?do=suspend`} aria-label={`${t("suspend")} ${it.name ?? it.number}`}>
+          {t("suspend")}
+        </Link>
+      )}
+    </div>
   );
 }

@@ -1,8 +1,9 @@
-/** The section with the changes of arrangements, status and eligibility, and the findings, until they are dismissed. */
+/** The section with the changes of arrangements, status and eligibility, the withholdings and the findings, until they are dismissed. */
 import { type ReactElement, type ReactNode, useRef, useState } from "react";
 import { Link } from "wouter";
 import { useSession } from "../../api/session";
 import { READERS } from "../../records/paths";
+import { useNotPermitted } from "../../shared/findings";
 import { countOf, type Notices } from "../../shared/watching";
 import { useText } from "../../text";
 import { announce, Empty, ErrorNote, Loaded, Note } from "../../ui/feedback";
@@ -13,6 +14,7 @@ import { ChangeTable } from "./ChangeTable";
 import { FindingTable } from "./FindingTable";
 import { everything, useDismiss, useNotices } from "./notices";
 import css from "./today.module.css";
+import { WithholdingTable } from "./Withholdings";
 
 /** Each shown name is a reported read, so the lists start short. The API returns at most 1,000 rows of each. */
 const LIMITS = [10, 100, 1000];
@@ -22,6 +24,7 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
   const [t, { can }, top] = [useText("watch", "common"), useSession(), useRef<HTMLDivElement>(null)];
   const [limit, setLimit] = useState(LIMITS[0] ?? 0);
   const query = useNotices(limit);
+  const notPermitted = useNotPermitted(query.data);
   const [dismiss, error] = useDismiss(() => {
     announce(t("dismissed"));
     // The pressed button is gone.
@@ -36,20 +39,35 @@ export function StatusChanges({ children }: { children: (hasNotices: boolean) =>
       </Actions>
     );
   function lists(notices: Notices): ReactElement {
-    const { changes, total, arrangements = [], findings = [], total_findings } = notices;
+    const {
+      changes,
+      total,
+      arrangements = [],
+      findings = [],
+      total_findings,
+      withholdings = [],
+      total_withholdings = 0,
+    } = notices;
     const [count, isPending] = [countOf(notices), total_findings === undefined];
+    // The node dismisses only the withholdings that the request names.
+    const dismissable = count - total_withholdings + withholdings.length;
     return (
       <>
-        {count === 0 && <Empty>{t(isPending || !can(...READERS) ? "noStatusChanges" : "noChanges")}</Empty>}
+        {count === 0 && (
+          <Empty>{t(isPending || notPermitted || !can(...READERS) ? "noStatusChanges" : "noChanges")}</Empty>
+        )}
+        {withholdings.length > 0 && <WithholdingTable rows={withholdings} dismiss={dismiss} />}
+        {more(withholdings.length, total_withholdings)}
         {arrangements.length > 0 && <ArrangementNotices rows={arrangements} dismiss={dismiss} />}
         {changes.length > 0 && <ChangeTable rows={changes} dismiss={dismiss} />}
         {more(changes.length, total)}
         {findings.length > 0 && <FindingTable rows={findings} dismiss={dismiss} />}
         {more(findings.length, total_findings ?? 0)}
         {isPending && <Note tone="suspended">{t("findingsPending")}</Note>}
+        {notPermitted && <Note>{notPermitted}</Note>}
         {count > 1 && (
           <Actions>
-            <Button {...dismiss(everything(notices))}>{t("dismissAll", { count })}</Button>
+            <Button {...dismiss(everything(notices))}>{t("dismissAll", { count: dismissable })}</Button>
           </Actions>
         )}
       </>

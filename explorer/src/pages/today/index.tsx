@@ -8,9 +8,9 @@ import { LinkButton } from "../../ui/fields";
 import { Page, Section } from "../../ui/layout";
 import { Awaiting } from "./Awaiting";
 import { FirstSteps } from "./FirstSteps";
-import { Latest } from "./Latest";
 import { SOON_DAYS } from "./queries";
 import { StatusChanges } from "./StatusChanges";
+import { OpenWithholdings } from "./Withholdings";
 
 export default function Today(): ReactElement {
   const [t, format, { member, members, can }] = [useText("today"), useFormat(), useSession()];
@@ -22,6 +22,7 @@ export default function Today(): ReactElement {
       actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}
     >
       <StatusChanges>{(hasNotices) => <Awaiting hasNotices={hasNotices} />}</StatusChanges>
+      <OpenWithholdings />
       <OutstandingErasures />
       <FirstSteps />
       {can("officer", "supervisor") && (
@@ -33,7 +34,6 @@ export default function Today(): ReactElement {
           />
         </Section>
       )}
-      <Latest />
     </Page>
   );
 }

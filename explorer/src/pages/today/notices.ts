@@ -49,12 +49,19 @@ export function useDismiss(onDone: () => void): [dismiss: Dismiss, error: Error 
   return [(body) => ({ "aria-disabled": isPending, onClick: () => isPending || mutate(body) }), error];
 }
 
+export const noticeOf = ({
+  party,
+  operator,
+  recorded_ms,
+}: Schemas["WithholdingRow"]): Schemas["DismissedWithholding"] => ({ party, operator, recorded_ms });
+
 /** Names the changes that took effect after the newest block too, as they do at a node that is cut off. */
 export function everything(notices: Notices): Dismissal {
   const { changes, arrangements = [], findings = [], total_findings = 0, time_ms } = notices;
   const isLater = (it: { changed_ms: number }): boolean => it.changed_ms > time_ms;
   return {
     until_ms: time_ms,
+    withholdings: notices.withholdings?.map(noticeOf),
     // A time would also cover a finding that arrived after the page's last read.
     ...(findings.length === total_findings && {
       findings: findings.map(({ member, id, recorded_ms }) => ({ member, id, recorded_ms })),

@@ -2,6 +2,7 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type ReactElement, type ReactNode, useEffect, useMemo, useRef, useState } from "react";
 import { useSession } from "../../../api/session";
+import { useNotPermitted } from "../../../shared/findings";
 import { type Authorization, identifierText, OperatorLink, Standing, useStandingText } from "../../../shared/operators";
 import { changeWatchList } from "../../../shared/watching";
 import { isoDay, useFormat, useText } from "../../../text";
@@ -47,7 +48,7 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
     if (wasLoaded.current || !query.isSuccess) return;
     wasLoaded.current = true;
     top.current?.focus({ preventScroll: true });
-    top.current?.firstElementChild?.scrollIntoView({ block: "center" });
+    top.current?.firstElementChild?.scrollIntoView({ block: innerWidth < 480 ? "start" : "center" });
   }, [query.isSuccess, top]);
   function answer(checked: Checked): ReactElement {
     const { rows, eligible, question, effective_ms, known_ms, cut_off } = checked;
@@ -61,9 +62,14 @@ export function Results({ columnsRead, onEdit, children }: Props): ReactElement 
       t.code("type", question.type ?? ""),
       columnsRead,
     ];
+    const count = rows.filter((it) => it.findings).length;
     return (
       <div>
-        <Verdict tone={eligible === rows.length ? "valid" : "neutral"} of={checked}>
+        <Verdict
+          tone={eligible === rows.length ? "valid" : "neutral"}
+          of={checked}
+          then={count > 0 && t("withFindings", { count })}
+        >
           {t("verdict", { eligible, count: rows.length })}
         </Verdict>
         <small>{facts.filter(Boolean).join(" · ")}</small>
@@ -113,18 +119,25 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
     mutationFn: () => changeWatchList({ add: operators }),
     onSuccess: () => announce(t("watching", { count: operators.length })),
   });
-  const standingText = useStandingText();
+  const [standingText, notPermitted] = [useStandingText(), useNotPermitted(checked)];
   function cells(): Cell[][] {
     const [day, time] = [isoDay(effective_ms), new Date(checked.cut_off?.now_ms ?? known_ms).toISOString()];
     const named = (it: Authorization): string =>
       [it.name, it.member, it.number, standingText(it)].filter(Boolean).join(", ");
     type Column = [title: string, text: (row: Row) => Cell];
     const own = ownHeadings().map((title, at): Column => [title, (it) => it.cells[at]]);
-    const findings: Column = [t("findingsExport"), (it) => it.findings ?? t("notCounted")];
+    const findings: Column = [
+      t("findingsExport"),
+      (it) =>
+        it.findings === 0 && notPermitted
+          ? `${t("noneOfPermitted")} ${notPermitted}`
+          : (it.findings ?? t("notCounted")),
+    ];
     const columns: Column[] = [
       [t("line"), (it) => it.line],
       ...(own.length > 0 ? own : [[t("entry"), (it) => valuesOf(it.parts).join()] satisfies Column]),
       [t("eligible"), (it) => t(it.eligible ? "yes" : "no")],
+      ...(checked.findings ? [findings] : []),
       [t("result"), (it) => t(`outcome.${it.outcome}`)],
       [t("reason"), reasonOf],
       [t("match"), evidenceOf],
@@ -134,7 +147,6 @@ function Files({ checked, columnsRead }: { checked: Checked; columnsRead: string
       [t("issuer"), (it) => it.authorization?.member],
       [t("number"), (it) => it.authorization?.number],
       [t("status"), ({ authorization: it }) => it && standingText(it)],
-      ...(checked.findings ? [findings] : []),
       [t("others"), (it) => it.others.map(named).join("; ")],
       [t("columnsRead"), () => columnsRead],
       [t("role"), () => (question.role ? t.code("role", question.role) : t("any"))],
@@ -176,6 +188,7 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
   const [t, i, format] = [useText("listCheck", "operators", "common"), useText("import"), useFormat()];
   const [view, reasonOf, evidenceOf] = [useFilters("outcome", "page"), useReason(checked), useEvidence()];
   const top = useRef<HTMLDivElement>(null);
+  const notPermitted = useNotPermitted(checked);
   const having = (outcome?: string): Row[] => checked.rows.filter((it) => !outcome || it.outcome === outcome);
   const rows = having(view.value.outcome);
   const groups = new Map<string, Row>();
@@ -295,6 +308,10 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
               );
             },
           },
+          checked.findings === "counted" && {
+            title: t("findings"),
+            cell: (it) => <Findings of={it} notPermitted={notPermitted} />,
+          },
           { title: t("match"), cell: (it) => it.authorization && evidenceOf(it) },
           { title: t("operator"), cell: ({ authorization: it }) => it && <Company of={it} /> },
           { title: t("issuer"), cell: ({ authorization: it }) => it && <Issuer id={it.member} /> },
@@ -302,10 +319,13 @@ function Rows({ checked }: { checked: Checked }): ReactElement {
             title: t("status"),
             cell: ({ authorization: it, eligible }) => it && <Standing standing={it.standing} isRefused={!eligible} />,
           },
-          checked.findings === "counted" && { title: t("findings"), cell: (it) => <Findings of={it} /> },
         ]}
       />
-      {checked.findings === "counted" && <small>{t("findingsHint")}</small>}
+      {checked.findings === "counted" && (
+        <small>
+          {t("findingsHint")} {notPermitted}
+        </small>
+      )}
       {pages > 1 && (
         <Actions>
           {go("first", 1)}

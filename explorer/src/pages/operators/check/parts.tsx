@@ -3,6 +3,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { irregularitiesPath } from "../../../records/paths";
 import { type Authorization, OperatorLink, useFlawText } from "../../../shared/operators";
+import { useRefusalText } from "../../../shared/withholdings";
 import { useFormat, useText } from "../../../text";
 import { Status } from "../../../ui/marks";
 import css from "./check.module.css";
@@ -37,11 +38,24 @@ export function Company({ of }: { of: Authorization }): ReactElement {
   );
 }
 
-/** The count of partners' serious findings on a row's firm. A row without a count must not look like one with none. */
-export function Findings({ of: { findings, read_as, authorization } }: { of: Row }): ReactElement {
+/** The count of serious findings on a row's firm. A row without a count must not look like one with none. */
+export function Findings({
+  of: { findings, read_as, authorization },
+  notPermitted,
+}: {
+  of: Row;
+  notPermitted?: string;
+}): ReactElement {
   const [t, format] = [useText("listCheck"), useFormat()];
   if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
-  if (findings === 0) return <>{format.number(0)}</>;
+  if (findings === 0)
+    return notPermitted ? (
+      <small>
+        {t("noneOfPermitted")} {notPermitted}
+      </small>
+    ) : (
+      <>{format.number(0)}</>
+    );
   const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
   const [operator, text] = [[...new Set(identifiers)].join(","), t("findingCount", { count: findings })];
   return <Status tone="ended">{operator ? <Link href={irregularitiesPath(operator)}>{text}</Link> : text}</Status>;
@@ -50,10 +64,11 @@ export function Findings({ of: { findings, read_as, authorization } }: { of: Row
 /** Returns a function that says why a row is eligible or not. */
 export function useReason({ names, unnamed }: Checked): (row: Row) => string {
   const [t, flawText] = [useText("listCheck", "operators"), useFlawText()];
-  return ({ reason, flaw, arrangements, read_as, isRejected, authorization }) => {
+  const refusal = useRefusalText();
+  return ({ reason, withheld, flaw, arrangements, read_as, isRejected, authorization }) => {
     if (isRejected && !authorization) return t("rejected");
     if (reason === "due") return t("due", { ids: arrangements.flatMap((it) => (it.due ? it.mra : [])).join(", ") });
-    if (reason !== "not-found") return flaw ? flawText(flaw) : t.code("reason", reason);
+    if (reason !== "not-found") return flaw ? flawText(flaw) : refusal({ reason, withheld });
     const mayBeUnnamed = !read_as && !flaw && (!names || unnamed > 0);
     return [t(mayBeUnnamed ? "notFoundByName" : "notFound"), flaw && flawText(flaw)].filter(Boolean).join(" ");
   };

@@ -1,0 +1,62 @@
+/** The recent serious findings on an operator, beside its verdict. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { api, ok, type Schemas } from "../../api/client";
+import { useSession } from "../../api/session";
+import { READERS } from "../../records/paths";
+import { pathOf } from "../../records/results";
+import { useFoundText, useNotPermitted } from "../../shared/findings";
+import { useFormat, useText } from "../../text";
+import { ErrorNote, Note } from "../../ui/feedback";
+import { Button } from "../../ui/fields";
+import { useMembers } from "../../ui/marks";
+import css from "./operators.module.css";
+
+export type FindingsQuery = UseQueryResult<Schemas["FindingsAnswer"]>;
+
+/** More findings would push the page's actions off the first screen. */
+const SHOWN = 3;
+
+export function useFindings(operator: string): FindingsQuery {
+  return useQuery({
+    queryKey: ["controls", "findings", operator],
+    queryFn: () => ok(api.GET("/v1/aeo/findings", { params: { query: { operator } } })),
+    enabled: useSession().can(...READERS),
+    gcTime: 0,
+  });
+}
+
+/** `onWithhold` receives the id of an own control result. A printed sheet goes to outsiders, and omits the findings. */
+export function Findings(props: { query: FindingsQuery; onWithhold?: (result: string) => void }): ReactElement {
+  const [{ query, onWithhold }, { member }] = [props, useSession()];
+  const [t, format, members, found] = [useText("withholding"), useFormat(), useMembers(), useFoundText()];
+  const [{ findings = [], total = 0 } = {}, notPermitted] = [query.data, useNotPermitted(query.data)];
+  return (
+    <div className={css.findings}>
+      {query.error && (
+        <>
+          <b>{t("findingsFailed")}</b>
+          <ErrorNote error={query.error} retry={() => query.refetch()} />
+        </>
+      )}
+      {total > 0 && (
+        <Note tone="ended">
+          <b>{t("findings", { count: total })}</b>
+          {findings.slice(0, SHOWN).map((it) => (
+            <p key={pathOf(it)}>
+              <Link href={pathOf(it)}>{found(it)}</Link> · {members.name(it.member)} ·{" "}
+              {format.day(it.controlled_on ?? it.controlled_ms)}{" "}
+              {onWithhold && it.member === member && (
+                <Button kind="link" onClick={() => onWithhold(it.id)}>
+                  {t("fromFinding")}
+                </Button>
+              )}
+            </p>
+          ))}
+        </Note>
+      )}
+      {notPermitted && <small>{notPermitted}</small>}
+    </div>
+  );
+}

@@ -1,0 +1,63 @@
+/** A party's decisions to withhold an operator's benefits, as several sections show them. */
+import { useQuery, type UseQueryResult } from "@tanstack/react-query";
+import type { ReactElement } from "react";
+import { Link } from "wouter";
+import { api, ok, type Schemas } from "../api/client";
+import { useSession } from "../api/session";
+import { recordPath } from "../records/paths";
+import { useFormat, useText } from "../text";
+import { useMembers } from "../ui/marks";
+import { allPages } from "../ui/tables";
+
+export type Decision = Schemas["WithholdingAnswer"];
+export type Withholding = Schemas["WithholdingRow"];
+
+export function useWithholdings(filters: {
+  party?: string;
+  operator?: string;
+  lifted?: boolean;
+}): UseQueryResult<Withholding[]> {
+  return useQuery({
+    queryKey: ["withholdings", filters],
+    gcTime: 0,
+    queryFn: () =>
+      allPages(async (after) => {
+        const page = await ok(api.GET("/v1/aeo/withholdings", { params: { query: { ...filters, after } } }));
+        return { rows: page.withholdings, next: page.next };
+      }),
+  });
+}
+
+/** Returns a function that gives a decision's reason class and reference. */
+export function useGrounds(): (of: Decision) => string {
+  const t = useText("operators");
+  return (it) => [t.code("class", it.class), it.reference].filter(Boolean).join(", ");
+}
+
+/** Returns a function that says who decided what, from which day, and why. */
+export function useDecisionText(): (of: Decision) => string {
+  const [t, format, members, { member }] = [useText("withholding"), useFormat(), useMembers(), useSession()];
+  const grounds = useGrounds();
+  return (it) =>
+    t(it.action === "lift" ? "liftedBy" : it.party === member ? "byUs" : "by", {
+      party: members.name(it.party),
+      day: format.day(it.effective_ms),
+      grounds: grounds(it),
+    });
+}
+
+/** Returns a function that says why an operator is not eligible. A withholding is named beside any other reason. */
+export function useRefusalText(): (of: { reason: string; withheld?: Decision | null }) => string {
+  const [t, text] = [useText("listCheck", "operators"), useDecisionText()];
+  return ({ reason, withheld }) =>
+    [!(withheld && reason === "withheld") && t.code("reason", reason), withheld && text(withheld)]
+      .filter(Boolean)
+      .join(" ");
+}
+
+/** The link to the control result on which a decision rests, if the account may open it. */
+export function ResultLink({ of: { party, result } }: { of: Decision }): ReactElement | null {
+  const [t, session] = [useText("withholding"), useSession()];
+  const href = result && recordPath(session, { type: "control-result", member: party, id: result });
+  return href ? <Link href={href}>{t("result")}</Link> : null;
+}

@@ -1,0 +1,120 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import type { Page } from "playwright-core";
+import { alter, cli, COMMITTED, inspect, press, see, story, unique } from "./browser";
+
+const number = `UY-H-${unique().toUpperCase()}`;
+const duns = String(Date.now()).slice(-9);
+const OPERATOR = `/operators/uy-dna/${number}`;
+const PHONE = { width: 390, height: 844 };
+const daysAgo = (days: number): string => new Date(Date.now() - days * 86_400_000).toISOString().slice(0, 10);
+
+async function post(page: Page, path: string, data: object): Promise<void> {
+  const response = await page.request.post(path, { data, headers: { Origin: new URL(page.url()).origin } });
+  assert(response.ok(), await response.text());
+}
+
+/** Goes to a path without a reload, which costs less. */
+const go = (page: Page, path: string): Promise<void> => page.evaluate((it) => history.pushState(null, "", it), path);
+
+async function saved(page: Page, button: string): Promise<string> {
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, button)]);
+  return download.path();
+}
+
+/** Submits the open dialog with the reason "Security". */
+async function confirm(page: Page, button: string, effective = ""): Promise<void> {
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Reason", { exact: true }).selectOption("security");
+  await dialog.getByLabel("Effective from").fill(effective);
+  await press(dialog, button);
+  await dialog.waitFor({ state: "detached" });
+}
+
+async function isOnFirstScreen(page: Page, text: string): Promise<void> {
+  await see(page, text);
+  const box = await page.getByText(text).first().boundingBox();
+  assert(box && box.y >= 0 && box.y + box.height <= PHONE.height, `"${text}" is ${box?.y} pixels down`);
+}
+
+story("a party withholds benefits after its finding, and the issuer suspends", async ({ open, step }) => {
+  const issuer = await open("uy-dna", "officer", "/");
+  const terms = { types: ["AEOS"], roles: ["exporter"], valid_from: "2026-01-01", consent: true };
+  await post(issuer, `/v1/aeo/authorizations?${COMMITTED}`, { scheme: "duns", identifier: duns, number, ...terms });
+  const inspector = await open("pe-sunat", "inspector", "/favicon.svg");
+  const seizure = {
+    ...{ reference: number, kind: "control", office: "001", direction: "import", transport_mode: "1" },
+    ...{ selection: { reason: "officer" }, controls: ["40"], result: "B1", author: { method: "goods" } },
+    controlled: new Date().toISOString().replace(/\.\d+/, ""),
+    identifiers: [{ scheme: "ucr", value: number.replaceAll("-", "") }],
+    operators: [{ role: "exporter", scheme: "duns", value: duns }],
+    irregularities: [{ type: "tobacco", severity: "serious" }],
+  };
+  await post(inspector, `/v1/records/control-result?complete=true&${COMMITTED}`, { records: [seizure] });
+  const party = await open("pe-sunat", "supervisor", OPERATOR, { viewport: PHONE });
+  const third = await open("cl-sna", "officer", OPERATOR);
+  const notice = issuer.getByRole("table", { name: "Partners’ withholdings" }).getByRole("row", { name: number });
+  const reminder = party.getByRole("region", { name: "Benefits that we withhold" }).getByRole("row", { name: number });
+
+  await step("the own finding stands beside the verdict, and leads to a backdated withholding", async () => {
+    await isOnFirstScreen(party, "Eligible for MRA benefits.");
+    await isOnFirstScreen(party, "1 serious finding in the last 90 days");
+    await press(party, "Withhold for this finding…");
+    await see(party, "Every member and auditor permanently learns");
+    await party.getByLabel("Reference of the decision").fill("RES-7");
+    await inspect(party, "withhold-form");
+    await confirm(party, "Withhold benefits", daysAgo(1));
+    await see(party, /Not eligible for MRA benefits\. Withheld by us since .* \(Security, RES-7\)\./);
+    const [proven] = (await cli("verify", await saved(party, "Proof with eligibility"))).proves;
+    assert.deepEqual([proven.rows[0].eligible, proven.rows[0].reason], [false, "withheld"]);
+    await party.getByLabel("Status on").fill(daysAgo(2));
+    await see(party, /Eligible for MRA benefits\./);
+  });
+
+  await step("a list check and its export say why, and name partners whose results raise no alerts", async () => {
+    await alter(party, /check\?findings/, (it) => ({
+      ...it,
+      rows: [it.rows[0], { ...it.rows[1], findings: 0 }],
+      findings_not_permitted: ["br-rfb"],
+    }));
+    await go(party, "/operators/check");
+    await party.getByLabel("Paste the list").fill(`${number}\nUY-OEA-0001`);
+    await press(party, "Check");
+    await isOnFirstScreen(party, "Withheld by us since");
+    await see(party.getByRole("row", { name: number }), "1 finding");
+    await see(party.getByRole("row", { name: "UY-OEA-0001" }), "No agreement permits alerts");
+    const file = readFileSync(await saved(party, "Export the results (CSV)"), "utf8");
+    assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts from the results of Brazil/);
+  });
+
+  await step("the issuer is told, and a third party is affected only by the suspension", async () => {
+    await see(third.getByRole("region", { name: "History" }), "Security, RES-7");
+    await see(third, /Eligible for MRA benefits\./);
+    await see(notice, "Benefits withheld by Peru");
+    await notice.getByRole("link", { name: "Control result" }).waitFor();
+    await notice.getByRole("link", { name: "Suspend…" }).click();
+    await confirm(issuer, "Suspend", daysAgo(1));
+    await see(issuer, "Benefits withheld by Peru");
+    await see(third, "Not eligible for MRA benefits.");
+    await go(third, "/");
+    await go(party, "/");
+    await see(reminder, "Suspended");
+    await see(third.getByRole("row", { name: number }), /Backdated to .* Review the consignments/);
+    await go(third, OPERATOR);
+  });
+
+  await step("the withholding outlasts the reinstatement, until the party lifts it", async () => {
+    await press(issuer, "Reinstate");
+    await confirm(issuer, "Reinstate");
+    await see(third, /Eligible for MRA benefits\./);
+    await see(reminder, "Valid");
+    await reminder.getByRole("link", { name: number }).click();
+    await press(party, "Lift the withholding");
+    await confirm(party, "Lift the withholding");
+    await see(party, /Eligible for MRA benefits\./);
+    await go(issuer, "/");
+    await see(notice, "Withholding lifted by Peru");
+    await press(issuer, /^Dismiss all/);
+    await notice.waitFor({ state: "detached" });
+  });
+});
