@@ -162,7 +162,8 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await dialog.getByLabel("Valid from").fill("2026-05-01");
     await press(dialog, "Begin a new period");
     await see(page, "Suspended by Peru");
-    await see(page, /Expired from .*Apr/);
+    await page.getByLabel("Status on").fill("2026-04-15");
+    await see(page, "has been expired since 1 Apr 2026");
     await page.getByText("Verifying…").waitFor({ state: "detached" });
     await inspect(page, "operator-periods");
   });
