@@ -22,6 +22,10 @@ for generator in generate_log_state generate_core; do
 done
 "$venv/bin/python" -B scripts/labels.py --check
 
+"$venv/bin/ruff" format --quiet --no-cache --check tests/clients
+"$venv/bin/ruff" check --quiet --no-cache tests/clients
+"$venv/bin/mypy" --strict --cache-dir "$venv/mypy-clients" scripts/integration_api.py tests/clients
+
 # shellcheck source=scripts/npm.sh
 . scripts/npm.sh
 install_packages sdk/typescript

@@ -11,7 +11,11 @@ readonly OWN_STAGES='cluster|house|rounds|worlds'
 stage_cluster() { RUST_TEST_THREADS=$(($(nproc) + 1)) cargo test --quiet --workspace --test cluster; }
 stage_chaos() { cargo test --quiet --workspace --test rounds; }
 stage_simulation() { cargo test --quiet --workspace --test worlds; }
-stage_house() { cargo test --quiet --workspace --test house && npm --prefix explorer run --silent test:manual; }
+stage_house() {
+  cargo test --quiet --workspace --test house
+  npm --prefix explorer run --silent test:manual
+  python3 -B tests/clients/test_document.py
+}
 stage_rust() {
   local targets
   targets="$(cargo metadata --no-deps --format-version 1 | node -p '
