@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing fuzz bench bench-long clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing clients fuzz bench bench-long clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -58,6 +58,9 @@ chaos: ## inject faults into real nodes under load, then check their data (ROUND
 
 ageing: ## replace every node and key of a real network, then audit it (TRANSACTIONS=n)
 	@scripts/ageing.sh --transactions $(or $(TRANSACTIONS),100000)
+
+clients: ## generate Java and C# clients, and run them on a real network (BINARY=path skips the build)
+	@tests/clients/run.sh $(BINARY)
 
 fuzz: ## fuzz one target: make fuzz TARGET=transaction MINUTES=5
 	@scripts/fuzz.sh $(TARGET) $(MINUTES)
