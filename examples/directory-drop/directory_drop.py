@@ -4,25 +4,37 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
+import fcntl
+import itertools
 import json
+import os
+import re
+import subprocess
 import sys
 import time
-from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from precinto import BatchMode, Client, ControlResult, Outcome, PrecintoError
+from precinto import Client, ControlResult, PrecintoError
 from precinto.feed import Gone, RecordItem, Reset, Synced
-from precinto.records import TableError, read_table
 
 LOOK_EVERY = 5.0
 """Seconds between two passes. A long load of `out` is interrupted this often, to file what is in `in`."""
 
-READERS = (".csv", ".json", ".jsonl")
+DOCUMENTS = (".json", ".jsonl")
+READABLE = (".csv", ".tsv", ".xlsx", ".xls", ".ods", *DOCUMENTS)
 UNFINISHED = (".part", ".tmp")
 """Extensions of files that are still being written, and need no message."""
+
+REFUSED, UNDONE = 1, 3
+"""Exit codes, as those of `precinto`."""
+TEMPORARY = re.compile(
+    r"\[(budget-exceeded|clock-wrong|disk-full|expired|expired-by-clock|history-disputed|index-incomplete"
+    r"|internal|no-leader|node-stopping|not-caught-up|outcome-unknown|overloaded|pending-exists|queue-full"
+    r"|request-timeout)\]"
+)
+"""Errors of single records for which `precinto` exits with 1, although the file is not at fault."""
 
 
 def main() -> int:
@@ -34,115 +46,195 @@ def main() -> int:
     parser.add_argument("--node", required=True, metavar="URL", help="address of the administration's node")
     parser.add_argument("--token-file", required=True, type=Path, help="file with the account's token")
     parser.add_argument("--ca-file", help="PEM file of the node's CA (default: $PRECINTO_CA_FILE)")
+    parser.add_argument("--mapping", type=Path, help="mapping file for all tables")
+    parser.add_argument("--precinto", default="precinto", help="the binary (default: the one in PATH)")
     parser.add_argument("--once", action="store_true", help="run one pass, then exit")
     asked = parser.parse_args()
+    folder = asked.folder.absolute()  # No file name may look like an option.
     for name in ("in", "filed", "refused", "out"):
-        (asked.folder / name).mkdir(parents=True, exist_ok=True)
-    with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
-        return run(client, asked.folder, once=asked.once)
+        (folder / name).mkdir(parents=True, exist_ok=True)
+    node, _, channel = asked.node.rstrip("/").partition("/channels/")
+    command = [asked.precinto, "--json", f"--url={node}", f"--channel={channel or 'main'}"]
+    command += [
+        f"--token-file={asked.token_file}",
+        *([f"--ca-file={asked.ca_file}"] if asked.ca_file else []),
+    ]
+    with (folder / ".lock").open("a") as lock:
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            print(f"{folder}: another adapter is using this directory", file=sys.stderr)
+            return UNDONE
+        with Client.from_token_file(asked.node, asked.token_file, ca_file=asked.ca_file) as client:
+            return run(
+                client, Inbox(folder, command, asked.mapping), Outbox(folder / "out"), once=asked.once
+            )
 
 
-def run(client: Client, folder: Path, *, once: bool) -> int:
-    """Exchanges files in both directions. With `once`, returns the exit status when `out` is current."""
-    outbox = Outbox(folder / "out")
-    reported: set[Path] = set()
+def run(client: Client, inbox: Inbox, outbox: Outbox, *, once: bool) -> int:
+    """Exchanges files in both directions. With `once`, returns the exit code when `out` is current."""
     while True:
         outbox.remove_expired()
+        is_done = inbox.take_in()
         try:
-            take_in(client, folder, reported)
             if not outbox.update(client):
                 continue
         except PrecintoError as error:
             # The node may be back at the next pass.
             print(error, file=sys.stderr)
-            if once:
-                return 1
+            is_done = False
         if once:
-            return 0
+            return (
+                REFUSED
+                if "refused" in inbox.used
+                else UNDONE
+                if "proposed" in inbox.used or not is_done
+                else 0
+            )
         time.sleep(LOOK_EVERY)
 
 
-def take_in(client: Client, folder: Path, reported: set[Path]) -> None:
-    """Files what is in `in`, in the order of arrival: nothing of a file that has an invalid record."""
-    present = set((folder / "in").iterdir())
-    files = {it for it in present if it.suffix.lower() in READERS and it.is_file()}
-    skipped = {it for it in present - files if it.suffix.lower() not in UNFINISHED}
-    for file in sorted(skipped - reported):
-        print(f"{file}: not read, because it is not a .csv, .json or .jsonl file", file=sys.stderr)
-    reported.clear()
-    reported.update(skipped)
-    for file, conflicts in in_order(files).items():
-        problems = conflicts or file_whole(client, file)
+class PostponedError(Exception):
+    """The first file has no final outcome yet."""
+
+
+class Inbox:
+    """The directory `in`, whose files `precinto` reads and files."""
+
+    def __init__(self, folder: Path, command: list[str], mapping: Path | None) -> None:
+        self.folder, self.command = folder, command
+        self.table_options = [f"--mapping={mapping}"] if mapping else []
+        self.skipped: set[Path] = set()
+        self.used: set[str] = set()
+        """The directories to which this run has moved files."""
+
+    def take_in(self) -> bool:
+        """Files what is in `in`, in the order of arrival; returns `False` if files are left waiting."""
+        present = set((self.folder / "in").iterdir())
+        files = {it for it in present if it.suffix.lower() in READABLE and it.is_file()}
+        skipped = {it for it in present - files if it.suffix.lower() not in UNFINISHED}
+        for file in sorted(skipped - self.skipped):
+            print(f"{file}: not read, because it is not a file of {', '.join(READABLE)}", file=sys.stderr)
+        self.skipped = skipped
+        try:
+            arrived = dict(sorted(((it, times(it)) for it in files), key=lambda it: it[1]))
+            for file, problems in self.conflicts(arrived).items():
+                self.move(file, "refused", problems)
+                del arrived[file]
+            for file, seen in arrived.items():
+                report, problems = self.call(file)
+                if times(file) != seen:
+                    raise PostponedError(f"{file} has changed during this pass")
+                self.move(
+                    file, "refused" if problems else "proposed" if report["proposed"] else "filed", problems
+                )
+        except (PostponedError, OSError) as error:
+            print(f"files are waiting in {self.folder / 'in'}: {error}", file=sys.stderr)
+            return False
+        return True
+
+    def call(self, file: Path, *options: str) -> tuple[dict[str, Any], list[str]]:
+        """Returns the report of `precinto` on a file, and the file's errors. Raises at all other errors."""
+        verb = ["file"] if file.suffix.lower() in DOCUMENTS else ["import", *self.table_options]
+        ended = subprocess.run(  # noqa: S603
+            [*self.command, "record", *verb, *options, "control-result", file],
+            env={name: it for name, it in os.environ.items() if name != "PRECINTO_AT"},
+            capture_output=True,
+            encoding="utf-8",
+            errors="replace",
+            check=False,
+        )
+        report = json.loads(ended.stdout) if ended.stdout and ended.returncode in (0, REFUSED) else {}
+        lines = ended.stderr.splitlines()
+        has_error = bool(lines) and lines[-1].startswith('{"error":')
+        error = json.loads(lines.pop())["error"] if has_error else None
+        lines += describe(report)
+        lines += [f"{error['detail']} [{error['code']}] {error.get('hint', '')}"] if error else []
+        if ended.returncode == 0:
+            for line in lines:
+                print(f"{file}: {line}", file=sys.stderr)
+            return report, []
+        # A bad certificate, token file or mapping has the same exit code as a bad file.
+        blames_file = (
+            not error
+            or error["code"] in ("bad-records", "bad-rows")
+            or f"{file.parent}/" in error["detail"]
+        )
+        if ended.returncode == REFUSED and blames_file and not any(map(TEMPORARY.search, lines)):
+            return report, lines or ["the node refused a record"]
+        raise PostponedError(f"{file.name}: {'; '.join(lines[-3:])} (exit code {ended.returncode})")
+
+    def move(self, file: Path, directory: str, problems: list[str]) -> None:
+        """Moves a file to a name that is free in `directory`. The lock keeps that name free."""
+        (self.folder / directory).mkdir(exist_ok=True)
+        stem = os.fsdecode(os.fsencode(file.stem)[:220])  # A name has at most 255 bytes.
+        for number in itertools.count(1):
+            target = self.folder / directory / f"{stem}{f'.{number}' if number > 1 else ''}{file.suffix}"
+            errors = Path(f"{target}.problems.txt")
+            if not (os.path.lexists(target) or os.path.lexists(errors)):
+                break
         if problems:
-            (folder / "refused" / f"{file.name}.problems.txt").write_text("\n".join(problems) + "\n")
-        file.replace(folder / ("refused" if problems else "filed") / file.name)
+            errors.write_text("\n".join(problems) + "\n", encoding="utf-8", errors="backslashreplace")
+        if directory != "filed":
+            reason = problems[0] if problems else "the records await a supervisor's approval"
+            print(f"{file}: {directory}, as {target}: {reason}", file=sys.stderr)
+        file.rename(target)
+        self.used.add(directory)
 
+    def conflicts(self, arrived: dict[Path, tuple[int, int]]) -> dict[Path, list[str]]:
+        """Returns the files that differ in a record while their times do not show which is later."""
 
-def in_order(files: set[Path]) -> dict[Path, list[str]]:
-    """Returns the files in the order of arrival, each with its conflicts.
+        def is_before(first: Path, second: Path) -> bool:
+            return arrived[first] != arrived[second] and arrived[first][1] <= arrived[second][1]
 
-    A rename sets a file's change time, and a write also its modification time. Two files conflict if they
-    have different documents for one reference, and these times do not agree on which file is the later.
-    """
-    times = {it: (it.stat().st_ctime_ns, it.stat().st_mtime_ns) for it in files}
-    conflicts: dict[Path, list[str]] = {it: [] for it in sorted(files, key=times.__getitem__)}
-    seen: dict[str, list[tuple[Path, int]]] = {}
-    for file, own in conflicts.items():
-        # `file_whole` reports why a file cannot be read.
-        with contextlib.suppress(TableError, ValueError):
-            for _, document in read(file):
-                if not isinstance(document, dict) or "reference" not in document:
-                    continue
+        found: dict[Path, list[str]] = {}
+        if all(itertools.starmap(is_before, itertools.pairwise(arrived))):
+            return found
+        seen: dict[str, list[tuple[Path, int]]] = {}
+        for file in arrived:
+            for document in self.documents(file):
                 reference, content = str(document["reference"]), hash(json.dumps(document, sort_keys=True))
                 for other, theirs in seen.setdefault(reference, []):
-                    is_later = times[file] != times[other] and times[file][1] >= times[other][1]
-                    if other != file and theirs != content and not is_later:
-                        problem = (
-                            f"{other.name} and {file.name} differ in {reference}, and their times do not "
-                            "show which is later: return them one at a time [unknown-order]"
-                        )
-                        own.append(problem)
-                        conflicts[other].append(problem)
+                    if other != file and theirs != content and not is_before(other, file):
+                        for it in (other, file):
+                            found.setdefault(it, []).append(
+                                f"{other.name} and {file.name} differ in {reference}, and their times do "
+                                "not show which is later: return them one at a time [unknown-order]"
+                            )
                 seen[reference].append((file, content))
-    return conflicts
+        return found
+
+    def documents(self, file: Path) -> list[dict[str, Any]]:
+        """Returns a file's documents, for `conflicts`. Their errors are reported when they are filed."""
+        if file.suffix.lower() not in DOCUMENTS:
+            report, _ = self.call(file, "--dry-run", "--show=65535")
+            return [it["document"] for it in report.get("understood", [])]
+        for texts in ([content := file.read_bytes()], content.strip().splitlines()):
+            try:
+                values = [json.loads(it) for it in texts if it.strip()]
+            except (ValueError, RecursionError):
+                continue
+            values = [it for value in values for it in (value if isinstance(value, list) else [value])]
+            return [it for it in values if isinstance(it, dict) and "reference" in it]
+        return []
 
 
-def file_whole(client: Client, file: Path) -> list[str]:
-    """Files all documents of a file, or says what is wrong with them."""
-    try:
-        found = list(read(file))
-    except (TableError, ValueError) as error:
-        return [str(error)]
-    if not found:
-        return ["the file has no records"]
-    places, documents = zip(*found, strict=True)
-    checked = client.control_results.file_each(list(documents), mode=BatchMode.CHECK, complete=True)
-    problems = [
-        f"{place}, {fault.pointer or 'the record'}: {fault.hint} [{fault.code}]"
-        for place, filing in zip(places, checked, strict=True)
-        for fault in filing.faults
-    ]
-    if problems:
-        return problems
-    filed = client.control_results.file_each(list(documents), mode=BatchMode.SKIP_BAD, complete=True)
+def times(file: Path) -> tuple[int, int]:
+    """Returns the time of a file's last rename or write, and that of its last write."""
+    status = file.stat()
+    return status.st_ctime_ns, status.st_mtime_ns
+
+
+def describe(report: dict[str, Any]) -> list[str]:
+    """Returns the errors and notices in a report of `record import` or `record file`."""
+    if "errors" in report:
+        lines = [f"line {it['line']}: {it['field']} {it['reason']} {it['hint']}" for it in report["errors"]]
+        return lines + [it["detail"] for it in report["notices"]]
     return [
-        f"{place}: {filing.error}"
-        for place, filing in zip(places, filed, strict=True)
-        if filing.outcome is Outcome.REFUSED
+        f"line {it['line']}: {cause.get('detail') or cause['pointer']} [{cause['code']}] {cause['hint']}"
+        for it in report.get("refused", [])
+        for cause in it["faults"] or [it["error"]]
     ]
-
-
-def read(file: Path) -> Iterator[tuple[str, dict[str, Any]]]:
-    """The documents of a file, each with its place."""
-    if file.suffix.lower() == ".csv":
-        for row in read_table(file):
-            yield f"row {row.number}", row.document
-    elif file.suffix.lower() == ".json":
-        yield "document", json.loads(file.read_text(encoding="utf-8-sig"))
-    else:
-        for number, line in enumerate(file.read_text(encoding="utf-8-sig").split("\n"), 1):
-            if line.strip():
-                yield f"line {number}", json.loads(line)
 
 
 class Outbox:

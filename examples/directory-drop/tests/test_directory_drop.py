@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import fcntl
 import json
 import os
+import signal
 import subprocess
 import sys
 import time
+import warnings
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -15,22 +18,62 @@ from unittest.mock import Mock
 
 import directory_drop
 import pytest
-from directory_drop import Outbox
+from directory_drop import Inbox, Outbox
 
-from network import ROOT, Network, eventually
+from network import PROGRAM, ROOT, Network, eventually
 from precinto.feed import Reset, Synced
 
-PROGRAM = Path(__file__).resolve().parents[1] / "directory_drop.py"
+ADAPTER = Path(__file__).resolve().parents[1] / "directory_drop.py"
 RICE = ROOT / "schemas/records/control-result/examples/good/rice-as-declared.json"
 SHARE = ["--party", "uy-dna", "--party", "br-rfb", "--share", "control-result", "--from", "2026-01-01"]
+TABLE = (
+    "reference;kind;controlled;direction;transport_mode;hs_edition;selection/reason;controls/0;result;"
+    "author/method;lines/0/hs;lines/0/origin;lines/0/description\n"
+    "TABLE-1;control;2026-01-20T09:00:00Z;import;1;2022;officer;40;A1;goods;080430;EC;piña\n"
+    "TABLE-1;control;2026-01-20T09:00:00Z;import;1;2022;officer;40;A1;goods;080450;EC;mango\n"
+).encode("windows-1252")
 
 
-def look(network: Network, node: int, folder: Path, notice: str = "") -> None:
+def look(network: Network, node: int, folder: Path, *options: str, status: int = 0) -> str:
+    """Runs one pass, checks its exit code, and returns its standard error."""
     arguments = ["--node", network.url(node), "--token-file", str(network.token_file(node)), "--once"]
-    command: list[str | Path] = [sys.executable, PROGRAM, folder, *arguments]
+    command: list[str | Path] = [
+        sys.executable,
+        ADAPTER,
+        folder,
+        "--precinto",
+        PROGRAM,
+        *arguments,
+        *options,
+    ]
     environment = {**os.environ, "PYTHONPATH": str(ROOT / "sdk/python/src")}
     ended = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
-    assert (ended.returncode, ended.stderr) == (0, notice)
+    assert ended.returncode == status, ended.stderr
+    return ended.stderr
+
+
+def inbox_of(network: Network, folder: Path, *options: str, mapping: Path | None = None) -> Inbox:
+    (folder / "in").mkdir(exist_ok=True)
+    options = options or (f"--token-file={network.token_file(1)}",)
+    return Inbox(folder, [str(PROGRAM), "--json", f"--url={network.url(1)}", *options], mapping)
+
+
+def drop(folder: Path, name: str, content: bytes | dict[str, str]) -> None:
+    """Writes a file, or a control result with these fields, later than all other files."""
+    time.sleep(0.02)
+    (folder / "in").mkdir(exist_ok=True)
+    if isinstance(content, dict):
+        content = json.dumps({**json.loads(RICE.read_text()), **content}).encode()
+    (folder / "in" / name).write_bytes(content)
+
+
+def names(folder: Path) -> list[str]:
+    return sorted(it.name for it in folder.glob("*"))
+
+
+def on_record(network: Network, reference: str) -> list[dict[str, Any]]:
+    with network.client(1) as client:
+        return [dict(it.document or {}) for it in client.control_results.find(reference=reference)]
 
 
 def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Path) -> None:
@@ -47,14 +90,14 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     bad = {**rice, "reference": "DROP-2", "result": "Z9"}
     (ours / "in/bad.jsonl").write_text(json.dumps(rice) + "\n" + json.dumps(bad))
     (ours / "in/unfinished.part").write_text("{")
-    look(network, 1, ours)
+    assert "bad.jsonl: refused" in look(network, 1, ours, status=1)
     assert [it.name for it in (ours / "filed").iterdir()] == ["good.json"]
     problems = (ours / "refused/bad.jsonl.problems.txt").read_text()
-    assert problems.startswith("line 2, /result: ")
+    assert problems.startswith("line 2: /result ")
     assert (ours / "in/unfinished.part").exists()
 
     def arrived() -> list[Path]:
-        look(network, 2, theirs)
+        assert look(network, 2, theirs) == ""
         return list((theirs / "out").iterdir())
 
     (file,) = eventually("the file at the partner's", arrived)
@@ -88,7 +131,7 @@ def test_files_go_in_and_come_out_at_the_partners(network: Network, tmp_path: Pa
     (ours / "in/1.json").write_text(json.dumps({**rice, "office": "OTHER"}))
     time.sleep(0.02)
     (ours / "in/2.json").write_text(json.dumps(rice))
-    look(network, 1, ours)
+    look(network, 1, ours, status=1)
     assert "[earlier-version]" in (ours / "refused/2.json.problems.txt").read_text()
 
     withdrawn = network.run(
@@ -124,7 +167,7 @@ def test_a_long_load_delays_neither_filings_nor_the_next_pass(
     clock.monotonic.return_value = 0
     clock.sleep.side_effect = InterruptedError
     monkeypatch.setattr(directory_drop, "time", clock)
-    monkeypatch.setattr(directory_drop, "take_in", lambda *_: filings.append(clock.monotonic()))
+    inbox = Mock(take_in=lambda: filings.append(clock.monotonic()))
     pages: list[list[object]] = [[Mock(spec=Reset)], [], [Mock(spec=Synced)]]
 
     def feed(after: str | None, **_: object) -> Iterator[Mock]:
@@ -134,7 +177,7 @@ def test_a_long_load_delays_neither_filings_nor_the_next_pass(
             yield Mock(items=pages[at], next=str(at + 1), more=at + 1 < len(pages))
 
     with pytest.raises(InterruptedError):
-        directory_drop.run(Mock(feed=feed), tmp_path, once=False)
+        directory_drop.run(Mock(feed=feed), inbox, Outbox(tmp_path / "out"), once=False)
     assert filings == [0, 60, 120]
     assert list((tmp_path / "out").iterdir()) == []
     clock.sleep.assert_called_once_with(5)
@@ -155,8 +198,7 @@ def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: 
         (tmp_path / "in" / name).write_text(json.dumps(document), encoding="utf-8-sig")
         time.sleep(0.02)
     os.utime(tmp_path / "in/backdated.json", (0, 0))
-    notice = f"{tmp_path / 'in/notes.txt'}: not read, because it is not a .csv, .json or .jsonl file\n"
-    look(network, 1, tmp_path, notice)
+    assert "notes.txt: not read" in look(network, 1, tmp_path, status=1)
 
     def offices(reference: str) -> list[tuple[int, str]]:
         found = network.run("--json", "record", "find", "control-result", "--reference", reference)
@@ -166,3 +208,87 @@ def test_a_backlog_is_filed_in_the_order_of_arrival(network: Network, tmp_path: 
     assert offices("ORDER-2") == []
     for name in ("first", "backdated"):
         assert "[unknown-order]" in (tmp_path / f"refused/{name}.json.problems.txt").read_text()
+
+
+def test_files_wait_in_their_order_until_they_are_committed(network: Network, tmp_path: Path) -> None:
+    inbox, others = inbox_of(network, tmp_path), [network.processes[it] for it in (2, 3)]
+    drop(tmp_path, "seizure.jsonl", {"reference": "SZ-1"})
+    drop(tmp_path, "later.jsonl", {"reference": "SZ-2"})
+    for it in others:
+        it.send_signal(signal.SIGSTOP)
+    try:
+        # `precinto` repeats a pending filing for two minutes, so a script stands for that case below.
+        with network.client(1) as client, warnings.catch_warnings(action="ignore"):
+            eventually("the outage", lambda: client.status().cut_off)
+        assert "files are waiting" in look(network, 1, tmp_path, status=3)
+        assert names(tmp_path / "in") == ["later.jsonl", "seizure.jsonl"]
+        table = tmp_path / "table.csv"
+        table.write_bytes(TABLE.replace(b"TABLE-1", b"SZ-3"))
+        with pytest.raises(directory_drop.PostponedError):
+            inbox.call(table)
+    finally:
+        for it in others:
+            it.send_signal(signal.SIGCONT)
+    eventually("the filing", inbox.take_in)
+    assert names(tmp_path / "filed") == ["later.jsonl", "seizure.jsonl"]
+    assert len(on_record(network, "SZ-1") + on_record(network, "SZ-2")) == 2
+
+
+def test_no_file_is_replaced(network: Network, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    inbox = inbox_of(network, tmp_path)
+    for reference, result in [("MO-1", "Z9"), ("TU-1", "Z8"), ("WE-1", "A1"), ("TH-1", "A1")]:
+        drop(tmp_path, "--results.jsonl", {"reference": reference, "result": result})
+        assert inbox.take_in()
+        assert ("refused" in capsys.readouterr().err) == (result != "A1")
+    kept = [json.loads(it.read_text())["reference"] for it in tmp_path.glob("*/*.jsonl")]
+    assert sorted(kept) == ["MO-1", "TH-1", "TU-1", "WE-1"]
+    assert names(tmp_path / "filed") == ["--results.2.jsonl", "--results.jsonl"]
+    assert len(names(tmp_path / "refused")) == 4
+
+
+def test_tables_are_read_by_the_import(network: Network, tmp_path: Path) -> None:
+    mapping = tmp_path / "mapping.toml"
+    mapping.write_text('[fields]\nreference = "Acta"\n')
+    table = TABLE.replace(b"reference", b"Acta")
+    drop(tmp_path, "good.csv", table)
+    drop(tmp_path, "bad.csv", table.replace(b"TABLE-1", b"TABLE-2").replace(b"EC", b"??"))
+    for name in ("first.csv", "backdated.csv"):
+        drop(tmp_path, name, table.replace(b"TABLE-1", b"TABLE-3").replace(b"mango", name.encode()))
+    os.utime(tmp_path / "in/backdated.csv", (0, 0))
+    for name in ("empty.json", "empty.csv", "x" * 250 + ".xlsx"):
+        drop(tmp_path, name, b"PK\3\4" if "xlsx" in name else b"")
+    assert inbox_of(network, tmp_path, mapping=mapping).take_in()
+    assert (names(tmp_path / "in"), names(tmp_path / "filed")) == ([], ["good.csv"])
+    (record,) = on_record(network, "TABLE-1")
+    assert [it["description"] for it in record["lines"]] == ["piña", "mango"]
+    assert (tmp_path / "refused/bad.csv.problems.txt").read_text().startswith("line 2: lines/0/origin")
+    assert "[unknown-order]" in (tmp_path / "refused/first.csv.problems.txt").read_text()
+
+
+def test_a_bad_setup_refuses_no_file(network: Network, tmp_path: Path) -> None:
+    drop(tmp_path, "results.csv", TABLE)
+    (tmp_path / "token").write_text("wrong")
+    for token in ("token", "missing"):
+        assert not inbox_of(network, tmp_path, f"--token-file={tmp_path / token}").take_in()
+    assert not inbox_of(network, tmp_path, mapping=tmp_path / "token").take_in()
+    with (tmp_path / ".lock").open("a") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert "another adapter" in look(network, 1, tmp_path, status=3)
+    assert names(tmp_path / "in") == ["results.csv"]
+
+
+@pytest.mark.parametrize(
+    ("script", "directory"),
+    [
+        ("""echo '{"proposed": 1}'""", "proposed"),
+        ("""echo '{"pending": 1, "proposed": 0}'; exit 3""", "in"),
+        ("""printf '{"propo'; kill -9 $$""", "in"),
+        ("""sleep 0.02; touch "$4"; echo '{"proposed": 0}'""", "in"),
+    ],
+    ids=["awaiting approval", "pending", "killed", "replaced meanwhile"],
+)
+def test_an_uncommitted_file_is_not_done(tmp_path: Path, script: str, directory: str) -> None:
+    drop(tmp_path, "result.json", b"{}")
+    inbox = Inbox(tmp_path, ["sh", "-c", script, "precinto"], None)
+    assert directory_drop.run(Mock(), inbox, Mock(), once=True) == 3
+    assert names(tmp_path / directory) == ["result.json"]
