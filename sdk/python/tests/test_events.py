@@ -13,7 +13,7 @@ from typing import Any
 import httpx
 import pytest
 
-from precinto import Client, PrecintoError, Retries
+from precinto import Client, CutOffWarning, PrecintoError, Retries
 from precinto.sse import MAX_MESSAGE_BYTES, Message, Parser
 
 STREAM = "id: 3-1\n\n: keep-alive\n\nid: 4-0\r\nevent: closed\r\ndata: a\u2028\r\ndata: b\r\n\r\n".encode()
@@ -112,6 +112,26 @@ def test_a_node_that_ends_the_stream_says_where_to_go_on() -> None:
     )
     assert [event.height for event in islice(events, 2)] == [5, 6]
     assert asked == [("4-0", None), (None, "5-2")]
+
+
+def test_a_stream_warns_of_an_outage_and_continues() -> None:
+    closed = b'event: closed\ndata: {"code": "cut-off", "hint": "h", "resume": "5-2"}\n\n'
+    marked = [
+        httpx.Response(200, headers={"precinto-cut-off": "0"}, stream=Whole(closed)) for _ in range(5)
+    ]
+    events, asked = follow(
+        httpx.Response(200, stream=Whole(closed)), *marked, httpx.Response(200, stream=Whole(message(6)))
+    )
+    with pytest.warns(CutOffWarning, match="since 1970"):
+        assert next(events).height == 6
+    assert asked[1:] == [(None, "5-2")] * 6
+
+
+def test_an_outage_beyond_the_maximum_age_ends_the_stream() -> None:
+    body = {"code": "cut-off", "detail": "d", "hint": "h", "retryable": True}
+    events, _ = follow(*[httpx.Response(503, json=body)] * 3, reconnect_for=math.inf)
+    with pytest.raises(PrecintoError, match="cut-off"):
+        next(events)
 
 
 def test_a_refusal_ends_the_stream() -> None:

@@ -291,21 +291,24 @@ def test_a_change_that_is_repeated_while_pending_gets_the_first_transaction(netw
         others = [network.processes[it] for it in (2, 3)]
         for it in others:
             it.send_signal(signal.SIGSTOP)
-        try:
-            with ThreadPoolExecutor(4) as pool:
-                bodies = list(pool.map(lambda _: http.post(path, json=body).json(), range(4)))
-        finally:
-            for it in others:
-                it.send_signal(signal.SIGCONT)
+        with ThreadPoolExecutor(4) as pool:
+            try:
+                sent = [pool.submit(http.post, path, json=body) for _ in range(4)]
+                time.sleep(0.3)  # The requests wait for the commit, and should overlap.
+            finally:
+                for it in others:
+                    it.send_signal(signal.SIGCONT)
+        bodies = [it.result().json() for it in sent]
         results = [it.get("results", [it])[0] for it in bodies]
         # On a slow machine, the node notices the outage first.
-        if all(it.get("error", it).get("code") == "no-leader" for it in results):
+        filed = [it for it in results if it.get("outcome") == "filed"]
+        if not filed:
             return None
-        assert results == [results[0]] * 4
-        sent = results[0]["transaction"]
-        done = http.get(f"/v1/transactions/{sent['id']}?wait=committed&timeout_ms=30000").json()
-        assert (sent["status"], done["status"]) == ("pending", "committed")
-        return results[0]
+        assert {(it["transaction"]["id"], it["transaction"]["status"]) for it in filed} == {
+            (filed[0]["transaction"]["id"], "committed")
+        }
+        assert all(it.get("version", filed[0]["version"]) == filed[0]["version"] for it in results)
+        return filed[0]
 
     path, record = "/v1/records/control-result", {**RICE, "reference": "REPEATED"}
     with plain_client(network, "officer") as officer, plain_client(network, "supervisor") as chief:

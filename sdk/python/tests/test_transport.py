@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import pickle
+from argparse import Namespace
 from collections.abc import Callable, Iterator
 from datetime import timedelta
+from pathlib import Path
 from typing import Any
 
 import httpx
@@ -14,6 +16,8 @@ import pytest
 from precinto import Certification, Client, CutOffWarning, PrecintoError, Retries, Retry, Statement
 from precinto.decode import from_ms
 from precinto.records import IncompleteError
+from precinto.records.importing import run_import
+from precinto.records.options import READING
 
 AS_OF = {"height": 3, "time_ms": 1_700_000_000_000, "age_ms": 12}
 COMMITTED = {"id": "ab" * 32, "status": "committed", "height": 4}
@@ -112,6 +116,7 @@ def test_a_node_says_how_long_to_wait(node: Make) -> None:
 
 
 LOST = httpx.ReadError("reset")
+BEHIND = problem(503, "not-caught-up", retryable=True)
 REMEMBERS = httpx.Response(200, json={"remembered_ms": 3_600_000})
 
 
@@ -151,7 +156,9 @@ def test_a_command_whose_outcome_stays_open_may_be_done(node: Make, later: Scrip
     assert sum(it.method == "POST" for it in seen.requests) == writes
 
 
-@pytest.mark.parametrize("failure", [httpx.ConnectError("refused"), BUSY], ids=["unreachable", "busy"])
+@pytest.mark.parametrize(
+    "failure", [httpx.ConnectError("refused"), BUSY, BEHIND], ids=["unreachable", "busy", "behind"]
+)
 def test_a_command_that_surely_had_no_effect_is_repeated(node: Make, failure: Any) -> None:
     client, seen = node([failure, httpx.Response(200, json=COMMITTED)])
     assert client.aeo.certify(FORM).height == 4
@@ -166,6 +173,25 @@ def test_a_command_that_surely_had_no_effect_is_repeated(node: Make, failure: An
         "consent": True,
         "publish": False,
     }
+
+
+def test_the_feed_waits_for_a_node_that_is_behind(node: Make) -> None:
+    page = {"items": [], "next": "b", "more": False, "channel": "ab" * 32, **AS_OF}
+    client, seen = node([BEHIND, httpx.Response(200, json=page)])
+    assert [it.next for it in client.feed(after="a")] == ["b"]
+    assert [it.url.params["after"] for it in seen.requests] == ["a", "a"]
+
+
+def test_an_import_with_a_pending_record_fails(
+    node: Make, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    pending = {"outcome": "filed", "transaction": {"id": "ab" * 32, "status": "pending"}}
+    responses = [httpx.Response(200, json={"results": [it]}) for it in ({"outcome": "good"}, pending)]
+    client, _ = node([problem(404, "unknown-path", retryable=False), *responses])
+    (file := tmp_path / "results.csv").write_text("reference\nA\n")
+    options = dict.fromkeys([*READING, "mapping", "ignore_column", "empty", "harmless", "dry_run", "check"])
+    assert run_import(client, Namespace(type="control-result", file=file, **options)) == 1
+    assert "0 filed" in capsys.readouterr().out
 
 
 def test_a_signed_statement_is_sent_again_whatever_happened(node: Make) -> None:

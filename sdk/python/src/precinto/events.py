@@ -85,7 +85,9 @@ def follow(
             failures += 1
             if failures == 1:
                 give_up_at = time.monotonic() + patience
-            exhausted = failures >= transport.retries.attempts and time.monotonic() >= give_up_at
+            # An outage beyond the client's `max_age` must not pass for a quiet ledger.
+            is_late = error.code == "cut-off" or time.monotonic() >= give_up_at
+            exhausted = failures >= transport.retries.attempts and is_late
             if error.retry is Retry.NEVER or exhausted:
                 raise
             time.sleep(transport.retries.pause(failures, error))

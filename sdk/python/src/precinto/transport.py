@@ -32,7 +32,9 @@ READ_SECONDS = 50.0
 RECONNECT_SECONDS = 300.0
 """Default time for which an event stream reconnects: enough to restart a node, or its machine."""
 
-_REFUSED_UNREAD = frozenset({"overloaded", "queue-full", "no-leader", "budget-exceeded", "clock-wrong"})
+_REFUSED_UNREAD = frozenset(
+    {"overloaded", "queue-full", "no-leader", "budget-exceeded", "clock-wrong", "not-caught-up"}
+)
 """Codes with which a node refuses before anything is submitted: a command may be sent again."""
 
 
@@ -254,14 +256,7 @@ class Transport:
                 headers={name: value for name, value in headers.items() if isinstance(value, str)},
                 timeout=httpx.Timeout(seconds, connect=CONNECT_SECONDS),
             )
-        since = response.headers.get("precinto-cut-off", "").partition(";")[0]
-        # That a document is unknown is a result too.
-        if since and not response.is_server_error:
-            start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
-            message = f"the node is cut off from the network since {start}; results may lack later changes"
-            # A mark that cannot be read must not pass for the absence of one.
-            observe(from_ms(int(since) if since.isdecimal() else 0))
-            warnings.warn(message, CutOffWarning, stacklevel=1)
+        _warn_of_outage(response)
         if not response.is_success:
             raise _refusal(response)
         return response
@@ -280,7 +275,19 @@ class Transport:
             if not response.is_success:
                 response.read()
                 raise _refusal(response)
+            _warn_of_outage(response)
             yield response.iter_raw()
+
+
+def _warn_of_outage(response: httpx.Response) -> None:
+    since = response.headers.get("precinto-cut-off", "").partition(";")[0]
+    # That a document is unknown is a result too.
+    if since and not response.is_server_error:
+        start = f"{from_ms(int(since)):%Y-%m-%d %H:%M:%S} UTC" if since.isdecimal() else since
+        message = f"the node is cut off from the network since {start}; results may lack later changes"
+        # A mark that cannot be read must not pass for the absence of one.
+        observe(from_ms(int(since) if since.isdecimal() else 0))
+        warnings.warn(message, CutOffWarning, stacklevel=1)
 
 
 def _timed_out(error: PrecintoError) -> bool:

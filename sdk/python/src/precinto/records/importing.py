@@ -85,12 +85,18 @@ def run_import(client: Client, asked: Namespace) -> int:
     )
     filed = list(shown("Filing", filing, len(checked.good)))
     refused = checked.bad + _show_refused(checked.good, filed)
-    outcomes = Counter(it.outcome for it in filed)
+    # A node of release 0.4 reports a pending transaction as `filed`.
+    done = [it for it in filed if not it.transaction or it.transaction.status == "committed"]
+    outcomes = Counter(it.outcome for it in done)
     print(
         f"{asked.file}: {outcomes[Outcome.FILED]} filed, {outcomes[Outcome.UNCHANGED]} unchanged,"
         f" {refused} refused"
     )
-    return 1 if refused else 0
+    if proposed := outcomes[Outcome.PROPOSED]:
+        print(f"{asked.file}: {proposed} waiting for approval by a supervisor")
+    if pending := len(filed) - len(done):
+        print(f"{asked.file}: {pending} records are not committed: run the import again", file=sys.stderr)
+    return 1 if refused or pending else 0
 
 
 def _show_comparisons(records: Sequence[_Record], *, in_full: bool) -> Counter[str]:

@@ -266,6 +266,7 @@ class Outcome(StrEnum):
     UNCHANGED = "unchanged"
     """The ledger already has this document."""
     FILED = "filed"
+    """The record is committed. At a node of release 0.4, its `transaction` may still be pending."""
     PROPOSED = "proposed"
     """The document awaits four-eyes approval."""
     REFUSED = "refused"
