@@ -220,6 +220,10 @@ story("the national list is imported with its statuses", async ({ open, step }) 
     await pe(`--account supervisor aeo approve ${number(6)} --proposal ${proposal}`);
     await see(merged, duns(5));
     await press(merged, "Same firm");
+    const unconfirmed = { status: 202, json: { id: "ab".repeat(32), status: "pending" } };
+    await page.route(/aeo\/aliases\?/, (route) => route.fulfill(unconfirmed), { times: 1 });
+    await press(dialog, "Add the identifier");
+    await see(dialog, "The change was sent but is not confirmed yet.");
     await press(dialog, "Add the identifier");
     await see(page, `${number(6)} → ${number(6)}-R1`);
     await press(page, "Import 2 rows");

@@ -1,6 +1,6 @@
 /** The rows of a list that an officer must decide: undated reinstatements, and numbers with another identifier. */
 import { type ReactElement, useState } from "react";
-import { api, ApiError, ok, type Schemas, WAIT } from "../api/client";
+import { api, ApiError, committed, ok, type Schemas, WAIT } from "../api/client";
 import { useSession } from "../api/session";
 import { OperatorLink, useSchemeOptions } from "../shared/operators";
 import { useText } from "../text";
@@ -134,7 +134,9 @@ function Merger({ row, onDone, onClose }: { row: TakenRow; onDone: () => void; o
     // An alias of another operator would make the firm eligible through the wrong authorization.
     const { tags } = await ok(api.POST("/v1/aeo/tags", { body: { identifiers: [operator] } }));
     if (tags[0] !== row.recorded.operator) throw new ApiError("other-identifier", t("notRecorded", { number }));
-    await ok(api.POST("/v1/aeo/aliases", { params: WAIT, body: { alias, operator, mode: "sender", publish } }));
+    committed(
+      await ok(api.POST("/v1/aeo/aliases", { params: WAIT, body: { alias, operator, mode: "sender", publish } })),
+    );
     announce(o("done"));
     onDone();
   }
@@ -169,7 +171,7 @@ function Annulment({ row, onClose }: { row: TakenRow; onClose: () => void }): Re
   const { number, version } = row.recorded;
   async function submit(): Promise<void> {
     const body = { number, class: "correction", follows: version };
-    await ok(api.POST("/v1/aeo/authorizations/annul", { params: WAIT, body }));
+    committed(await ok(api.POST("/v1/aeo/authorizations/annul", { params: WAIT, body })));
     announce(o("proposed"));
   }
   return (
