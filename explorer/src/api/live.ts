@@ -130,7 +130,16 @@ export function follow(height: number): () => void {
     else if (!stream || stream.readyState === EventSource.CLOSED) {
       stream = new EventSource(`${baseUrl}/v1/events?from=${from}`);
       stream.onmessage = receive;
+      stream.addEventListener("closed", resume);
     }
+  }
+  /** A node that is cut off ends the stream every 15 seconds. The browser's own pause would count as an interruption. */
+  function resume({ data }: MessageEvent<string>): void {
+    const closed = JSON.parse(data) as { code: string; resume: string };
+    if (closed.code !== "cut-off") return;
+    from = closed.resume;
+    stream?.close();
+    adjust();
   }
   const reopening = setInterval(adjust, REOPEN_MS);
   const batching = setInterval(() => {
