@@ -37,6 +37,14 @@ for (const [code, { language }] of Object.entries(LOCALES)) {
     );
   });
 
+  test(`${code}.json has no duplicate key`, () => {
+    // Parsing keeps only the last value of a duplicate key.
+    const keysOf = (text: string): string[] => text.match(/^ *"[^"]*":/gm) ?? [];
+    const parsed = keysOf(JSON.stringify(LOCALES[code], undefined, 2));
+    const written = keysOf(readFileSync(`locales/${code}.json`, "utf8"));
+    assert.deepEqual(written.toSorted(), parsed.toSorted());
+  });
+
   test(`every message of ${code}.json parses and has the arguments of the English message`, () => {
     for (const [name, pattern] of messages) {
       const wanted = argumentsOf(name, english.get(name) ?? pattern);

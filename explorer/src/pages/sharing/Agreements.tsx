@@ -49,7 +49,7 @@ export function Agreements(): ReactElement {
               },
               {
                 title: t("records"),
-                text: (it) => it.terms.shares.map(({ type }) => t.code("type", type)).join(", ") || t("sharesNothing"),
+                text: (it) => it.terms.shares.map(({ type }) => t.code("type", type)).join(", ") || t("noShares"),
               },
               { title: t("period"), cell: (it) => <Period terms={it.terms} /> },
             ]}
