@@ -7,7 +7,7 @@ import type { Schemas } from "../../api/client";
 import { useSession } from "../../api/session";
 import { recordPath } from "../../records/paths";
 import { identifierText, OperatorLink } from "../../shared/operators";
-import { ResultLink, useDecisionText } from "../../shared/withholdings";
+import { ResultLink, useDecisionText, useWithholdings } from "../../shared/withholdings";
 import { useText } from "../../text";
 import { Section } from "../../ui/layout";
 import { Hash } from "../../ui/marks";
@@ -48,7 +48,8 @@ function Subject({ of }: { of: Event }): ReactNode {
   if (of.withholding)
     return (
       <>
-        {decisionText(of.withholding)} <ResultLink of={of.withholding} />
+        <WithheldOperator operator={of.withholding.operator} /> {decisionText(of.withholding)}{" "}
+        <ResultLink of={of.withholding} />
       </>
     );
   if (of.mra) return <Link href="/operators/arrangements">{of.mra.id}</Link>;
@@ -64,6 +65,12 @@ function Subject({ of }: { of: Event }): ReactNode {
     );
   }
   return fromPayload(of) ?? t.code("contract", of.contract);
+}
+
+/** A withholding's event has only the operator's lookup tag. */
+function WithheldOperator({ operator }: { operator: string }): ReactElement {
+  const authorization = useWithholdings({ operator, lifted: true }).data?.[0]?.authorizations[0];
+  return authorization ? <OperatorLink of={authorization} /> : <Hash value={operator} />;
 }
 
 /** Links to the subject of an event that the API does not decode. */
