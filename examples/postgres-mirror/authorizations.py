@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
+from http import HTTPStatus
+from itertools import islice
 from typing import LiteralString
 
 from following import READERS, Connection, Part, Row
 from psycopg.types.json import Jsonb
 
-from precinto import Authorization, HistoryEntry
+from precinto import Authorization, HistoryEntry, PrecintoError, Retry
 from precinto.decode import write
 from precinto.feed import AuthorizationItem, AuthorizationState, FeedItem
 
@@ -27,14 +29,8 @@ class Authorizations(Part):
         keys = [[it.member for it in answers], [it.number for it in answers]]
         stored = {row[:2]: row[2] for row in connection.execute(COUNT_TRANSITIONS, keys)}
         changed = [it for it in answers if stored.get((it.member, it.number)) != it.transitions]
-
-        def history(it: AuthorizationState) -> list[Row]:
-            return [
-                transition_row(entry) for entry in self.client.aeo.history_of_number(it.member, it.number)
-            ]
-
         with ThreadPoolExecutor(READERS) as readers:
-            histories = list(readers.map(history, changed))
+            histories = list(readers.map(self.history, changed))
         with connection.cursor() as cursor:
             cursor.executemany(UPSERT_AUTHORIZATION, [it[-1] for it in histories])
             # After a recovery, the ledger can lack transitions that the mirror has.
@@ -44,6 +40,23 @@ class Authorizations(Part):
             )
             cursor.executemany(INSERT_TRANSITION, [row for it in histories for row in it])
             cursor.executemany(UPSERT_ANSWER, [answer_row(it, listing, as_of) for it in answers])
+
+    def history(self, it: AuthorizationState) -> list[Row]:
+        """Returns exactly the transitions that the feed's item counts.
+
+        Behind a proxy, this request can reach another node than the feed did. Fewer transitions would move
+        the copy back now, and more would do so at the next node, because the cursor does not cover them.
+        """
+        try:
+            entries = list(islice(self.client.aeo.history_of_number(it.member, it.number), it.transitions))
+        except PrecintoError as error:
+            if error.status != HTTPStatus.NOT_FOUND:
+                raise
+            entries = []
+        if len(entries) < it.transitions:
+            detail = f"the node lacks transitions of {it.member} {it.number} that the feed has reported"
+            raise PrecintoError("not-caught-up", detail, "Try again shortly.", retry=Retry.LATER)
+        return [transition_row(entry) for entry in entries]
 
     def delete_unlisted(self, connection: Connection, listing: int) -> None:
         """Deletes the authorizations that the ledger no longer has, as after a recovery."""

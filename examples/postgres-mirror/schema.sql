@@ -137,7 +137,7 @@ LEFT JOIN LATERAL (
     ORDER BY due.standing DESC, due.since LIMIT 1
 ) lapse ON true;
 
--- What a risk engine joins with.
+-- Valid authorizations. Benefits are due only where `eligible` is true, and for the types and roles in `arrangements`.
 CREATE OR REPLACE VIEW aeo_in_force AS
 SELECT
     member, number, operator, identifier_scheme, identifier, types, roles, consent,

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import UTC, date, datetime, timedelta
 from functools import partial
+from importlib import import_module
 from typing import Any
 
 import psycopg
 import pytest
-from processes import Mirror, Postgres
+from processes import HERE, Mirror, Postgres
 
 from network import Network, eventually
-from precinto import Amendment, Certification, Change, Client, Decision
+from precinto import Amendment, Certification, Change, Client, Decision, PrecintoError, Retry
+from precinto.feed import AuthorizationItem
 
 LOADED = 500
 ARRANGEMENT = [
@@ -217,6 +220,24 @@ def test_node_and_database_may_restart(ledger: Network, postgres: Postgres) -> N
         mirror.kill()
 
 
+def test_a_history_from_another_node_must_match_the_feed(
+    ledger: Network, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.syspath_prepend(HERE)
+    with ledger.client(1) as uruguay:
+        history = import_module("authorizations").Authorizations(uruguay).history
+        items = (it for page in uruguay.feed(types=["authorization"]) for it in page.items)
+        states = (it.authorization for it in items if isinstance(it, AuthorizationItem))
+        state = next(it for it in states if it.number == "MI-40")
+        uruguay.aeo.suspend(change(40))
+        assert [it["action"] for it in history(state)] == ["certify"]
+        # Items of a node that is ahead of this one.
+        for ahead in (replace(state, transitions=3), replace(state, number="MI-LATER")):
+            with pytest.raises(PrecintoError) as refusal:
+                history(ahead)
+            assert refusal.value.retry is Retry.LATER
+
+
 def test_what_no_waiting_mends_ends_it(ledger: Network, postgres: Postgres) -> None:
     first = Mirror(ledger, 2, postgres.url)
     try:
@@ -263,6 +284,9 @@ def test_an_earlier_database_gets_the_statuses_that_no_recording_announces(
             run("br-rfb", "supervisor", "aeo", "mra", "accept", "south")
             shows("MI-86", "valid", True, "due")
             shows("MI-85", "suspended", False, "suspended")
+            example = (HERE / "README.md").read_text().split("```sql")[1].split("```")[0]
+            example = example.replace("uy-rut", "aeo").replace("229992960011", "MIRROR86")
+            assert [it[0] for it in postgres.rows(example)] == ["MI-86"]
             due = datetime.now(UTC) + timedelta(seconds=1)
             uruguay.aeo.suspend(change(86, effective=due))
             # Ledger time advances only with blocks.
