@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from datetime import datetime
 
-from precinto.aeo_types import ReasonClass
+from precinto.aeo_types import ReasonClass, StandingAuthorization
 from precinto.verify.authorizations import _read_person
 from precinto.verify.reader import ProofError, Reader
 from precinto.verify.records import LogEntry, Record
@@ -26,6 +27,11 @@ class Withholding:
     reference: str
     result: str | None
     """Id of the party's control result on which the decision rests."""
+
+
+def governing_tags(tag: str, issuer: str, reached: Iterable[StandingAuthorization]) -> set[str]:
+    """Returns the tags under which a withholding stops a benefit, so that an alias is no escape."""
+    return {tag, *(it.operator for it in reached if it.member == issuer)}
 
 
 def is_withholding(record: Record) -> bool:

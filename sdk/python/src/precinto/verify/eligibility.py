@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, time, timedelta
 from itertools import product
@@ -18,7 +18,7 @@ from precinto.aeo_types import (
     Standing,
     StandingAuthorization,
 )
-from precinto.verify._withholdings import Withholding
+from precinto.verify._withholdings import Withholding, governing_tags
 from precinto.verify.arrangements import read_alias, read_arrangement
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.former import Membership
@@ -184,7 +184,8 @@ class Inputs:
                 mra=name, tag=tag, due=False, reason="unknown-mra", complete=True, results=()
             )
         unproven = set(filter(self.membership.is_unproven, mra.parties))
-        found = list(self._results(mra, tag))
+        # An omitted listing of the tag may hold a withholding.
+        found = [it for it in self._results(mra, tag) if it.reason != "due" or tag in self.histories]
         results = tuple(
             it
             for it in found
@@ -205,7 +206,8 @@ class Inputs:
             for issuer in issuers if asked.issuer is None else [asked.issuer]:
                 if party != issuer or None not in (asked.party, asked.issuer):
                     issued = [it for it in reached if it.member == issuer]
-                    yield from (self.evaluate(mra, party, issuer, it) for it in issued or (None,))
+                    tags = governing_tags(tag, issuer, reached)
+                    yield from (self.evaluate(mra, party, issuer, it, tags) for it in issued or (None,))
 
     def reached(self, tag: str, party: str | None) -> Iterator[StandingAuthorization]:
         """Yields the authorizations to which the identifier leads `party`, or any member."""
@@ -224,7 +226,12 @@ class Inputs:
         )
 
     def evaluate(
-        self, mra: Mra, party: str, issuer: str, stood: StandingAuthorization | None
+        self,
+        mra: Mra,
+        party: str,
+        issuer: str,
+        stood: StandingAuthorization | None,
+        governing: Collection[str] = (),
     ) -> Eligibility:
         """Evaluates an authorization of `issuer`, or the lack of one, at `party`."""
         asked, terms, pair = self.asked, stood or mra, {party, issuer}
@@ -237,7 +244,7 @@ class Inputs:
         answers = {it: refusal or _judge(mra, start, stood, *it) for it in kinds}
         reason, since = max(answers.values(), key=lambda it: _rank(it[0]))
         due = [kind for kind, answer in answers.items() if answer[0] == "due"]
-        if due and stood and (decision := self.deciding(stood, party)):
+        if due and stood and (decision := self.deciding(stood, party, governing)):
             if decision.action == "withhold":
                 reason, since, due = "withheld", decision.effective, []
             else:
@@ -253,9 +260,16 @@ class Inputs:
             roles=tuple(dict.fromkeys(it for _, it in due)),
         )
 
-    def deciding(self, stood: StandingAuthorization, party: str) -> Withholding | None:
-        """Returns the party's last decision on the holder that was recorded and effective by then."""
-        own = (it for it in reversed(self.withholdings.get(stood.operator, ())) if it.party == party)
+    def deciding(
+        self, stood: StandingAuthorization, party: str, governing: Collection[str]
+    ) -> Withholding | None:
+        """Returns the holder's withholding, else the first under `governing`, else the holder's lifting."""
+        last = [self._last_decision(it, party) for it in (stood.operator, *sorted(governing))]
+        return next((it for it in last if it and it.action == "withhold"), last[0])
+
+    def _last_decision(self, tag: str, party: str) -> Withholding | None:
+        """Returns the party's last decision under a tag that was recorded and effective by then."""
+        own = (it for it in reversed(self.withholdings.get(tag, ())) if it.party == party)
         return next(
             (it for it in own if it.recorded <= self.known and it.effective <= self.effective), None
         )

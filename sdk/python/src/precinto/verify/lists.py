@@ -198,9 +198,10 @@ class _Part:
         result = replace(result, proven=True, eligible=False, identifiers=confirmed)
         if not reached:
             return replace(result, reason="no-authorization")
-        reason, deciding = max(((self._reason(it), it) for it in reached), key=_closeness)
+        governing = {it.operator for it in reached}
+        reason, deciding = max(((self._reason(it, governing), it) for it in reached), key=_closeness)
         if reason == "withheld":
-            result = replace(result, withheld=inputs.deciding(deciding, self.party))
+            result = replace(result, withheld=inputs.deciding(deciding, self.party, governing))
         tie = self._tie(row, deciding)
         if holder := self.holders.get((deciding.member, deciding.number)):
             result = replace(result, name=holder.name)
@@ -210,12 +211,14 @@ class _Part:
             result = replace(result, identifiers=(deciding.identifier,))
         return replace(result, eligible=reason == "due", reason=reason, authorization=deciding, tie=tie)
 
-    def _reason(self, stood: StandingAuthorization) -> str:
+    def _reason(self, stood: StandingAuthorization, governing: set[str]) -> str:
         if stood.member == self.party:
             return "own-authorization"
         shared = (it for it in self.mras or () if self.party in it.parties and stood.member in it.parties)
         known = filter(None, (as_known(it, self.inputs.known) for it in shared))
-        reasons = (self.inputs.evaluate(it, self.party, stood.member, stood).reason for it in known)
+        reasons = (
+            self.inputs.evaluate(it, self.party, stood.member, stood, governing).reason for it in known
+        )
         return max(reasons, key=_RANKS.__getitem__, default="no-arrangement")
 
     def _tie(self, row: _Row, deciding: StandingAuthorization) -> str | None:
