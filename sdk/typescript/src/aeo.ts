@@ -103,15 +103,24 @@ export interface Withholding {
   result: string | null;
 }
 
-/** Returns the party's last decision on the holder that was recorded and effective by the two times. */
+/**
+ * Returns the withholding in force under the holder's tag, else the first in `governing`, else the holder's lifting.
+ * Under each tag, the party's last decision counts that was recorded and effective by the two times.
+ *
+ * @param governing the decisions under each governing tag, by ascending tag
+ */
 export function decidingWithholding(
   of: Authorization,
   party: string,
   { effectiveMs, knownMs }: { effectiveMs: bigint; knownMs: bigint },
+  governing: Withholding[][],
 ): Withholding | undefined {
-  return of.withholdings
-    ?.filter((it) => it.party === party && it.recordedMs <= knownMs && it.effectiveMs <= effectiveMs)
-    .at(-1);
+  const last = [of.withholdings ?? [], ...governing].map((log) =>
+    log
+      .filter((it) => it.party === party && it.recordedMs <= knownMs && it.effectiveMs <= effectiveMs)
+      .at(-1),
+  );
+  return last.find((it) => it?.action === "withhold") ?? last[0];
 }
 
 export class Authorization {

@@ -79,6 +79,8 @@ export interface Benefit {
 }
 
 type Asked = BenefitQuestion & { effectiveMs: bigint; knownMs: bigint } & Pick<Proven, "removals">;
+type Times = Pick<Asked, "effectiveMs" | "knownMs">;
+type Inputs = ReturnType<typeof inputsOf>;
 type Pair = [party: string, issuer: string];
 type Reasoned = [reason: BenefitReason, sinceMs: bigint | null];
 
@@ -97,7 +99,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   const knownMs = question.knownMs ?? timeMs;
   const asked = { ...question, removals, knownMs, effectiveMs: question.effectiveMs ?? knownMs };
   const listings = claims.filter((it) => it.kind === "listing");
-  const { histories, aliases } = inputsOf(listings);
+  const inputs = inputsOf(listings);
+  const { histories, aliases } = inputs;
   if (asked.tag !== undefined && !histories.has(asked.tag)) return [];
   const tags = only(asked.tag, [...(aliases.size > 0 ? aliases : histories).keys()]);
   return listings.flatMap(({ arrangement }) => {
@@ -108,15 +111,8 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
         return { mra: id, tag, reason: "unknown-mra", complete: true, results: [] };
       }
       const declared = aliases.get(tag) ?? [];
-      const operators = unique([tag, ...declared.map((it) => it.operator)]).sort();
-      const known = operators
-        .flatMap((it) => histories.get(it) ?? [])
-        .filter((it) => it.standing(asked.effectiveMs, knownMs));
-      const all = decide(mra, asked, (party) =>
-        known.filter(
-          (it) => it.operator === tag || declared.some((alias) => leads(alias, party, it, knownMs)),
-        ),
-      );
+      // An omitted listing of the tag may hold a withholding.
+      const all = decide(mra, asked, inputs, tag).filter((it) => it.reason !== "due" || histories.has(tag));
       const unproven = mra.parties.filter((it) => removals.get(it) === "unproven");
       const results = all.filter(
         (it) =>
@@ -133,17 +129,55 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   });
 }
 
-/** The listings of all histories of one operator, and of all aliases of one identifier, by lookup tag. */
+/** The listings of all histories and withholdings of one operator, and of all aliases of one identifier, by lookup tag. */
 export function inputsOf(listings: ProvenListing[]): {
   histories: Map<string, Authorization[]>;
   aliases: Map<string, Alias[]>;
+  withholdings: Map<string, Withholding[]>;
 } {
   const [histories, aliases] = [new Map<string, Authorization[]>(), new Map<string, Alias[]>()];
+  const withholdings = new Map<string, Withholding[]>();
   for (const { authorizations: listed, aliases: declared } of listings) {
-    if (listed?.operator && listed.member === null) histories.set(listed.operator, listed.found);
+    if (listed?.operator && listed.member === null) {
+      histories.set(listed.operator, listed.found);
+      withholdings.set(listed.operator, listed.withholdings ?? []);
+    }
     if (declared) aliases.set(declared.tag, declared.found);
   }
-  return { histories, aliases };
+  return { histories, aliases, withholdings };
+}
+
+/** The authorizations to which a tag leads `party`, or any member if that is null. */
+function reached(
+  { histories, aliases }: Inputs,
+  tag: string,
+  party: string | null,
+  { effectiveMs, knownMs }: Times,
+): Authorization[] {
+  const declared = aliases.get(tag) ?? [];
+  return unique([tag, ...declared.map((it) => it.operator)])
+    .sort()
+    .flatMap((it) => histories.get(it) ?? [])
+    .filter((it) => it.operator === tag || declared.some((alias) => leads(alias, party, it, knownMs)))
+    .filter((it) => it.standing(effectiveMs, knownMs));
+}
+
+/** The decisions under each of the tags, by ascending tag. */
+export function decisionsUnder({ withholdings }: Inputs, tags: string[]): Withholding[][] {
+  return unique(tags)
+    .sort()
+    .map((it) => withholdings.get(it) ?? []);
+}
+
+/** The decisions under the tags that govern a benefit, so that the issuer's alias is no escape from a withholding. */
+export function governingOf(
+  inputs: Inputs,
+  tag: string,
+  [party, issuer]: Pair,
+  times: Times,
+): Withholding[][] {
+  const issued = reached(inputs, tag, party, times).filter((it) => it.member === issuer);
+  return decisionsUnder(inputs, [tag, ...issued.map((it) => it.operator)]);
 }
 
 /** Whether an alias leads `party`, or any member if that is null, to an authorization. */
@@ -159,21 +193,18 @@ export function acceptedMs(mra: Arrangement, member: string, { knownMs }: Asked)
   return mra.acceptances.find((it) => it.member === member && it.acceptedMs <= knownMs)?.acceptedMs;
 }
 
-function decide(
-  mra: Arrangement,
-  asked: Asked,
-  reached: (party: string | null) => Authorization[],
-): Eligibility[] {
-  const found = unique(reached(null).map((it) => it.member)).sort();
+function decide(mra: Arrangement, asked: Asked, inputs: Inputs, tag: string): Eligibility[] {
+  const found = unique(reached(inputs, tag, null, asked).map((it) => it.member)).sort();
   const issuers = only(asked.issuer, found.length > 0 ? found : mra.parties);
   const isExact = asked.party !== undefined && asked.issuer !== undefined;
   return only(asked.party, mra.parties).flatMap((party) =>
     issuers
       .filter((issuer) => isExact || issuer !== party)
       .flatMap((issuer) => {
-        const issued = reached(party).filter((it) => it.member === issuer);
+        const issued = reached(inputs, tag, party, asked).filter((it) => it.member === issuer);
+        const governing = governingOf(inputs, tag, [party, issuer], asked);
         return (issued.length > 0 ? issued : [null]).flatMap(
-          (it) => evaluate(mra, [party, issuer], it, asked) ?? [],
+          (it) => evaluate(mra, [party, issuer], it, asked, governing) ?? [],
         );
       }),
   );
@@ -184,11 +215,12 @@ export function evaluate(
   pair: Pair,
   of: Authorization | null,
   asked: Asked,
+  governing: Withholding[][],
 ): Eligibility | undefined {
   const stood = of?.standing(asked.effectiveMs, asked.knownMs) ?? null;
   const { types, roles } = stood?.terms ?? mra;
   const start = inForce(mra, pair, asked);
-  const decision = of ? decidingWithholding(of, pair[0], asked) : undefined;
+  const decision = of ? decidingWithholding(of, pair[0], asked, governing) : undefined;
   const answers = only(asked.type, types).flatMap((type) =>
     only(asked.role, roles).map((role) => {
       const judged = typeof start === "bigint" ? judge(mra, start, stood, type, role) : start;

@@ -7,7 +7,15 @@ import {
   type Withholding,
 } from "./aeo.js";
 import { arrangements } from "./arrangement.js";
-import { acceptedMs, type BenefitReason, evaluate, inputsOf, leads, REASONS } from "./benefit.js";
+import {
+  acceptedMs,
+  type BenefitReason,
+  decisionsUnder,
+  evaluate,
+  inputsOf,
+  leads,
+  REASONS,
+} from "./benefit.js";
 import type { Proven } from "./bundle.js";
 import { compare, equal, utf8 } from "./bytes.js";
 import { type Holder, holderOf, type Identifier, spellsDisclosed } from "./details.js";
@@ -107,7 +115,8 @@ export function rowDecider(
   hasKey: boolean,
 ): (row: Row) => ProvenRow {
   const listings = claims.filter((it) => it.kind === "listing");
-  const { histories, aliases } = inputsOf(listings);
+  const inputs = inputsOf(listings);
+  const { histories, aliases } = inputs;
   const prefix = aeo === undefined ? null : stateKey(aeo, "m");
   const listed = listings.find((it) => prefix && equal(it.prefix, prefix));
   const ofParty = arrangements(listed?.records ?? []).filter((it) => it.parties.includes(party));
@@ -129,11 +138,14 @@ export function rowDecider(
     );
   }
 
-  function reasonOf(of: Authorization): RowReason {
+  function reasonOf(of: Authorization, governing: Withholding[][]): RowReason {
     if (of.member === party) return "own-authorization";
     return proposed
       .filter((mra) => mra.parties.includes(of.member))
-      .flatMap((mra): RowReason[] | RowReason => evaluate(mra, [party, of.member], of, asked)?.reason ?? [])
+      .flatMap(
+        (mra): RowReason[] | RowReason =>
+          evaluate(mra, [party, of.member], of, asked, governing)?.reason ?? [],
+      )
       .reduce((best, it) => (rank(it) > rank(best) ? it : best), "no-arrangement");
   }
 
@@ -142,13 +154,16 @@ export function rowDecider(
     const none = { entry, match, authorization: null, holder: null, tie: null, identifiers: [] };
     if (subjects.length === 0) return { ...none, proven: false, reason: "not-identified" };
     const all = subjects.map((it) => reached(it.tag));
-    const candidates = all
+    const known = all
       .flatMap((it) => it ?? [])
       .filter((it) => !only || (it.member === only[0] && it.number === only[1]))
       .flatMap((of) => {
         const stood = of.standing(effectiveMs, knownMs);
-        return stood ? [{ of, stood, reason: reasonOf(of) }] : [];
+        return stood ? [{ of, stood }] : [];
       });
+    const tags = known.map((it) => it.of.operator);
+    const governing = decisionsUnder(inputs, tags);
+    const candidates = known.map((it) => ({ ...it, reason: reasonOf(it.of, governing) }));
     const isIssuerUnproven = candidates.some((it) => it.of.issuerLeft === "unproven");
     if (!listed || all.includes(null) || isIssuerUnproven || isPartyUnproven) {
       return { ...none, proven: false, reason: "unproven" };
@@ -162,7 +177,7 @@ export function rowDecider(
     const holder = holderOf(holders, of);
     const tied = tieOf(row, deciding, holder, hasKey);
     const shown = tied.identifiers.length === 0 && keyed;
-    const withheld = reason === "withheld" && decidingWithholding(of, party, asked);
+    const withheld = reason === "withheld" && decidingWithholding(of, party, asked, governing);
     const result = { entry, match, proven: true, reason, authorization, holder, ...tied, ...shown };
     return withheld ? { ...result, withheld } : result;
   };

@@ -1,6 +1,6 @@
 /** The one description of a checked file, which the offline page and the explorer render. */
 import { decidingWithholding } from "../aeo.js";
-import { type BenefitReason, benefits } from "../benefit.js";
+import { type BenefitReason, benefits, governingOf, inputsOf } from "../benefit.js";
 import type { Proven } from "../bundle.js";
 import { toHex } from "../bytes.js";
 import { AlteredRecord, type Exported } from "../exported.js";
@@ -189,9 +189,14 @@ function stored(w: Words, proven: Proven, question: Question, answer: Answer): L
       role: w.t(`role.${subject.role}`),
     }),
   };
+  const inputs = inputsOf(proven.claims.filter((it) => it.kind === "listing"));
+  const governing =
+    subject.kind === "benefit"
+      ? governingOf(inputs, subject.tag, [subject.party, subject.issuer], question)
+      : [];
   const decision =
     authorization && "party" in subject
-      ? decidingWithholding(authorization, subject.party, question)
+      ? decidingWithholding(authorization, subject.party, question, governing)
       : undefined;
   const isStatus = subject.kind === "authorization" || subject.kind === "document";
   return {
