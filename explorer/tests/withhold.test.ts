@@ -82,9 +82,12 @@ story("a party withholds benefits after its finding, and the issuer suspends", a
     await press(party, "Check");
     await isOnFirstScreen(party, "Withheld by us since");
     await see(party.getByRole("row", { name: number }), "1 finding");
-    await see(party.getByRole("row", { name: "UY-OEA-0001" }), "No agreement permits alerts");
+    await see(party.getByRole("row", { name: "UY-OEA-0001" }), "None in the permitted results");
+    await see(party, "No alerts from the results of Brazil");
     const file = readFileSync(await saved(party, "Export the results (CSV)"), "utf8");
     assert.match(file, /"No",1,"Not eligible","Withheld by us since.*\r\n.*alerts from the results of Brazil/);
+    await go(party, `/search?q=${number}`);
+    await see(party.getByRole("table", { name: "Authorizations" }), "Withheld by us since");
   });
 
   await step("the issuer is told, and a third party is affected only by the suspension", async () => {

@@ -3,7 +3,7 @@ import type { ReactElement } from "react";
 import { Link } from "wouter";
 import type { Schemas } from "../api/client";
 import { useSession } from "../api/session";
-import { useFormat, useText } from "../text";
+import { isoDay, useFormat, useText } from "../text";
 import type { Options } from "../ui/fields";
 import { Status, type Tone } from "../ui/marks";
 import { useDecisionText } from "./withholdings";
@@ -92,6 +92,11 @@ export function OperatorLink({
   name?: string | null;
 }): ReactElement {
   return <Link href={operatorPath(of)}>{name ?? of.number}</Link>;
+}
+
+/** The link to an authorization that a withholding misses. The form there starts on the same day, so that no gap remains. */
+export function UncoveredLink({ of, since }: { of: { member: string; number: string }; since: number }): ReactElement {
+  return <Link href={`${operatorPath(of)}?withhold_from=${isoDay(since)}`}>{of.number}</Link>;
 }
 
 /** The short form, such as "RUT 214033020011", for exports and for tables that also name the issuer. */

@@ -4,15 +4,15 @@ import { api, committed, ok, type Schemas, WAIT } from "../../api/client";
 import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { useFoundText } from "../../shared/findings";
-import { OperatorLink } from "../../shared/operators";
+import { UncoveredLink } from "../../shared/operators";
 import { type Decision, ResultLink, useDecisionText, useGrounds, useWithholdings } from "../../shared/withholdings";
-import { useFormat, useText } from "../../text";
+import { isoDay, useFormat, useText } from "../../text";
 import { announce, ErrorNote, Note } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
 import { FormDialog } from "../../ui/forms";
 import { Actions } from "../../ui/layout";
 import { Day, Member, Time } from "../../ui/marks";
-import { useDraft } from "../../ui/state";
+import { useDraft, useFilters } from "../../ui/state";
 import { Table } from "../../ui/tables";
 import { Findings, useFindings } from "./Findings";
 
@@ -35,7 +35,7 @@ export function Concerns({ authorization, name, isToday, offered }: Props): Reac
   const [form, setForm] = useState<{ action: Action; result?: string }>();
   const action = isToday && can("supervisor") ? offered : undefined;
   const open = query.data?.filter((it) => isToday && it.action === "withhold") ?? [];
-  const uncovered = open.flatMap((it) => it.uncovered);
+  const uncovered = open.flatMap((it) => it.uncovered.map((other) => ({ ...other, since: it.effective_ms })));
   return (
     <>
       <Findings
@@ -66,14 +66,14 @@ export function Concerns({ authorization, name, isToday, offered }: Props): Reac
   );
 }
 
-function Uncovered({ rows }: { rows: Schemas["WithheldAuthorization"][] }): ReactElement {
+function Uncovered({ rows }: { rows: (Schemas["WithheldAuthorization"] & { since: number })[] }): ReactElement {
   const t = useText("withholding");
   return (
     <Note tone="suspended">
       <p>{t("uncovered", { count: rows.length })}</p>
       {rows.map((it) => (
         <p key={`${it.member}/${it.number}`}>
-          <OperatorLink of={it} /> {it.name}
+          <UncoveredLink of={it} since={it.since} /> {it.name}
         </p>
       ))}
     </Note>
@@ -92,10 +92,11 @@ interface DecideProps extends Pick<Props, "authorization" | "name"> {
 function Decide({ action, result = "", authorization, name, findings, onClose }: DecideProps): ReactElement {
   const [t, format, found] = [useText("withholding", "operators", "common"), useFormat(), useFoundText()];
   const { member, number } = authorization;
+  const { withhold_from = "" } = useFilters("withhold_from").value;
   const draft = useDraft(`${action}:${member}/${number}:${result}`, {
     class: "",
     reference: "",
-    effective: "",
+    effective: action === "withhold" ? withhold_from : "",
     result,
   });
   const results = action === "withhold" ? findings : [];
@@ -116,7 +117,14 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
       <p>{t(`effect.${action}`)}</p>
       <Select label={t("reason")} options={t.options("class")} required {...draft.bind("class")} />
       <Input label={t("reference")} hint={t("referenceHint")} optional maxLength={64} {...draft.bind("reference")} />
-      <Input type="date" label={t("effective")} hint={t("effectiveHint")} optional {...draft.bind("effective")} />
+      <Input
+        type="date"
+        label={t("effective")}
+        hint={t("effectiveHint")}
+        optional
+        max={isoDay()}
+        {...draft.bind("effective")}
+      />
       {results.length > 0 && (
         <Select
           label={t("result")}

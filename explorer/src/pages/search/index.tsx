@@ -6,6 +6,7 @@ import { useSession } from "../../api/session";
 import { recordPath } from "../../records/paths";
 import { State } from "../../records/State";
 import { identifierText, OperatorLink, Standing, useFlawText } from "../../shared/operators";
+import { useDecisionText } from "../../shared/withholdings";
 import { useText } from "../../text";
 import { Empty, Loaded, Note } from "../../ui/feedback";
 import { LinkButton } from "../../ui/fields";
@@ -102,7 +103,7 @@ function Results({ found }: { found: Found }): ReactElement {
 
 /** Valid authorizations come first. */
 function Operators({ label, rows }: { label: string; rows: Found["operators"] }): ReactElement {
-  const t = useText("operators", "common");
+  const [t, text] = [useText("operators", "common"), useDecisionText()];
   return (
     <Table
       label={label}
@@ -110,7 +111,15 @@ function Operators({ label, rows }: { label: string; rows: Found["operators"] })
       empty=""
       columns={[
         { title: t("operator"), cell: (it) => <OperatorLink of={it} name={it.name} /> },
-        { title: t("status"), cell: (it) => <Standing standing={it.standing} /> },
+        {
+          title: t("status"),
+          cell: (it) => (
+            <>
+              <Standing standing={it.standing} isRefused={Boolean(it.withheld)} />
+              {it.withheld && <div>{text(it.withheld)}</div>}
+            </>
+          ),
+        },
         { title: t("issuer"), cell: (it) => <Issuer id={it.member} /> },
         { title: t("number"), cell: (it) => <code>{it.number}</code> },
         { title: t("identifier"), cell: (it) => it.identifier && <code>{identifierText(it.identifier)}</code> },

@@ -13,6 +13,12 @@ import css from "./today.module.css";
 
 type Change = Schemas["StatusChange"];
 
+/** An arrangement that has ended counts, because it may have been in force on the backdated day. */
+const hasArrangement = ({ decision }: Change): boolean =>
+  Boolean(
+    decision && !/^(own-authorization|no-arrangement|unknown-mra|.*-not-party|mra-not-.*)$/.test(decision.reason),
+  );
+
 /** Returns a function that words a change, and its reason or extent. */
 function useWording(): (change: Change) => [what: string, detail?: ReactNode] {
   const [t, o, format] = [useText("watch"), useText("listCheck", "operators"), useFormat()];
@@ -64,7 +70,10 @@ export function ChangeTable({ rows, dismiss }: { rows: Change[]; dismiss: Dismis
                 <span className={change.lost ? css.loss : undefined}>{what}</span>
                 {detail && <small className={css.detail}>{detail}</small>}
                 {typeof change.backdated_ms === "number" && (
-                  <small className={css.detail}>{t("backdated", { day: format.day(change.backdated_ms) })}</small>
+                  <small className={css.detail}>
+                    {t("backdated", { day: format.day(change.backdated_ms) })}{" "}
+                    {hasArrangement(change) && t("reviewConsignments")}
+                  </small>
                 )}
               </>
             );

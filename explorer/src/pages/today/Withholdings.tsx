@@ -1,7 +1,7 @@
 /** Partners' withholdings on own AEOs, and the own withholdings that are still open. */
 import type { ReactElement } from "react";
 import { useSession } from "../../api/session";
-import { OperatorLink } from "../../shared/operators";
+import { UncoveredLink } from "../../shared/operators";
 import { ResultLink, useDecisionText, useWithholdings, type Withholding } from "../../shared/withholdings";
 import { useText } from "../../text";
 import { Loaded } from "../../ui/feedback";
@@ -40,7 +40,7 @@ export function WithholdingTable({ rows, dismiss }: { rows: Withholding[]; dismi
               <ResultLink of={it} />
               {it.uncovered.map((other) => (
                 <small key={`${other.member}/${other.number}`} className={css.detail}>
-                  {t("stillEligible")} <OperatorLink of={other} />
+                  {t("stillEligible")} <UncoveredLink of={other} since={it.effective_ms} />
                 </small>
               ))}
             </>

@@ -21,8 +21,8 @@ export default function Today(): ReactElement {
       lead={`${format.day(Date.now())} · ${members.find((it) => it.id === member)?.name}`}
       actions={<LinkButton href="/operators/check">{check("title")}</LinkButton>}
     >
-      <StatusChanges>{(hasNotices) => <Awaiting hasNotices={hasNotices} />}</StatusChanges>
       <OpenWithholdings />
+      <StatusChanges>{(hasNotices) => <Awaiting hasNotices={hasNotices} />}</StatusChanges>
       <OutstandingErasures />
       <FirstSteps />
       {can("officer", "supervisor") && (

@@ -48,14 +48,7 @@ export function Findings({
 }): ReactElement {
   const [t, format] = [useText("listCheck"), useFormat()];
   if (typeof findings !== "number") return <small>{t("notCounted")}</small>;
-  if (findings === 0)
-    return notPermitted ? (
-      <small>
-        {t("noneOfPermitted")} {notPermitted}
-      </small>
-    ) : (
-      <>{format.number(0)}</>
-    );
+  if (findings === 0) return notPermitted ? <small>{t("noneOfPermitted")}</small> : <>{format.number(0)}</>;
   const identifiers = [read_as, authorization?.identifier].flatMap((it) => (it ? `${it.scheme} ${it.value}` : []));
   const [operator, text] = [[...new Set(identifiers)].join(","), t("findingCount", { count: findings })];
   return <Status tone="ended">{operator ? <Link href={irregularitiesPath(operator)}>{text}</Link> : text}</Status>;
