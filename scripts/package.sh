@@ -73,7 +73,7 @@ collect_common() {
   install -D -m 644 -t "$share/doc/precinto" README.md CHANGELOG.md
   # The manual keeps its directories, so that the links between its pages work.
   find docs -type f -exec install -D -m 644 {} "$share/doc/precinto/{}" \;
-  for directory in ops/nginx ops/prometheus ops/grafana network-configs; do
+  for directory in ops/haproxy ops/nginx ops/prometheus ops/grafana network-configs; do
     install -D -m 644 -t "$share/precinto/${directory#ops/}" "$directory"/*.*
   done
   # shellcheck source=scripts/npm.sh
