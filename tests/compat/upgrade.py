@@ -48,7 +48,7 @@ def aeo_before(network: Network) -> None:
 
 
 def aeo_after(network: Network) -> None:
-    """The new module advances the suspension that the old one scheduled, and renews and withholds what the old one granted."""
+    """The new module advances the old one's scheduled suspension, and renews and withholds its grant."""
     network.do(f"{SUSPEND} --follows 5")
     shown = {"authorizations": [{"standing": "suspended"}], "schedules": [{"scheduled": [{"version": 2}]}]}
     network.await_answer("--at br-rfb aeo show UP-1", shown)
@@ -57,7 +57,8 @@ def aeo_after(network: Network) -> None:
         shown = {"authorizations": [{"standing": standing}]}
         network.await_answer(f"--at br-rfb aeo show UP-2 --effective {day}", shown)
     network.do(WITHHOLD)
-    network.await_answer("--at br-rfb aeo check --entry UP-2", {"rows": [{"eligible": False, "reason": "withheld"}]})
+    withheld = {"rows": [{"eligible": False, "reason": "withheld"}]}
+    network.await_answer("--at br-rfb aeo check --entry UP-2", withheld)
 
 
 def documents_before(network: Network) -> None:

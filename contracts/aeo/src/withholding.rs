@@ -19,7 +19,7 @@ pub const MAX_DECISIONS: u64 = 64;
 
 /// Records a decision of the author's member.
 pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Result<Vec<u8>> {
-    let ChangeWithholding { operator, mra, effective_ms, class, reference, result } =
+    let ChangeWithholding { operator, mra, effective_ms, class, reference, result, follows } =
         decode_args(args)?;
     fields::check_reference(&reference)?;
     let context = host.context();
@@ -32,6 +32,10 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
     }
     let (party, by) = (signer.member.clone(), Person::of(signer));
     let key = keys::withheld(&operator, &party);
+    if follows.is_some_and(|seen| u64::from(seen) != host.log_len(&key)) {
+        let message = format!("{party} has made another decision on this operator meanwhile");
+        return Err(Rejection::new(code::NOT_NEWEST, message));
+    }
     let open = deciding(host, &key, AsOf { effective_ms: now_ms, recorded_ms: now_ms })?
         .filter(|it| it.decision.is_withheld)
         .map(|it| Date::of_ms(it.decision.effective_ms));

@@ -195,6 +195,8 @@ pub const NODES_NOT_READY: &str = "nodes-not-ready";
 pub const WOULD_LOSE_HISTORY: &str = "would-lose-history";
 /// The request needs a newer version of a contract than the channel has.
 pub const CONTRACT_OUTDATED: &str = "contract-outdated";
+/// A change follows a version that is no longer the newest.
+pub const NOT_NEWEST: &str = "not-newest";
 /// The record has no replaced version.
 pub const NOTHING_REPLACED: &str = "nothing-replaced";
 /// An agreement with the owner has not ended.
@@ -337,7 +339,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("no-arrangement", 409, "No arrangement", "No action is needed: without an accepted arrangement with its issuer, the operator gets no benefits from your member."),
     info("effective-before-grant", 422, "Effective before the grant", "Choose a time on or after the first day of validity. To cancel the authorization from its start, annul it."),
     info("effective-time-out-of-range", 422, "Effective time out of range", "Choose a time within a year of today. A withholding or its lifting cannot be in the future."),
-    info("history-full", 409, "History full", "The authorization has reached its maximum number of changes. Certify the operator under a new number."),
+    info("history-full", 409, "History full", "The authorization, or your withholding of the operator's benefits, has reached its maximum number of changes. An issuer can certify the operator under a new number."),
     info("too-many-authorizations", 409, "Too many authorizations", "Amend an existing authorization instead of granting another."),
     info("pending-exists", 409, "Pending already", "A revocation or annulment of this authorization awaits approval. Approve or decline that proposal (`precinto aeo pending`, GET /v1/aeo/pending)."),
     info("unknown-proposal", 404, "Unknown proposal", "The proposal was decided or replaced, or never existed. List the pending proposals (`precinto aeo pending`, `precinto record pending`, `precinto proposal list`)."),
@@ -362,7 +364,7 @@ const CONTRACTS: &[CodeInfo] = &[
     info("already-left", 409, "Left already", "No action is needed. A member that has left an arrangement must conclude a new one."),
     info("already-notarized", 409, "Notarized already", "No action is needed: this is already the newest version of the record."),
     info("record-exists", 409, "Record exists", "Your member has another record with this id. Correct that record, or choose another id."),
-    info("not-newest", 409, "Not the newest version", "The record has a newer version. Read that version, and correct it if it is still wrong."),
+    info(NOT_NEWEST, 409, "Not the newest version", "The record has a newer version. Read that version, and correct it if it is still wrong."),
     info("earlier-version", 409, "Earlier version", "The record was corrected after this content was filed. To undo the correction, name the newest version in `follows`, or pass --restore."),
     info("duplicate-reference", 409, "Duplicate reference", "Compare the two records, and withdraw one of them. `precinto fsck` lists all such records."),
     info("record-withdrawn", 409, "Record withdrawn", "A withdrawal is final. File the correct record under another id."),

@@ -84,6 +84,7 @@ pub use ports::{
     governance::{
         AppliedStatement, GovernancePort, GovernanceState, PendingSeal, ProposalPage, ProposalQuery,
     },
+    keyed,
     library::LibraryPort,
     loading::LoadProgress,
     port::{

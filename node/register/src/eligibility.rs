@@ -132,6 +132,12 @@ impl<'a> View<'a> {
         self.register.tags_of(authorization, self.party, self.now.recorded_ms)
     }
 
+    /// Returns the last time at which a status or an eligibility may have changed without a transaction.
+    pub fn last_turn_ms(&self) -> u64 {
+        let shared = self.shared_points().range(..=self.now.effective_ms).next_back().copied();
+        self.register.last_turn_ms.max(shared.unwrap_or(0))
+    }
+
     /// Returns the times at which many authorizations can change together.
     fn shared_points(&self) -> BTreeSet<u64> {
         let removed = self.removals.former().iter().map(|it| it.removed_ms);

@@ -147,7 +147,7 @@ pub struct Register {
     /// The earliest end of an entry's stable period.
     next_turn_ms: u64,
     /// The latest start of an entry's stable period.
-    last_turn_ms: u64,
+    pub(crate) last_turn_ms: u64,
 }
 
 impl Register {

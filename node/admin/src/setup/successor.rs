@@ -106,12 +106,14 @@ pub fn restore(
         };
         let config = succeed(place, saved.node, &NewNode { address: addresses, ..*new }, "code")?;
         let mut sources = vec![config.vault_key.source];
+        drop_keys(place)?;
         for channel in saved.channels.iter().skip(1) {
             let below = Path::new(CHANNELS_DIRECTORY).join(&channel.name);
             let config =
                 succeed_in_channel(&place.join(&below), saved.node, new, &channel.addresses)
                     .with_context(|| format!("failed to restore channel {}", channel.name))?;
             sources.push(config.vault_key.source);
+            drop_keys(&place.join(&below))?;
             successor.channels.push((channel.name.clone(), dir.join(below)));
         }
         for (channel, source) in saved.channels.iter().zip(sources) {
@@ -136,6 +138,12 @@ pub fn restore(
         successor.warnings.push(format!("--at will not find the new node: {error:#}"));
     }
     Ok(successor)
+}
+
+/// Removes the idempotency keys that a backup of release 0.4 has.
+fn drop_keys(dir: &Path) -> std::io::Result<()> {
+    let journal = dir.join(backup::contents::KEY_JOURNAL);
+    if journal.try_exists()? { fs::remove_dir_all(journal) } else { Ok(()) }
 }
 
 /// Creates a node in the new directory `dir` from the directory of the old node, whose data may be missing.

@@ -24,6 +24,9 @@ use crate::{
 /// behind a pass over all records.
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 
+/// Longest wait of a node for the state that a consumer has seen at another node.
+const CATCH_UP_WITHIN: Duration = Duration::from_secs(2);
+
 /// The feed of one channel.
 pub(crate) struct StateFeed {
     node: Arc<dyn NodePort>,
@@ -52,6 +55,24 @@ struct Place {
     /// The last change of the findings before the consumer had any, and so could need to delete one.
     #[n(5)]
     first_findings: Option<u64>,
+    /// The newest state that the consumer has seen at any node.
+    #[n(6)]
+    seen: Option<Seen>,
+}
+
+/// A state of a channel's ledger.
+#[derive(Clone, Copy, Encode, Decode)]
+struct Seen {
+    /// The first bytes of the genesis hash.
+    #[n(0)]
+    channel: u32,
+    #[n(1)]
+    epoch: u32,
+    #[n(2)]
+    height: u64,
+    /// The time of the last scheduled change. A node that is cut off applies such changes by its clock.
+    #[n(3)]
+    turn_ms: u64,
 }
 
 /// A page that is being filled.
@@ -73,6 +94,11 @@ impl Filling<'_> {
         self.more |= !fits;
         fits
     }
+}
+
+fn behind(state: String) -> ApiError {
+    let detail = format!("the consumer has seen a newer state: this node {state}");
+    ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable()
 }
 
 impl StateFeed {
@@ -102,6 +128,7 @@ impl StateFeed {
             let detail = "the node has not caught up with the ledger since its start";
             return Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).retryable());
         }
+        let mut seen = self.reach(place.and_then(|it| it.seen)).await?;
         let feed = self.run.hash_one(fingerprint(wanted));
         let place = place.filter(|it| it.feed == feed);
         let items = Vec::from_iter(place.is_none().then(|| FeedItem::mark("reset")));
@@ -112,7 +139,7 @@ impl StateFeed {
             // Read first: the items are at least this new.
             let as_of = AsOf::newest(&*self.node).await?;
             page.more = false;
-            self.add_authorizations(&mut page).await?;
+            self.add_authorizations(&mut page, &mut seen.turn_ms).await?;
             self.add_findings(&mut page).await?;
             self.add_records(&mut page).await?;
             if !page.more && !std::mem::replace(&mut page.place.is_synced, true) {
@@ -120,6 +147,8 @@ impl StateFeed {
             }
             let left = until.saturating_duration_since(Instant::now());
             if !page.items.is_empty() || left.is_zero() || heights.has_changed().is_err() {
+                seen.height = self.node.status().await?.height;
+                page.place.seen = Some(seen);
                 let (next, channel) =
                     (hex::encode(cbor::encode(&page.place)), self.node.channel().to_hex());
                 return Ok(FeedPage { items: page.items, next, more: page.more, channel, as_of });
@@ -128,7 +157,38 @@ impl StateFeed {
         }
     }
 
-    async fn add_authorizations(&self, page: &mut Filling<'_>) -> Result<(), ApiError> {
+    /// Waits until the node has the state that a consumer has seen, and returns that state in the node's epoch.
+    ///
+    /// # Errors
+    /// `not-caught-up`, so that a node never moves a copy back in time. Only a recovery, which raises the epoch, does that.
+    async fn reach(&self, seen: Option<Seen>) -> Result<Seen, ApiError> {
+        let until = Instant::now() + CATCH_UP_WITHIN;
+        loop {
+            let status = self.node.status().await?;
+            let channel = u32::from_be_bytes(std::array::from_fn(|at| status.channel.0[at]));
+            let own = Seen { channel, epoch: status.epoch, height: status.height, turn_ms: 0 };
+            let Some(seen) = seen.filter(|it| it.channel == channel && it.epoch >= own.epoch)
+            else {
+                return Ok(own);
+            };
+            if (own.epoch, own.height) >= (seen.epoch, seen.height) {
+                return Ok(seen);
+            }
+            if Instant::now() >= until {
+                return Err(behind(format!(
+                    "is at height {}, and the cursor at {}",
+                    own.height, seen.height
+                )));
+            }
+            sleep(LOOK_EVERY).await;
+        }
+    }
+
+    async fn add_authorizations(
+        &self,
+        page: &mut Filling<'_>,
+        turn_ms: &mut u64,
+    ) -> Result<(), ApiError> {
         if !page.wanted.authorizations {
             return Ok(());
         }
@@ -138,6 +198,12 @@ impl StateFeed {
         let now = AsOf::new(&*self.node, height, time_ms).present();
         let rows = Rows { names: Names::default(), removals, as_of: now };
         let view = View { register: &register, removals: &rows.removals, party: &party, now };
+        if now.effective_ms < *turn_ms {
+            return Err(behind(
+                "has not reached the time of a scheduled change that the cursor has".into(),
+            ));
+        }
+        *turn_ms = view.last_turn_ms().max(*turn_ms);
         let mut journal = self.authorizations.lock().unwrap_or_else(PoisonError::into_inner);
         for (number, verdict, transitions) in journal.after(&view, page.place.authorizations) {
             let tags = view.tags(&verdict);

@@ -1,6 +1,9 @@
 //! The headers with which a node reports that it is cut off, and with which a client limits the age of a result.
 
-use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use axum::{
+    extract::{MatchedPath, Request},
+    http::{HeaderMap, HeaderName, HeaderValue},
+};
 
 use crate::{codes, error::ApiError, ports::port::CutOff};
 
@@ -9,6 +12,31 @@ const CUT_OFF: HeaderName = HeaderName::from_static("precinto-cut-off");
 
 /// Request header: the longest outage that the caller accepts, in seconds, or `configured`.
 const MAX_AGE: HeaderName = HeaderName::from_static("precinto-max-age");
+
+/// The paths below `/v1/` that describe the node or its network. An operator needs them during an outage, so they ignore
+/// [`MAX_AGE`].
+const DIAGNOSTIC: [&str; 13] = [
+    "channels",
+    "checkpoint",
+    "checkpoints",
+    "contracts",
+    "governance",
+    "idempotency",
+    "members",
+    "nodes",
+    "problems",
+    "session",
+    "status",
+    "users",
+    "webhooks",
+];
+
+/// Whether a request of an account reads the ledger's content.
+pub(super) fn is_query(request: &Request) -> bool {
+    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
+    let subject = route.split_once("/v1/").and_then(|it| it.1.split('/').next());
+    request.method().is_safe() && subject.is_some_and(|it| !DIAGNOSTIC.contains(&it))
+}
 
 /// Marks a response of a node that is cut off.
 pub(super) fn mark(headers: &mut HeaderMap, cut_off: Option<CutOff>) {
@@ -19,7 +47,7 @@ pub(super) fn mark(headers: &mut HeaderMap, cut_off: Option<CutOff>) {
 }
 
 /// Refuses a read if the node has been cut off for longer than the caller accepts.
-pub(super) fn check_age(headers: &HeaderMap, cut_off: Option<CutOff>) -> Result<(), ApiError> {
+pub(crate) fn check_age(headers: &HeaderMap, cut_off: Option<CutOff>) -> Result<(), ApiError> {
     let Some(value) = headers.get(MAX_AGE) else { return Ok(()) };
     let malformed =
         || ApiError::parameter("Precinto-Max-Age", "must be a number of seconds, or `configured`");

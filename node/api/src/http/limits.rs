@@ -129,8 +129,8 @@ pub const EVENT_PAGE: usize = 256;
 /// How long a stream's full buffer may stay full before the client counts as too slow.
 pub const SLOW_CLIENT: Duration = Duration::from_secs(15);
 
-/// Interval between checks of an event stream's login: a stream closes when its session or token ends.
-pub const LOGIN_CHECK: Duration = Duration::from_secs(15);
+/// Interval between checks of an idle event stream, which closes when its session or token ends, or the node is cut off.
+pub const STREAM_CHECK: Duration = Duration::from_secs(1);
 
 /// Webhooks of a node: each is a task and up to a page of events.
 pub const MAX_WEBHOOKS: usize = 32;

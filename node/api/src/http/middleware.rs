@@ -74,6 +74,9 @@ pub(crate) async fn for_account(
     next: Next,
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
+    if cut_off::is_query(&request) {
+        cut_off::check_age(request.headers(), state.node.cut_off())?;
+    }
     Ok(bounded(&state, idempotency::serve(&state, request, next)).await)
 }
 
@@ -95,6 +98,7 @@ pub(crate) async fn for_preview(
     next: Next,
 ) -> Result<Response, ApiError> {
     require_account(&state, &mut request)?;
+    cut_off::check_age(request.headers(), state.node.cut_off())?;
     let served = within(&state, PREVIEW_TIMEOUT, require_reading(request, next)).await;
     served.ok_or_else(|| preview_timed_out("reading the file", PREVIEW_TIMEOUT))
 }

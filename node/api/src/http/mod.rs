@@ -1,7 +1,7 @@
 //! The HTTP transport: server, TLS, middleware, limits and extractors.
 
 pub(crate) mod channels;
-mod cut_off;
+pub(crate) mod cut_off;
 pub(crate) mod extract;
 pub mod limits;
 pub(crate) mod metrics;

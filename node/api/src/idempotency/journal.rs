@@ -17,6 +17,7 @@ use base64ct::{Base64, Encoding};
 use minicbor::{Decode, Encode};
 use precinto_protocol::{cbor, hash::Hash, transaction::TransactionId};
 
+use super::nonces::COMMAND;
 use crate::{
     http::limits::{KEY_JOURNAL_BYTES, KEY_RETENTION},
     ports::records::Filed,
@@ -43,6 +44,9 @@ pub(super) struct Entry {
     /// For each change of a record, its result unless the node has refused the change.
     #[n(5)]
     pub(super) records: Vec<Option<Filed>>,
+    /// Whether the contract commits at most one attempt of each call, so that a lost call can be signed again.
+    #[n(6)]
+    pub(super) is_guarded: Option<bool>,
 }
 
 impl Entry {
@@ -51,6 +55,13 @@ impl Entry {
         self.is_submitting
             || self.calls.iter().any(Option::is_some)
             || self.records.iter().any(Option::is_some)
+    }
+
+    /// Returns the place for the transaction of the call at a position.
+    pub(super) fn slot(&mut self, position: u16) -> &mut Option<TransactionId> {
+        let index = if position == COMMAND { 0 } else { usize::from(position) };
+        self.calls.resize(self.calls.len().max(index + 1), None);
+        &mut self.calls[index]
     }
 
     fn parse(line: &[u8]) -> Option<Entry> {

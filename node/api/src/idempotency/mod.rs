@@ -1,23 +1,34 @@
-//! The header `Idempotency-Key`: a repeated write gets the transactions of its first attempt.
+//! The header `Idempotency-Key`: a repeated write gets the transactions of its first attempt, at any node of the member.
 //!
-//! The key cannot determine a transaction's id, because a statement also holds its expiry and arguments that depend on
-//! the state. The node therefore stores the ids in a [`journal`]. [`serve`] looks the key up, and runs the handler with
-//! an [`Attempt`] in a task-local variable. Handlers write to the ledger only through [`submit`] and [`change_records`],
-//! which skip each item that an earlier attempt has submitted.
+//! The key cannot determine a transaction's id, because a statement also holds its signer, its expiry and arguments that
+//! depend on the state. [`serve`] looks the key up, and runs the handler with an [`Attempt`] in a task-local variable.
+//! Handlers write to the ledger only through [`submit`] and [`change_records`], which skip each item that an earlier
+//! attempt has submitted. Each mechanism covers one state of the first attempt:
+//!
+//! | The first attempt | Is recognized by |
+//! |---|---|
+//! | Was executed, whichever node signed it | Its [`nonces`] in the last day's blocks |
+//! | Is pending at another node, or in blocks that this node has not executed | The version that the node adds to [`changes`] of authorizations and withholdings ([`rounds`]). Other calls can then apply twice |
+//! | Is in blocks before this node's snapshot | Its author in the changed record log; the node refuses until it has the blocks |
+//! | Is pending or has expired at this node, or has changed records | The [`journal`], which no backup includes |
+//! | Changed records at another node | The documents' content (see the server's `services::records`) |
 //!
 //! # Invariants
 //! * Attempts with one key submit one after the other, and a submission ends even if its client disconnects.
-//! * The key is on disk before a call is signed. If the node stops before it has recorded the transactions, a repetition
-//!   fails with `outcome-unknown`.
-//! * For changes of records, the key is stored afterwards, and a change whose transaction was lost is sent again: the
-//!   content prevents duplicates (see the server's `services::records`).
+//! * The key is on disk before a call without a version is signed. If the node stops before it has recorded the
+//!   transactions, a repetition fails with `outcome-unknown`, unless the ledger has the call.
+//! * For calls with a version and for changes of records, the key is stored afterwards, and a change whose transaction was
+//!   lost is sent again.
 
+mod changes;
 mod journal;
+mod nonces;
+mod rounds;
 
 use std::{
     io,
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
@@ -34,15 +45,23 @@ use precinto_protocol::{
     statement::OnBehalf,
     transaction::TransactionId,
 };
+use tokio::time::Instant;
 use tracing::Instrument;
 
-use self::journal::{Entry, Journal};
+use self::{
+    journal::{Entry, Journal},
+    nonces::{COMMAND, Nonces},
+    rounds::{Open, Results, Rounds, is_overtaken},
+};
 use crate::{
     access::auth::Caller,
     clock::now_ms,
     codes,
     error::ApiError,
-    http::{extract::ApiBytes, limits::MAX_KEY_BYTES},
+    http::{
+        extract::ApiBytes,
+        limits::{DEFAULT_WAIT, MAX_KEY_BYTES},
+    },
     keyed_lock::{KeyGuard, KeyedLock},
     model::WaitParams,
     ports::{
@@ -129,7 +148,12 @@ struct Attempt {
     state: AppState,
     /// What earlier attempts have submitted.
     entry: Entry,
-    /// Excludes other attempts until this one has submitted, but not while it waits for the outcome.
+    nonces: Nonces,
+    /// The time for which the client waits for outcomes, if it does.
+    wait: Option<Duration>,
+    /// The time that the submission has taken of that.
+    spent: OnceLock<Duration>,
+    /// Excludes other attempts until this one has submitted.
     turn: Mutex<Option<KeyGuard>>,
 }
 
@@ -152,11 +176,13 @@ async fn serve_with_key(
     let (key, request) = identify(&parts, &body)?;
     let turn = state.keys.in_use.lock(vec![key]).await;
     let earlier = state.keys.find(key).await?.filter(Entry::is_used);
-    let entry = earlier.unwrap_or_else(|| Entry { key, request, ..Entry::default() });
+    let mut entry = earlier.unwrap_or_else(|| Entry { key, request, ..Entry::default() });
     if entry.request != request {
-        let detail = format!("this account has used the same {HEADER} for another request");
-        return Err(ApiError::new(codes::IDEMPOTENCY_KEY_REUSED, detail));
+        return Err(reused());
     }
+    let caller = parts.extensions.get::<Caller>().expect("the request is authenticated");
+    let nonces = Nonces::new(&caller.login().account, &state.node.channel(), &key, &request);
+    complete(&*state.node, &nonces, &mut entry).await?;
     if entry.is_submitting {
         let detail =
             "the node stopped or failed while it submitted the first request with this key";
@@ -171,8 +197,43 @@ async fn serve_with_key(
         let limit = wait.limit()?.or(Some(NO_WAIT));
         return Ok(command_outcome(&*state.node, id, limit).await.into_response());
     }
-    let attempt = Arc::new(Attempt { state: state.clone(), entry, turn: Mutex::new(Some(turn)) });
+    let (wait, spent, turn) = (wait_of(&parts), OnceLock::new(), Mutex::new(Some(turn)));
+    let attempt = Arc::new(Attempt { state: state.clone(), entry, nonces, wait, spent, turn });
     Ok(ATTEMPT.scope(attempt, next.run(Request::from_parts(parts, Body::from(body)))).await)
+}
+
+fn reused() -> ApiError {
+    let detail = format!("this account has used the same {HEADER} for another request");
+    ApiError::new(codes::IDEMPOTENCY_KEY_REUSED, detail)
+}
+
+/// Returns the time for which a request waits. The handler refuses invalid parameters.
+fn wait_of(parts: &Parts) -> Option<Duration> {
+    let query = parts.uri.query().unwrap_or_default();
+    let value = |name| query.split('&').find_map(|it| it.strip_prefix(name));
+    value("wait=")?;
+    Some(
+        value("timeout_ms=")
+            .and_then(|it| it.parse().ok())
+            .map_or(DEFAULT_WAIT, Duration::from_millis),
+    )
+}
+
+/// Drops the guarded calls that must be signed again from a journal's entry, and adds the calls that the ledger has.
+async fn complete(node: &dyn NodePort, nonces: &Nonces, entry: &mut Entry) -> Result<(), ApiError> {
+    if entry.is_guarded == Some(true) {
+        let views = node.wait(entry.calls.iter().flatten().copied().collect(), NO_WAIT).await?;
+        for (call, view) in entry.calls.iter_mut().filter(|it| it.is_some()).zip(views) {
+            call.take_if(|_| view.status == Status::Unknown || is_overtaken(&view));
+        }
+    }
+    for (position, id) in nonces.executed(node).await?.calls {
+        if position == COMMAND {
+            (entry.is_command, entry.is_submitting) = (true, false);
+        }
+        *entry.slot(position) = Some(id);
+    }
+    Ok(())
 }
 
 /// Returns the hashes of a request's key and content. The time that a client waits is not part of the content.
@@ -200,6 +261,17 @@ fn read_key(headers: &HeaderMap) -> Result<&str, ApiError> {
             ApiError::parameter(HEADER, rule)
         },
     )
+}
+
+/// Whether the present request has a key.
+pub(crate) fn is_keyed() -> bool {
+    ATTEMPT.try_with(|_| ()).is_ok()
+}
+
+/// Shortens a wait for outcomes by the time that the submission of the present request has already waited.
+pub(crate) fn remaining(wait: Wait) -> Wait {
+    let spent = ATTEMPT.try_with(|it| it.spent.get().copied()).ok().flatten();
+    Wait { within: wait.within.saturating_sub(spent.unwrap_or_default()), ..wait }
 }
 
 /// Whether an earlier attempt of the present request has submitted anything.
@@ -232,22 +304,9 @@ pub(crate) async fn submit(
     let Ok(attempt) = ATTEMPT.try_with(Arc::clone) else {
         return call_valid(node, officer, calls).await;
     };
-    let count = calls.len();
-    let submission = attempt.take_turn(move |state, mut entry| async move {
-        entry.is_command = reply == Reply::Transaction;
-        entry.calls.resize(count, None);
-        let calls = missing(calls, &entry.calls);
-        let submits = calls.iter().any(Result::is_ok);
-        if submits {
-            state.keys.store(Entry { is_submitting: true, ..entry.clone() }).await?;
-        }
-        let results = merge(&mut entry.calls, call_valid(&*state.node, officer, calls).await);
-        if submits {
-            // The failure is logged, and the transactions are on their way regardless.
-            let _ = state.keys.store(entry).await;
-        }
-        Ok(results)
-    });
+    let (count, own) = (calls.len(), attempt.clone());
+    let submission = attempt
+        .take_turn(move |_, entry| async move { own.send(entry, officer, calls, reply).await });
     submission.await.unwrap_or_else(|error| vec![Err(error.into()); count])
 }
 
@@ -300,6 +359,46 @@ pub(crate) async fn change_record(
 }
 
 impl Attempt {
+    /// Sends the valid calls that have no transaction, and stores the transactions in the journal.
+    async fn send(
+        &self,
+        mut entry: Entry,
+        officer: OnBehalf,
+        calls: Vec<Result<OfficerCall, ApiError>>,
+        reply: Reply,
+    ) -> Result<Vec<Result<TransactionId, ApiError>>, NodeError> {
+        entry.is_command = reply == Reply::Transaction;
+        let (mut results, mut open) = (Results::new(), Vec::new());
+        for (index, call) in (0..).zip(calls) {
+            let position = if entry.is_command { COMMAND } else { index };
+            match (*entry.slot(position), call) {
+                (Some(id), _) => drop(results.insert(position, Ok(id))),
+                (None, Err(error)) => drop(results.insert(position, Err(error))),
+                (None, Ok(call)) => open.push(Open::new(position, call)),
+            }
+        }
+        if open.is_empty() {
+            return Ok(results.into_values().collect());
+        }
+        let was_guarded = entry.is_guarded == Some(true) || !entry.is_used();
+        entry.is_guarded = (was_guarded && open.iter().all(Open::is_guarded)).then_some(true);
+        if entry.is_guarded.is_none() {
+            self.state.keys.store(Entry { is_submitting: true, ..entry.clone() }).await?;
+        }
+        let store = |sent: &Results| {
+            let mut entry = entry.clone();
+            sent.iter().for_each(|(at, id)| *entry.slot(*at) = id.as_ref().ok().copied());
+            // The failure is logged, and the transactions are on their way regardless.
+            async move { drop(self.state.keys.store(entry).await) }
+        };
+        let (node, nonces, began) = (&*self.state.node, self.nonces, Instant::now());
+        let until = began + self.wait.unwrap_or(DEFAULT_WAIT);
+        let rounds = Rounds { node, officer, nonces, until, is_awaited: self.wait.is_some() };
+        results.extend(rounds.run(open, store).await);
+        self.spent.get_or_init(|| began.elapsed());
+        Ok(results.into_values().collect())
+    }
+
     /// Runs a submission in its own task, which holds the key and outlives a disconnected client.
     async fn take_turn<T: Send + 'static, F>(
         self: Arc<Attempt>,

@@ -4,6 +4,7 @@ pub(crate) mod analytics;
 pub(crate) mod exchange;
 pub(crate) mod feed;
 pub(crate) mod governance;
+pub mod keyed;
 pub(crate) mod library;
 pub(crate) mod loading;
 pub(crate) mod port;

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt, str::FromStr, time::Duration};
 
+use super::keyed::{KEY_BYTES, KeyedCalls, Nonce};
 use precinto_protocol::{
     aeo::Scheme,
     block::BlockRange,
@@ -101,6 +102,24 @@ pub trait NodePort: crate::ProofPort + Send + Sync + 'static {
 
     /// Returns the channel's removed members, by id.
     fn former_members(&self) -> PortFuture<'_, Vec<precinto_protocol::governance::FormerMember>>;
+
+    /// Like [`NodePort::call_as`], with the nonce of each call.
+    fn call_keyed(
+        &self,
+        officer: OnBehalf,
+        calls: Vec<(Nonce, OfficerCall)>,
+    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>>;
+
+    /// Returns the member's calls of the retention period whose nonces start with `key`, from all executed blocks.
+    fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> PortFuture<'_, KeyedCalls>;
+
+    /// Returns the length of a contract's record log, and its entries from a ledger time on, newest first.
+    fn record_log(
+        &self,
+        contract: &'static str,
+        key: Vec<Vec<u8>>,
+        since_ms: u64,
+    ) -> PortFuture<'_, (u64, Vec<precinto_protocol::state::RecordLogEntry>)>;
 
     /// Returns all decisions to withhold operators' benefits, or to lift a withholding, in the order of their recording.
     fn withholdings(

@@ -102,8 +102,8 @@ fn offer_key(operation: &mut Operation) {
     let waits =
         operation.parameters.iter_mut().flatten().filter_map(inline).any(|it| it.name == "wait");
     if (waits && id != "submit_transactions") || GOVERNANCE_WRITES.contains(&id) {
-        let description = "A unique value, such as a UUID. If the account repeats the request with this key at this node, \
-                           the node submits nothing twice, and reports the outcome of the first attempt.";
+        let description = "A unique value, such as a UUID. If the account repeats the request with this key at any node of the \
+                           member, the node applies nothing twice, and reports the outcome of the first attempt.";
         let key = ParameterBuilder::new()
             .name(idempotency::HEADER)
             .parameter_in(ParameterIn::Header)

@@ -1,10 +1,10 @@
 //! Resumable streams of server-sent events (HTML Living Standard, section 9.2).
 //!
 //! Each stream has a task that reads pages of events into a bounded buffer, which the response drains. A stream ends
-//! with a message `closed`, which says where to resume, if its buffer stays full for too long, if the node stops, or if
-//! the session or token that opened the stream ends.
+//! with a message `closed`, which says where to resume, if its buffer stays full for too long, if the node stops or is
+//! cut off, or if the session or token that opened the stream ends.
 
-use std::{convert::Infallible, time::Duration};
+use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use axum::{
     extract::State,
@@ -21,7 +21,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::{
     sync::mpsc,
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 use tokio_stream::wrappers::ReceiverStream;
 use utoipa::{IntoParams, ToSchema};
@@ -37,9 +37,9 @@ use crate::{
     event_source::{Feed, is_of_topic},
     http::{
         extract::ApiQuery,
-        limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, LOGIN_CHECK, SLOW_CLIENT},
+        limits::{EVENT_BUFFER, EVENT_PAGE, KEEP_ALIVE, SLOW_CLIENT, STREAM_CHECK},
     },
-    ports::port::{Cursor, EventView, NodeError},
+    ports::port::{Cursor, EventView, NodeError, NodePort},
     routes::{aeo::AeoPayload, topics::Topics},
     state::AppState,
 };
@@ -152,7 +152,8 @@ pub(crate) struct ClosedData {
 /// Streams the ledger's events as server-sent events.
 ///
 /// Each message has the id `<height>-<index>` and an `EventData` as data. If the node cannot continue
-/// the stream, the last message has the type `closed` and a `ClosedData` as data. A node that was
+/// the stream, the last message has the type `closed` and a `ClosedData` as data. Its code is `cut-off` when an outage
+/// begins, and again after every 15 seconds of the outage: events may then be missing. A node that was
 /// restored from a snapshot responds with `history-not-held` for older events, until it has fetched them.
 #[utoipa::path(
     get, path = "/v1/events", operation_id = "follow_events", tag = "events",
@@ -195,7 +196,9 @@ pub(crate) async fn follow(
     let (events, buffer) = mpsc::channel(EVENT_BUFFER);
     let outlet = Outlet { filter: params, events, patience: SLOW_CLIENT };
     let (accounts, by) = (state.accounts.clone(), caller.login().by.clone());
-    let feeder = Feeder { accounts, by, source, cursor, outlet };
+    let grace = if state.node.cut_off().is_some() { KEEP_ALIVE } else { Duration::ZERO };
+    let (node, outage_from) = (state.node.clone(), Instant::now() + grace);
+    let feeder = Feeder { accounts, by, node, outage_from, source, cursor, outlet };
     let open = state.metrics.stream();
     let feeding = tokio::spawn(async move {
         let closing = feeder.run().await;
@@ -238,6 +241,10 @@ struct Feeder {
     accounts: Accounts,
     /// What the stream was opened with.
     by: Credential,
+    node: Arc<dyn NodePort>,
+    /// The time from which an outage ends the stream. A stream that opens during one lasts a while, so that its client does
+    /// not reconnect without a pause.
+    outage_from: Instant,
     source: Feed,
     /// Where to go on.
     cursor: Cursor,
@@ -255,6 +262,8 @@ enum End {
     LoggedOut,
     /// The node stops.
     Stopping,
+    /// The node is cut off.
+    CutOff,
     /// The node failed.
     Failed(NodeError),
 }
@@ -267,6 +276,7 @@ impl Feeder {
             End::Slow => (codes::SLOW_CLIENT.to_owned(), None),
             End::LoggedOut => (codes::UNAUTHORIZED.to_owned(), None),
             End::Stopping => (codes::NODE_STOPPING.to_owned(), None),
+            End::CutOff => (codes::CUT_OFF.to_owned(), None),
             End::Failed(error) => (error.code, error.hint),
         };
         let hint = hint.unwrap_or_else(|| codes::lookup(&code).hint.to_owned());
@@ -293,11 +303,14 @@ impl Feeder {
                 }
                 self.cursor = after;
             }
+            if caught_up && Instant::now() >= self.outage_from && self.node.cut_off().is_some() {
+                return End::CutOff;
+            }
             if caught_up {
                 tokio::select! {
                     changed = heights.changed() => if changed.is_err() { return End::Stopping },
                     () = self.outlet.events.closed() => return End::Gone,
-                    () = sleep(LOGIN_CHECK) => {}
+                    () = sleep(STREAM_CHECK) => {}
                 }
             }
         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, http::HeaderMap};
 use precinto_records::RecordType;
 use serde::Deserialize;
 use serde_json::json;
@@ -17,6 +17,7 @@ use crate::{
     error::ApiError,
     feed::{FeedPage, Selection},
     http::{
+        cut_off::check_age,
         extract::ApiQuery,
         limits::{MAX_BATCH, MAX_WAIT},
     },
@@ -54,6 +55,7 @@ pub(crate) async fn page(
     State(state): State<AppState>,
     caller: Caller,
     reading: Reading,
+    headers: HeaderMap,
     ApiQuery(params): ApiQuery<FeedParams>,
 ) -> Result<Json<FeedPage>, ApiError> {
     let limit = params.limit.map_or(MAX_BATCH, |it| it as usize);
@@ -79,6 +81,8 @@ pub(crate) async fn page(
         wanted.watched = watch::operators(&state.watching.read(caller.name())?);
     }
     let page = state.feed.page(&wanted, params.after.as_deref(), limit, wait).await?;
+    // The outage may have begun during the wait.
+    check_age(&headers, page.as_of.cut_off)?;
     let asked = json!({ "types": params.types, "purpose": params.purpose });
     reading.record(asked, page.as_of.height, page.items.len())?;
     Ok(Json(page))

@@ -9,7 +9,7 @@ use crate::{clock::now_ms, error::ApiError, state::AppState};
 /// The period for which the node remembers idempotency keys.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct IdempotencyAnswer {
-    /// The node has the key of every write that it received in this many milliseconds before now.
+    /// The node knows the key of every write that the member's nodes have made in this many milliseconds before now.
     remembered_ms: u64,
 }
 
@@ -24,6 +24,7 @@ pub(crate) struct IdempotencyAnswer {
 pub(crate) async fn show(
     State(state): State<AppState>,
 ) -> Result<Json<IdempotencyAnswer>, ApiError> {
-    let since_ms = state.keys.since_ms().await?;
+    let in_blocks_ms = state.node.keyed_calls(Default::default()).await?.since_ms;
+    let since_ms = state.keys.since_ms().await?.max(in_blocks_ms);
     Ok(Json(IdempotencyAnswer { remembered_ms: now_ms().saturating_sub(since_ms) }))
 }

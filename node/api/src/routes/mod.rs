@@ -46,6 +46,7 @@ mod topics;
 mod transaction_list;
 mod transactions;
 pub(crate) mod uploads;
+mod user_copies;
 mod users;
 mod webhooks;
 
@@ -301,6 +302,8 @@ fn account_routes() -> OpenApiRouter<AppState> {
         .routes(routes!(users::reset_password))
         .routes(routes!(users::add_token))
         .routes(routes!(users::revoke_token))
+        .routes(routes!(user_copies::export))
+        .routes(routes!(user_copies::import))
         .routes(routes!(imports::templates::show))
 }
 
@@ -325,6 +328,12 @@ fn metrics_routes() -> OpenApiRouter<AppState> {
 
 /// The OpenAPI document, built on first use: building it takes longer than all the rest of a node's startup.
 static DOCUMENT: LazyLock<utoipa::openapi::OpenApi> = LazyLock::new(openapi);
+
+/// The operations that a national system needs, which `scripts/integration_api.py` derives from [`DOCUMENT`].
+const INTEGRATION: ([(&str, &str); 1], &str) = (
+    [("content-type", "application/json")],
+    include_str!("../../../../schemas/openapi-integration.json"),
+);
 
 /// Builds the OpenAPI document of the HTTP API.
 pub fn openapi() -> utoipa::openapi::OpenApi {
@@ -363,6 +372,7 @@ pub(crate) fn router_of(state: AppState, tlog_open: bool) -> Router {
     let accounts = Router::from(account_routes())
         .merge(known)
         .route("/v1/openapi.json", axum::routing::get(|| async { Json(&*DOCUMENT) }))
+        .route("/v1/openapi-integration.json", axum::routing::get(INTEGRATION))
         .route_layer(from_fn_with_state(state.clone(), for_account));
     let metrics: Router<AppState> = metrics_routes().into();
     let metrics = metrics.route_layer(from_fn_with_state(state.clone(), require_metrics_access));

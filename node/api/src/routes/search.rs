@@ -14,6 +14,7 @@ use precinto_protocol::{
 };
 use precinto_records::{NOTARIZED, RecordType, Terms};
 use precinto_register::Readings;
+use precinto_wire::withholdings::WithholdingAnswer;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::{IntoParams, ToSchema};
@@ -40,7 +41,7 @@ use crate::{
         reader::Reader,
         records::{KeptRecord, RecordQuestion, Sharing},
     },
-    routes::register::firms,
+    routes::register::{firms, withheld},
     state::AppState,
 };
 
@@ -113,6 +114,9 @@ struct OperatorHit {
     /// The published identifier, or else the first identifier in that record.
     #[serde(skip_serializing_if = "Option::is_none")]
     identifier: Option<IdentifierAnswer>,
+    /// Present while the node's member withholds the holder's benefits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    withheld: Option<WithholdingAnswer>,
 }
 
 /// A private record that matches a search.
@@ -218,7 +222,7 @@ pub(crate) async fn search(
         note_reads(&*state.records, Reader::of(&caller), same[0].0, &read).await?;
     }
     let removals = filters::removals(&*state.node).await?;
-    let hit = |it| OperatorHit::new(it, &names, &removals);
+    let hit = |it| OperatorHit::new(it, &names, &removals, &state.node.member());
     Ok(Json(SearchAnswer {
         flaw: flaw.filter(|_| operators.is_empty()).map(Into::into),
         operators: operators.into_iter().map(hit).collect(),
@@ -236,15 +240,22 @@ pub(crate) async fn search(
 }
 
 impl OperatorHit {
-    fn new(found: StandingAuthorization, names: &Names, removals: &Removals) -> OperatorHit {
+    fn new(
+        found: StandingAuthorization,
+        names: &Names,
+        removals: &Removals,
+        own: &str,
+    ) -> OperatorHit {
         // A search is about the present, so every recorded removal applies.
         let latest = aeo::AsOf { effective_ms: u64::MAX, recorded_ms: u64::MAX };
         let (standing, _) = removals.authorization(&found, latest);
+        let withheld = withheld::in_force(removals, &found, [], own, latest);
         let authorization = found.authorization;
         let details = names.get(&authorization.member, &authorization.number);
         let private = || details?.identifiers.first().cloned();
         OperatorHit {
             standing,
+            withheld,
             issuer_left_ms: removals.removed_ms(&authorization.member, latest.recorded_ms),
             name: details.map(|it| it.name.clone()),
             identifier: authorization.terms.identifier.or_else(private).map(Into::into),

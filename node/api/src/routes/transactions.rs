@@ -27,7 +27,7 @@ use crate::{
         extract::{ApiBytes, ApiPath, ApiQuery},
         limits::{EVENT_PAGE, MAX_BATCH},
     },
-    idempotency::{NO_WAIT, is_repetition},
+    idempotency::{NO_WAIT, is_repetition, remaining},
     model::{TransactionAnswer, WaitFor, WaitParams},
     ports::{
         port::{Cursor, NodePort, ProofOf, TransactionView, Wait},
@@ -300,7 +300,7 @@ async fn settle(
     let pending = |id| TransactionView::unfinished(id, Status::Pending);
     // The transactions of a repetition may have ended long ago.
     let settled = match limit.or(is_repetition().then_some(NO_WAIT)) {
-        Some(limit) if !ids.is_empty() => node.wait(ids.clone(), limit).await.ok(),
+        Some(limit) if !ids.is_empty() => node.wait(ids.clone(), remaining(limit)).await.ok(),
         _ => None,
     };
     settled.unwrap_or_else(|| ids.into_iter().map(pending).collect())

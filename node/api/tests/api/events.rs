@@ -82,6 +82,21 @@ async fn a_stream_resumes_after_the_last_event_and_goes_on_live() {
 }
 
 #[tokio::test]
+async fn an_outage_ends_an_open_stream_and_names_the_cause() {
+    let api = api();
+    let mut stream = Stream::open(&api, "", None).await;
+    stream.next().await.unwrap();
+    let outage = precinto_api::CutOff { since_ms: 1, now_ms: 2, stale: false };
+    *api.node.cut_off.lock().unwrap() = Some(outage);
+    assert_eq!(stream.next_data().await.unwrap()["code"], "cut-off");
+    // A stream that opens during the outage still delivers what the node has.
+    let mut stream = Stream::open(&api, "", None).await;
+    stream.next().await.unwrap();
+    api.node.emit(HEIGHT + 1, 0, "aeo.suspended");
+    assert_eq!(stream.next_data().await.unwrap()["topic"], "aeo.suspended");
+}
+
+#[tokio::test]
 async fn from_is_inclusive_and_yields_to_the_last_event_id() {
     let api = api();
     three_events(&api);

@@ -21,6 +21,7 @@ use precinto_protocol::{
     identity::Role,
     outcome::Outcome,
     state::RecordLogEntry,
+    statement::OnBehalf,
 };
 use precinto_register::Register;
 
@@ -74,7 +75,18 @@ pub(crate) fn pass_to(day: Date) {
 
 /// Executes a call of an officer of a member.
 pub(crate) fn call(member: &str, call: &OfficerCall) -> Option<Outcome> {
-    with(|it| match it.call(&[signer(member, &[Role::Officer])], &call.method, &Raw(&call.args)) {
+    call_as(member, None, call)
+}
+
+/// The same for an officer for whom the member's node signs.
+pub(crate) fn call_as(
+    member: &str,
+    officer: Option<OnBehalf>,
+    call: &OfficerCall,
+) -> Option<Outcome> {
+    let mut author = signer(member, &[Role::Officer]);
+    author.pseudonym = officer.map(|it| it.pseudonym);
+    with(|it| match it.call(&[author], &call.method, &Raw(&call.args)) {
         Ok(_) => Outcome::Committed,
         Err(failure) => Outcome::Rejected { code: failure.code },
     })
@@ -109,6 +121,7 @@ pub(crate) fn withhold(party: &str, operator: Hash, withholds: bool, from: Optio
         class: ReasonClass::Security,
         reference: String::new(),
         result: None,
+        follows: None,
     };
     let method = if withholds { "withhold" } else { "lift" };
     with(|it| it.call(&[signer(party, &[Role::Supervisor])], method, &args).unwrap());
@@ -116,10 +129,16 @@ pub(crate) fn withhold(party: &str, operator: Hash, withholds: bool, from: Optio
 
 /// Returns all decisions to withhold or to lift, oldest first.
 pub(crate) fn withholdings() -> Vec<RecordedWithholding> {
+    let entries = record_log(&[WITHHOLDINGS.into()]);
+    entries.iter().map(|it| RecordedWithholding::read(it).unwrap()).collect()
+}
+
+/// Returns the entries of the record log whose key has these components.
+pub(crate) fn record_log(components: &[Vec<u8>]) -> Vec<RecordLogEntry> {
+    let key = components[1..].iter().fold(Key::new(&components[0]), |key, it| key.with(it));
     let read = |ledger: &mut MockLedger| {
-        let (host, key) = (&*ledger.host() as &dyn Host, Key::new(WITHHOLDINGS));
-        let entries = (0..).map_while(|index| host.log_read(&key, index));
-        entries.map(|it| RecordedWithholding::read(&it).unwrap()).collect()
+        let host = &*ledger.host() as &dyn Host;
+        (0..).map_while(|index| host.log_read(&key, index)).collect()
     };
     with(read).unwrap_or_default()
 }

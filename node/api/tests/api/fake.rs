@@ -1,5 +1,7 @@
 //! A node for tests: remembers what it was asked and answers what the test put in.
 
+mod calls;
+
 use std::{
     collections::BTreeMap,
     sync::{Mutex, MutexGuard},
@@ -11,6 +13,7 @@ use precinto_api::{
     EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView, OfficerCall,
     PortFuture, ProofOf, QueryAnswer, QueryCall, RaftRole, Tile, TlogPort, TransactionView, Wait,
     codes,
+    keyed::{KEY_BYTES, KeyedCalls, Nonce},
 };
 use precinto_protocol::{
     aeo::{self, Certify, Scheme, lookup_tag},
@@ -21,12 +24,14 @@ use precinto_protocol::{
     identity::MemberId,
     keys::SigningKey,
     leaf::{BlockLeaf, LEAF_VERSION, LeafKind},
-    outcome::{Event, Outcome, OutcomeRecord, Status},
+    outcome::{Event, Outcome, Status},
     registry::{ContractEntry, Member, MethodPolicy, Node, NodeRole},
-    statement::{Call, OnBehalf, Statement},
+    statement::OnBehalf,
     transaction::{Endorsement, Transaction, TransactionId},
 };
 use tokio::sync::{Semaphore, watch};
+
+use crate::keeper::TRANSACTION;
 
 pub(crate) const CHANNEL: Hash = Hash([7; 32]);
 pub(crate) const LOOKUP_KEY: [u8; 32] = [9; 32];
@@ -61,6 +66,12 @@ pub(crate) struct Seen {
     /// Whether the earlier blocks arrive as soon as somebody waits for them.
     pub(crate) backfills: bool,
     pub(crate) backlog: Backlog,
+    /// The executed keyed calls.
+    pub(crate) keyed: BTreeMap<Nonce, TransactionId>,
+    /// The times of the blocks that it lacks.
+    pub(crate) unseen: Option<std::ops::RangeInclusive<u64>>,
+    /// What happens on the ledger just before the next keyed calls.
+    pub(crate) before_keyed: Option<Box<dyn FnOnce(&FakeNode) + Send>>,
     events: Vec<EventView>,
 }
 
@@ -84,6 +95,8 @@ impl FakeNode {
                     cbor::encode(&aeo::withholding::WITHHOLDING_REVISION),
                 )]
                 .into(),
+                views: [(TRANSACTION, TransactionView::unfinished(TRANSACTION, Status::Committed))]
+                    .into(),
                 ..Seen::default()
             }),
             heights: Mutex::new(Some(heights)),
@@ -136,60 +149,6 @@ impl FakeNode {
     /// The node stops: streams end.
     pub(crate) fn stop(&self) {
         self.heights.lock().unwrap().take();
-    }
-
-    fn execute(&self, transaction: Transaction, outcome: Option<Outcome>) -> TransactionId {
-        let id = transaction.id();
-        let call = transaction.statement.call();
-        let proposes = call.contract == "governance" && call.method == "propose";
-        let record = outcome.map(|outcome| OutcomeRecord {
-            outcome,
-            height: HEIGHT,
-            index: 2,
-            time_ms: TIME_MS,
-            author: transaction.statement.key_id(),
-            member: "uy-dna".into(),
-            result: if proposes { cbor::encode(&1_u64) } else { vec![0x80] },
-            message: "number used before".into(),
-            leaf: 77,
-            fuel: 1234,
-        });
-        let status = match record.as_ref().map(|record| &record.outcome) {
-            None => Status::Pending,
-            Some(Outcome::Committed) => Status::Committed,
-            Some(Outcome::Rejected { .. }) => Status::Rejected,
-        };
-        let transaction = Some(transaction);
-        let view = TransactionView { id, status, outcome: record, attested: false, transaction };
-        self.seen().views.insert(id, view);
-        id
-    }
-
-    fn call(&self, officer: OnBehalf, call: OfficerCall) -> Result<TransactionId, NodeError> {
-        let number = cbor::decode::<Certify>(&call.args).map(|args| args.number);
-        let number = number.unwrap_or_default();
-        if number == QUEUE_FULL {
-            return Err(NodeError::new("queue-full", "the queue is full").retryable());
-        }
-        let outcome = match number.as_str() {
-            NEVER_FINAL => None,
-            DUPLICATE => Some(Outcome::Rejected { code: "number-taken".into() }),
-            _ => crate::executing::call("uy-dna", &call).or(Some(Outcome::Committed)),
-        };
-        let statement = Statement::sign(
-            Call {
-                channel: CHANNEL,
-                contract: call.contract,
-                contract_version: 1,
-                method: call.method,
-                args: call.args,
-                nonce: [0; 16],
-                expires_ms: TIME_MS + 1000,
-                on_behalf: Some(officer),
-            },
-            &SigningKey::from_seed(&[5; 32]),
-        );
-        Ok(self.execute(Transaction::new(statement), outcome))
     }
 
     fn view(&self, id: TransactionId) -> TransactionView {
@@ -294,8 +253,38 @@ impl NodePort for FakeNode {
         officer: OnBehalf,
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
-        self.seen().calls.extend(calls.iter().map(|call| (officer, call.clone())));
-        ready(calls.into_iter().map(|call| self.call(officer, call)).collect())
+        ready(calls.into_iter().map(|call| self.call(officer, [0; 16], call)).collect())
+    }
+
+    fn call_keyed(
+        &self,
+        officer: OnBehalf,
+        calls: Vec<(Nonce, OfficerCall)>,
+    ) -> BoxFuture<'_, Vec<Result<TransactionId, NodeError>>> {
+        let before = self.seen().before_keyed.take();
+        before.into_iter().for_each(|it| it(self));
+        ready(
+            calls
+                .into_iter()
+                .map(|(nonce, call)| self.execute_keyed(officer, nonce, call))
+                .collect(),
+        )
+    }
+
+    fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> PortFuture<'_, KeyedCalls> {
+        let seen = self.seen();
+        let calls = seen.keyed.iter().filter(|it| it.0.starts_with(&key)).map(|it| (*it.0, *it.1));
+        ready(Ok(KeyedCalls { calls: calls.collect(), since_ms: 0, unseen: seen.unseen.clone() }))
+    }
+
+    fn record_log(
+        &self,
+        _: &'static str,
+        key: Vec<Vec<u8>>,
+        since_ms: u64,
+    ) -> PortFuture<'_, (u64, Vec<precinto_protocol::state::RecordLogEntry>)> {
+        let all = crate::executing::record_log(&key);
+        ready(Ok((all.len() as u64, all.into_iter().filter(|it| it.time_ms >= since_ms).collect())))
     }
 
     fn simulate_as(

@@ -48,8 +48,9 @@ async fn no_answer_may_be_cached_sniffed_or_read_by_another_origin() {
 #[test]
 fn there_is_no_route_beside_the_documented_ones() {
     let router = include_str!("../../src/routes/mod.rs");
-    assert_eq!(router.matches(".route(").count(), 1, "add endpoints with `routes!`");
+    assert_eq!(router.matches(".route(").count(), 2, "add endpoints with `routes!`");
     assert!(router.contains(".route(\"/v1/openapi.json\""));
+    assert!(router.contains(".route(\"/v1/openapi-integration.json\""));
     assert!(operations().len() >= 37);
 }
 

@@ -25,7 +25,7 @@ fn grant(number: &str) -> Value {
     })
 }
 
-async fn post(api: &Api, token: &str, key: &str, path: &str, body: &Value) -> Answer {
+pub(crate) async fn post(api: &Api, token: &str, key: &str, path: &str, body: &Value) -> Answer {
     let request = request(Method::POST, path, token).header("idempotency-key", key);
     let request = request.header(header::CONTENT_TYPE, "application/json");
     api.send(request.body(Body::from(body.to_string())).unwrap()).await
@@ -92,14 +92,20 @@ async fn a_repeated_batch_submits_only_the_rows_that_had_no_transaction() {
 
 #[tokio::test]
 async fn a_crash_during_the_submission_leaves_the_outcome_unknown() {
-    let (api, body) = (api(), grant("UY-1"));
-    post(&api, OFFICER, "k", CERTIFY, &body).await;
+    // An alias has no version, so a second attempt could commit too.
+    let named = |identifier| json!({ "scheme": "duns", "identifier": identifier });
+    let body =
+        json!({ "alias": named("000000001"), "operator": named("000000002"), "mode": "receiver" });
+    let (api, path) = (api(), "/v1/aeo/aliases");
+    let first = post(&api, OFFICER, "k", path, &body).await.json();
     let file = api.directory.path().join("saved/idempotency/current");
     let journal = std::fs::read_to_string(&file).unwrap();
     std::fs::write(&file, &journal[..journal.len() - 9]).unwrap();
 
     let api = again(api);
-    let repeated = post(&api, OFFICER, "k", CERTIFY, &body).await;
+    assert_eq!(post(&api, OFFICER, "k", path, &body).await.json()["id"], first["id"]);
+    api.node.seen().keyed.clear();
+    let repeated = post(&api, OFFICER, "k", path, &body).await;
     repeated.problem(504, "outcome-unknown");
     assert_eq!((&repeated.json()["retryable"], calls(&api)), (&json!(false), 1));
 }
@@ -108,7 +114,8 @@ async fn a_crash_during_the_submission_leaves_the_outcome_unknown() {
 async fn a_filing_is_repeated_only_if_the_node_has_lost_its_transaction() {
     let body = json!({ "records": [serde_json::from_str::<Value>(RICE).unwrap()] });
     let file_and_count = async |api: &Api| {
-        assert_eq!(post(api, OFFICER, "k", RESULTS, &body).await.json()["good"], 1);
+        // No response may call the record filed before its transaction is committed.
+        post(api, OFFICER, "k", RESULTS, &body).await.problem(503, "request-timeout");
         api.get(RESULTS).await.json()["records"].as_array().unwrap().len()
     };
     let api = api();

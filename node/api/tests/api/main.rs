@@ -4,6 +4,7 @@
 
 mod aeo;
 mod aeo_changes;
+mod aeo_declarations;
 mod aeo_list;
 mod aeo_queries;
 mod aeo_tags;
@@ -19,6 +20,7 @@ mod documents_list;
 mod errors;
 mod events;
 mod executing;
+mod failover;
 mod fake;
 mod filters;
 mod governance;

@@ -21,11 +21,11 @@ use crate::{
 
 const PATH: &str = "/v1/aeo/withholdings";
 
-fn tag(operator: usize) -> Hash {
+pub(crate) fn tag(operator: usize) -> Hash {
     lookup_tag(&LOOKUP_KEY, Scheme::Duns, &duns(operator))
 }
 
-fn call(member: &str, method: &str, args: Vec<u8>) {
+pub(crate) fn call(member: &str, method: &str, args: Vec<u8>) {
     let call = OfficerCall { contract: "aeo".into(), method: method.into(), args };
     assert_eq!(executing::call(member, &call), Some(Outcome::Committed), "{method}");
 }
@@ -44,7 +44,7 @@ fn grant(member: &str, operator: usize, number: &str) {
 }
 
 /// Starts a ledger on which Brazil has granted `BR-1` and Uruguay `UY-2`, and lets time pass to 1 July.
-fn granted() -> Api {
+pub(crate) fn granted() -> Api {
     executing::start();
     grant("br-rfb", 1, "BR-1");
     grant("uy-dna", 2, "UY-2");
@@ -96,6 +96,10 @@ async fn every_route_shows_a_withholding_for_its_days() {
     }
     let open = api.get(PATH).await.json();
     assert_eq!(open["withholdings"][0]["authorizations"][0]["number"], "BR-1", "{open}");
+    let shown = api.get("/v1/aeo/numbers/br-rfb/BR-1").await.json();
+    assert_eq!(shown["authorization"]["withheld_by"][0]["reference"], "RES-7", "{shown}");
+    let found = api.get("/v1/search?q=BR-1").await.json();
+    assert_eq!(found["operators"][0]["withheld"]["reference"], "RES-7", "{found}");
 
     executing::pass_to(day("2026-07-05"));
     decide(&api, "/lift", json!({ "number": "BR-1" })).await.json();

@@ -253,8 +253,13 @@ async fn the_ledger_follows_ten_years_of_lists() {
 
 /// Compares the vectors with their file; `UPDATE_VECTORS` writes that file.
 fn keep_vectors(questions: &[(String, u32, u32, bool)]) {
-    let (mut lines, decisions) = (Vec::new(), executing::withholdings());
-    for history in executing::histories() {
+    let (mut lines, mut decisions) = (Vec::new(), executing::withholdings());
+    // The pseudonyms of an account are random.
+    decisions.iter_mut().for_each(|it| it.decision.by.pseudonym = None);
+    for mut history in executing::histories() {
+        for it in history.iter_mut().map(|it| &mut it.transition) {
+            it.proposed_by.iter_mut().chain([&mut it.by]).for_each(|it| it.pseudonym = None);
+        }
         let number = &history[0].transition.authorization.number;
         let own: Vec<_> =
             questions.iter().filter(|it| it.0 == *number).map(|it| (it.1, it.2, it.3)).collect();

@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 use futures::StreamExt;
-use precinto_client::{Client, EventFilter, types::Event};
+use precinto_client::{Client, CutOff, EventFilter, on_cut_off, types::Event};
 
 use crate::{
     exit::Failure,
@@ -41,7 +41,9 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
     }
     let mut events = client.events(EventFilter { from, contract, topic, received });
     loop {
-        let received = async { events.next().await.transpose() }.received().await?;
+        let next = async { events.next().await.transpose() }.received();
+        // The node ends the stream during an outage, and each new connection has the mark.
+        let received = on_cut_off(warn_of_outage, next).await?;
         match &received.value {
             None => return Ok(()),
             // One line each, for `| while read`.
@@ -49,6 +51,13 @@ pub async fn run(command: EventsCommand, target: &Target, json: bool) -> anyhow:
             Some(event) => output::line(format_args!("{}", describe(event))),
         }
     }
+}
+
+fn warn_of_outage(mark: CutOff) {
+    let since = output::time(mark.since_ms);
+    output::notice(format_args!(
+        "warning: the node is cut off from the network since {since} UTC, so later events are missing until it reconnects"
+    ));
 }
 
 /// Refuses what is no contract: its events would never come.

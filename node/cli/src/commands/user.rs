@@ -1,16 +1,25 @@
 //! `precinto user`: the accounts of a node.
 
+use std::path::PathBuf;
+
+use anyhow::Context;
 use clap::{Args, Subcommand};
-use precinto_client::types::User;
+use precinto_client::{Client, Request, types::User};
+use precinto_server::keyfile;
+use serde_json::Value;
 
 use super::login::{new_password, password};
 use crate::{
+    input,
     output::{
         self, Table,
         received::{Receive, Received},
     },
     target::Target,
 };
+
+/// Size of a file with the copy of an account, several times over.
+const MAX_COPY_BYTES: usize = 64 * 1024;
 
 /// What to do with accounts.
 #[derive(Debug, Subcommand)]
@@ -58,6 +67,19 @@ pub enum UserCommand {
         #[allow(missing_docs, reason = "a doc comment here would become the command's help")]
         from: PasswordFrom,
     },
+    /// Write a copy of an application's account, so that another node of your member accepts its tokens
+    Export {
+        /// Name of the account
+        name: String,
+        /// New file for the copy; it holds no token, but links the account to its pseudonyms, so delete it after the import
+        #[arg(long, short, value_name = "FILE")]
+        output: PathBuf,
+    },
+    /// Add an account that `user export` copied at another node of your member, or replace the copy's roles and tokens
+    Import {
+        /// File of the copy; - for standard input
+        file: PathBuf,
+    },
     /// Manage API tokens for applications
     #[command(subcommand)]
     Token(TokenCommand),
@@ -102,6 +124,15 @@ pub struct PasswordFrom {
 /// Does what was asked.
 pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::Result<()> {
     let client = target.client()?;
+    let restricts = matches!(
+        command,
+        UserCommand::SetRoles { .. }
+            | UserCommand::Disable { .. }
+            | UserCommand::Import { .. }
+            | UserCommand::Token(TokenCommand::Revoke { .. })
+    );
+    // Read first, because the change may end this login.
+    let others = if restricts { other_nodes(&client).await? } else { Vec::new() };
     let user = match command {
         UserCommand::List => {
             let answer = client.users().received().await?;
@@ -131,6 +162,22 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             output::result(json, &serde_json::json!({ "password_changed": true }), text);
             return Ok(());
         }
+        UserCommand::Export { name, output: file } => {
+            let path = ["v1", "users", &name, "export"];
+            let copy: Value = client.call(Request::Post(&()), &path, &()).await?;
+            keyfile::write_new(&file, &copy.to_string())?;
+            let text = format_args!(
+                "Wrote {0}. At the other node, run: precinto user import {0}",
+                file.display()
+            );
+            output::result(json, &serde_json::json!({ "file": file }), text);
+            return Ok(());
+        }
+        UserCommand::Import { file } => {
+            let copy: Value = serde_json::from_slice(&input::whole(&file, MAX_COPY_BYTES)?)
+                .with_context(|| format!("{} is not a copy of an account", file.display()))?;
+            client.call(Request::Post(&copy), &["v1", "user-copies"], &()).received().await?
+        }
         UserCommand::Token(TokenCommand::Add { user, name, roles, restore, days }) => {
             let made = match restore {
                 true => {
@@ -149,9 +196,23 @@ pub async fn run(command: UserCommand, target: &Target, json: bool) -> anyhow::R
             client.revoke_user_token(&user, &name).received().await?
         }
     };
+    if !others.is_empty() {
+        output::notice(format_args!(
+            "Each node has its own accounts. Repeat every revocation, change of roles and disabling of a copied account at \
+             your member's other nodes: {}",
+            others.join(", ")
+        ));
+    }
     let mut users = Received::list();
     users.push(user);
     show(&users, json)
+}
+
+/// Returns the ids of the member's other nodes.
+async fn other_nodes(client: &Client) -> anyhow::Result<Vec<String>> {
+    let (status, nodes) = (client.status().await?, client.nodes().await?.nodes);
+    let others = nodes.iter().filter(|it| it.member == status.member && it.id != status.node);
+    Ok(others.map(|it| it.id.to_string()).collect())
 }
 
 fn show(users: &Received<Vec<User>>, json: bool) -> anyhow::Result<()> {

@@ -1,8 +1,10 @@
 //! Implements `NodePort`, through which the HTTP API reaches storage, execution and consensus.
 
 mod gather;
+mod keyed;
 mod pacing;
 mod proofs;
+mod record_logs;
 mod submissions;
 mod transactions;
 mod withholdings;
@@ -18,6 +20,7 @@ use precinto_api::{
     Backlog, BlockDetail, BlockItem, BlockSummary, BoxFuture, CheckpointView, Consistency, Cursor,
     CutOff, EventView, EvidenceView, Health, NodeError, NodePort, NodeStatus, NodeView,
     OfficerCall, ProofOf, QueryAnswer, QueryCall, RaftRole, TransactionView, Wait, codes,
+    keyed::{KEY_BYTES, KeyedCalls, Nonce},
 };
 use precinto_core::{
     EventRecord, LedgerCell, StatePort, Whole, pending::Pending, provable::Provable, whole_blocks,
@@ -36,6 +39,7 @@ use precinto_protocol::{
     leaf::BlockLeaf,
     outcome::OutcomeRecord,
     registry::{ContractEntry, Member, Node, parameter},
+    state::RecordLogEntry,
     statement::OnBehalf,
     transaction::TransactionId,
 };
@@ -46,7 +50,7 @@ use zeroize::Zeroizing;
 use self::{
     gather::Gatherer,
     submissions::Submissions,
-    writes::{Answers, Endorsements, Write, signed},
+    writes::{Answers, Endorsements, Write, signed, with_random_nonces},
 };
 use super::{
     health::{halt::Halt, link::Link, metrics::Metrics},
@@ -119,6 +123,8 @@ pub(super) struct Port {
     pub history: Arc<History>,
     /// The parties' withholdings.
     pub withholdings: withholdings::LiveWithholdings,
+    /// The member's keyed calls.
+    pub keyed: tokio::sync::Mutex<keyed::KeyIndex>,
     /// The channel's lookup key.
     pub lookup_key: Zeroizing<[u8; 32]>,
 }
@@ -191,7 +197,39 @@ impl NodePort for SharedPort {
     }
 
     fn call_as(&self, officer: OnBehalf, calls: Vec<OfficerCall>) -> BoxFuture<'_, Answers> {
+        self.call_keyed(officer, with_random_nonces(calls))
+    }
+
+    fn call_keyed(
+        &self,
+        officer: OnBehalf,
+        calls: Vec<(Nonce, OfficerCall)>,
+    ) -> BoxFuture<'_, Answers> {
         self.write(calls.len(), self.sign(officer, calls), Endorsements::Collected).boxed()
+    }
+
+    fn keyed_calls(&self, key: [u8; KEY_BYTES]) -> BoxFuture<'_, Result<KeyedCalls, NodeError>> {
+        async move {
+            loop {
+                let mut index = self.0.keyed.lock().await;
+                let step = index.step(&self.0.ledger.view(), &self.0.node.member);
+                if step.map_err(|error| internal(&error))? {
+                    return Ok(index.find(key));
+                }
+                drop(index);
+                tokio::task::yield_now().await;
+            }
+        }
+        .boxed()
+    }
+
+    fn record_log(
+        &self,
+        contract: &'static str,
+        key: Vec<Vec<u8>>,
+        since_ms: u64,
+    ) -> BoxFuture<'_, Result<(u64, Vec<RecordLogEntry>), NodeError>> {
+        self.read(move |_, view| record_logs::read(view, contract, &key, since_ms))
     }
 
     fn simulate_as(
@@ -199,7 +237,8 @@ impl NodePort for SharedPort {
         officer: OnBehalf,
         calls: Vec<OfficerCall>,
     ) -> BoxFuture<'_, Vec<Result<(), NodeError>>> {
-        async move { self.simulate(self.sign(officer, calls).await).await }.boxed()
+        async move { self.simulate(self.sign(officer, with_random_nonces(calls)).await).await }
+            .boxed()
     }
 
     fn transaction(&self, id: TransactionId) -> BoxFuture<'_, Result<TransactionView, NodeError>> {

@@ -129,11 +129,18 @@ impl BenefitAnswer {
         (self.reason, self.is_withheld())
     }
 
-    /// Applies the member's decision on the operator to a benefit that is otherwise due.
-    fn after_withholdings(self, query: &BenefitQuery, all: &Withholdings) -> BenefitAnswer {
+    /// Applies the party's decisions on the operator, and on the question's other `tags`, to a benefit that is otherwise due.
+    fn after_withholdings(
+        self,
+        party: &str,
+        tags: impl Iterator<Item = Hash>,
+        all: &Withholdings,
+    ) -> BenefitAnswer {
         let due = self.authorization.as_ref().filter(|_| self.is_due());
-        let deciding =
-            due.and_then(|it| all.deciding(&it.authorization.operator, &query.member, self.as_of));
+        let deciding = due.map(|it| it.authorization.operator).and_then(|own| {
+            let governing = all.governing(own, tags, party, self.as_of);
+            governing.or_else(|| all.deciding(&own, party, self.as_of))
+        });
         let Some(decision) = deciding.map(|it| &it.decision) else { return self };
         let since_ms = Some(decision.effective_ms);
         match decision.is_withheld {
@@ -196,11 +203,11 @@ pub fn benefit_with(
         Ok(since_ms) => since_ms,
         Err(refused) => return answer(refused, None),
     };
-    authorizations
-        .iter()
-        .filter(|it| it.authorization.member == query.partner)
+    let issued = authorizations.iter().filter(|it| it.authorization.member == query.partner);
+    let tags = issued.clone().map(|it| it.authorization.operator).chain([query.tag]);
+    issued
         .map(|it| answer(judge(query, mra, it, in_force_ms), Some(it.clone())))
-        .map(|it| it.after_withholdings(query, withholdings))
+        .map(|it| it.after_withholdings(&query.member, tags.clone(), withholdings))
         .max_by_key(BenefitAnswer::rank)
         .unwrap_or_else(|| answer((BenefitReason::UnknownOperator, None), None))
 }

@@ -138,6 +138,10 @@ impl ProvenOperators {
         histories.filter_map(|history| standing(history, as_of)).filter(is_reached).collect()
     }
 
+    fn is_withheld(&self, tag: Hash, party: &str, as_of: AsOf) -> bool {
+        self.removals.withholdings().governing(tag, [], party, as_of).is_some()
+    }
+
     /// Evaluates a query under an arrangement. Pass `None` for an arrangement that is proven absent.
     pub fn decide(&self, mra: Option<&Mra>, question: &Question) -> Decision {
         let Question { tag, as_of, .. } = *question;
@@ -157,6 +161,10 @@ impl ProvenOperators {
             let reached = self.authorizations(tag, Some(party), as_of);
             for &issuer in issuers.iter().filter(|it| is_exact || **it != party) {
                 let issued = reached.iter().filter(|it| it.authorization.member == *issuer);
+                // The question about a withheld tag has the same results, except that none is due.
+                let tags = issued.clone().map(|it| it.authorization.operator).chain([tag]);
+                let withheld = tags.filter(|it| self.is_withheld(*it, party, as_of)).min();
+                let question = Question { tag: withheld.unwrap_or(tag), ..question.clone() };
                 let mut issued: Vec<_> = issued.cloned().map(Some).collect();
                 if issued.is_empty() {
                     issued.push(None);
@@ -166,7 +174,10 @@ impl ProvenOperators {
                 results.extend(issued.into_iter().filter_map(evaluate));
             }
         }
+        results.iter_mut().for_each(|it| it.query.tag = tag);
         let evaluated = results.len();
+        // The omitted listing may hold a withholding.
+        results.retain(|it| !it.answer.is_due() || self.histories.contains_key(&tag));
         results.retain(|Eligibility { query, answer, .. }| {
             answer.reason <= BenefitReason::MraEnded
                 || ![&query.member, &query.partner].iter().any(|it| self.removals.is_unproven(it))

@@ -7,7 +7,7 @@ use super::{
     SupplyChainRole,
     eligibility::{Eligibility, Question},
 };
-use crate::{identity::MemberId, proof::Removals};
+use crate::{hash::Hash, identity::MemberId, proof::Removals};
 
 /// A query for whether a party owes benefits to an operator. An absent type or role matches any value.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -71,7 +71,13 @@ impl Inquiry {
         mras: &[Mra],
         removals: &Removals,
     ) -> Option<Verdict> {
-        let verdicts = authorizations.iter().map(|it| self.of_one(it, mras, removals));
+        let tags = authorizations.iter().map(|it| it.authorization.operator);
+        let verdicts = authorizations.iter().map(|it| {
+            let own = it.authorization.operator;
+            let withheld =
+                removals.withholdings().governing(own, tags.clone(), &self.party, self.as_of);
+            self.of_one(it, withheld.map_or(own, |it| it.decision.operator), mras, removals)
+        });
         verdicts.max_by_key(|verdict| {
             let (reason, it) = (verdict.closest().map(BenefitAnswer::rank), &verdict.authorization);
             let is_valid = removals.authorization(it, self.as_of).0 == Standing::Valid.name();
@@ -81,15 +87,16 @@ impl Inquiry {
         })
     }
 
+    /// Decides on one authorization, in a question about `tag`.
     fn of_one(
         &self,
         standing: &StandingAuthorization,
+        tag: Hash,
         mras: &[Mra],
         removals: &Removals,
     ) -> Verdict {
         let issuer = &standing.authorization.member;
-        let (mut question, is_own) =
-            (Question::new(standing.authorization.operator, self.as_of), *issuer == self.party);
+        let (mut question, is_own) = (Question::new(tag, self.as_of), *issuer == self.party);
         (question.aeo_type, question.role) = (self.aeo_type, self.role);
         let is_shared = |it: &&Mra| {
             !is_own && [&self.party, issuer].iter().all(|id| it.terms.parties.contains(id))

@@ -50,6 +50,9 @@ pub struct ChangeWithholding {
     /// The member's control result on which the decision rests.
     #[n(5)]
     pub result: Option<RecordId>,
+    /// The number of the member's decisions on the operator that the author saw. The call is refused if there are others.
+    #[n(6)]
+    pub follows: Option<u32>,
 }
 
 /// A party's decision to withhold or to lift. Also the payload of the events `aeo.withheld` and `aeo.lifted`.
@@ -107,8 +110,12 @@ impl RecordedWithholding {
 pub fn read_log(record: &Record) -> Option<Vec<RecordedWithholding>> {
     let RecordValue::Log(entries) = &record.value else { return None };
     let components: Vec<_> = record.key.components().collect();
-    matches!(&components[..], [kind, _, _, last] if kind == HISTORY && last == WITHHELD)
-        .then(|| entries.iter().map(RecordedWithholding::read).collect())?
+    let [kind, tag, party, last] = &components[..] else { return None };
+    let read = |entry| {
+        RecordedWithholding::read(entry)
+            .filter(|it| it.decision.operator.0 == tag[..] && it.decision.party.as_bytes() == party)
+    };
+    (kind == HISTORY && last == WITHHELD).then(|| entries.iter().map(read).collect())?
 }
 
 /// Decisions by operator and party.
@@ -145,6 +152,20 @@ impl Withholdings {
         as_of: AsOf,
     ) -> Option<&RecordedWithholding> {
         self.logs.get(operator)?.get(party)?.iter().rfind(|it| it.applies(as_of))
+    }
+
+    /// Returns the party's withholding in force for an authorization of the operator `own`, to which a question has led. The
+    /// `others` are the further tags of that question: an alias must not make a withheld identifier eligible.
+    pub fn governing(
+        &self,
+        own: Hash,
+        others: impl IntoIterator<Item = Hash>,
+        party: &str,
+        as_of: AsOf,
+    ) -> Option<&RecordedWithholding> {
+        let withheld = |tag| self.deciding(&tag, party, as_of).filter(|it| it.decision.is_withheld);
+        let others = others.into_iter().filter_map(withheld);
+        withheld(own).or_else(|| others.min_by_key(|it| it.decision.operator))
     }
 
     /// Returns the withholdings in force for an operator, by party.

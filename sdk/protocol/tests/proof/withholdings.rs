@@ -207,6 +207,49 @@ fn list(world: &World, verifier: &Verifier) -> Value {
 }
 
 #[test]
+fn an_alias_does_not_make_a_withheld_identifier_eligible() {
+    let (mut world, mode) = (world(), aeo::AliasMode::Sender);
+    for (from, to) in [("valid", "silent"), ("silent", "valid")] {
+        let (alias, operator) = (operator(from), operator(to));
+        let periods = vec![aeo::Period { from_ms: day(39), until_ms: None, mode }];
+        let value = aeo::Alias {
+            alias,
+            operator,
+            member: "uy-dna".into(),
+            mode,
+            identifier: None,
+            periods,
+        };
+        let key = key(&format!("i/{from}")).component(b"uy-dna").unwrap();
+        let value = precinto_protocol::proof::RecordValue::Plain(cbor::encode(&value).into());
+        world.state.insert(key.component(operator.as_bytes()).unwrap(), value);
+    }
+    world.close();
+    let read =
+        |listings: &str| ProvenOperators::read(&bundle(&world, listings.split(' ').map(key)), AEO);
+    let open = arrangements().into_iter().find(|it| it.id == "open");
+    let all = read("h/valid i/valid h/silent i/silent");
+    for name in ["valid", "silent"] {
+        for (known, reason) in
+            [(38, if name == "valid" { "withheld" } else { "due" }), (40, "withheld")]
+        {
+            let asked = question(name, &format!("known={known} effective=38 party=br-rfb"));
+            assert_eq!(all.decide(open.as_ref(), &asked).reason_name(), reason, "{name} {known}");
+            let reached = all.authorizations(asked.tag, Some("br-rfb"), asked.as_of);
+            let verdict = Inquiry::new("br-rfb".into(), asked.as_of).verdict(
+                &reached,
+                open.as_slice(),
+                all.removals(),
+            );
+            assert_eq!(verdict.unwrap().reason(), reason, "{name} {known}");
+        }
+    }
+    let asked = question("valid", "known=40 effective=40 party=br-rfb");
+    let omitted = read("i/valid h/silent").decide(open.as_ref(), &asked);
+    assert!(!omitted.complete && omitted.reason_name() != "due");
+}
+
+#[test]
 fn every_kind_of_proof_shows_a_withholding_at_its_party_alone() {
     let world = world();
     let trust = Trust::in_genesis(&world.genesis);

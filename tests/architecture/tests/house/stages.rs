@@ -2,10 +2,10 @@
 
 use crate::{cargo::root, scripts::run, sources};
 
-/// Replaces the build, the stages' scripts, `cargo`, `npm` and `precinto` with scripts that append their command to the file
+/// Replaces the build, the stages' scripts, `cargo`, `npm`, `python3` and `precinto` with scripts that append their command to the file
 /// `calls`, and fail if that command matches `$FAILING`. `cargo metadata` lists three test targets.
 const RECORD_CALLS: &str = r#"mkdir -p bin target/debug && PATH=$PWD/bin:$PATH
-for it in bin/{cargo,npm} target/debug/precinto scripts/{build,compat,lint,python,typescript}.sh tests/security/schemathesis.sh; do
+for it in bin/{cargo,npm,python3} target/debug/precinto scripts/{build,compat,lint,python,typescript}.sh tests/security/schemathesis.sh; do
   cat >$it <<'END' && chmod +x $it
 #!/bin/bash
 echo "${0##*/} $*" >>calls
@@ -26,6 +26,7 @@ fn a_failure_in_any_concurrent_stage_fails_the_tests() {
         ("test", "compat.sh *"),
         ("test", "schemathesis.sh *"),
         ("test", "npm *"),
+        ("test", "python3 *"),
         ("test", "cargo metadata *"),
         ("test", "cargo * --lib *"),
         ("test", "cargo * --doc"),

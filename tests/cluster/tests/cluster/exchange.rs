@@ -279,6 +279,7 @@ async fn images_are_copied_to_the_other_node_of_their_owner() {
     assert_eq!(proposed.unwrap().results[0].id, Some(filed));
 
     crate::corrections::an_approval_does_not_undo_a_change_at_another_node(&network).await;
+    crate::failover::a_key_and_a_cursor_hold_at_both_nodes(&network).await;
 }
 
 #[tokio::test]

@@ -372,7 +372,9 @@ async fn a_consumer_of_the_feed_equals_the_node() {
     assert!(!history.consumer.items.contains_key(&key));
 }
 
-async fn only_the_owner_counts_a_result_that_is_shared_for_training(history: &History) {
+async fn only_the_owner_counts_a_result_that_is_shared_for_training(history: &mut History) {
+    // This agreement has the purpose, but its results name no firm.
+    history.agree(4, "nameless".into(), &["/operators"], "joint-operation", None).await;
     let network = &history.network;
     let path = format!("records/{TYPE}/{}?member=uy-dna", history.filed[0].1);
     let has_arrived = async || get(network, &path).await?["record"].is_object().then_some(());

@@ -26,6 +26,7 @@ mod evaluation;
 mod events;
 mod exchange;
 mod exporting;
+mod failover;
 mod feed;
 mod founding;
 mod fsck;

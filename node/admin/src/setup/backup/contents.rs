@@ -32,6 +32,9 @@ use crate::setup::successor::REQUEST_FILE;
 /// Directory of the plaintext tokens.
 pub(in crate::setup) const TOKENS: &str = "tokens";
 
+/// Directory of the idempotency keys. A copy would claim to have the keys of the writes after the backup.
+pub(in crate::setup) const KEY_JOURNAL: &str = "saved/idempotency";
+
 /// Entries of a node's directory that are added separately, or that belong to the old node alone.
 const RESERVED: [&str; 17] = [
     "audit.head",
@@ -173,7 +176,7 @@ impl Contents {
         let mut open = list(dir)?;
         open.retain(|(name, _)| !RESERVED.contains(&name.as_str()));
         while let Some((name, path)) = open.pop() {
-            if name.split('/').any(is_temporary) {
+            if name.split('/').any(is_temporary) || name == KEY_JOURNAL {
                 continue;
             }
             let Ok(real) = path.canonicalize() else {

@@ -125,12 +125,14 @@ fn a_backup_has_no_token_signing_key_or_earlier_backup() {
     create(old, &old.join("earlier"), &[], false).unwrap();
     symlink(old.join("tokens/admin"), old.join("token")).unwrap();
     symlink(old.join("keys/network.key"), old.join("key")).unwrap();
+    fs::create_dir_all(old.join("saved/idempotency")).unwrap();
+    fs::write(old.join("saved/idempotency/current"), "1\n").unwrap();
     let (_, warnings) = create(old, &scene.file, &[], false).unwrap();
     assert_eq!(warnings.len(), 3, "{warnings:?}");
     let archive = fs::read(&scene.file).unwrap();
     let archive = String::from_utf8_lossy(&archive);
     assert!(archive.contains(&text(old.join("keys/vault.key"))));
-    assert!(!archive.contains("node/earlier"));
+    assert!(!archive.contains("node/earlier") && !archive.contains("saved/idempotency"));
     let keys = ["keys/identity.key", "keys/network.key", "keys/attestation.key"];
     for secret in keys.into_iter().chain(["tokens/admin", "tokens/officer"]) {
         assert!(!archive.contains(&text(old.join(secret))), "{secret}");

@@ -50,7 +50,7 @@ pub struct Account {
     #[serde(default)]
     pub(super) tokens: Vec<ApiToken>,
     #[serde(with = "hash_text")]
-    pseudonym_seed: Hash,
+    pub(super) pseudonym_seed: Hash,
     /// Present if the account uses single sign-on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) sso: Option<SsoIdentity>,
@@ -148,6 +148,12 @@ impl Account {
         let mut pseudonym = [0; 16];
         pseudonym.copy_from_slice(&digest.as_bytes()[..16]);
         pseudonym
+    }
+
+    /// Returns a digest that only the nodes with this account can compute.
+    pub(crate) fn keyed_digest(&self, channel: &Hash, of: &Hash) -> Hash {
+        let parts = [&self.pseudonym_seed, channel, of].map(|it| &it.as_bytes()[..]);
+        tagged("precinto/keyed-call", &parts)
     }
 
     /// What it may do.

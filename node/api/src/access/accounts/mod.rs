@@ -7,6 +7,7 @@
 
 mod account;
 mod book;
+mod copy;
 mod file;
 mod password;
 pub(crate) mod restore;

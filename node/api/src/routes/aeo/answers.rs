@@ -164,6 +164,10 @@ pub(crate) struct StandingAnswer {
     issuer_left_ms: Option<u64>,
     #[serde(flatten)]
     own: OwnStanding,
+    /// The withholdings of the holder's benefits that were in force, by any party. They do not change the status.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    withheld_by: Vec<WithholdingAnswer>,
     /// With `names=true`: the operator's name and identifiers, if this node holds a record that the
     /// caller may read.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -180,6 +184,7 @@ impl StandingAnswer {
         StandingAnswer {
             issuer_left_ms: removals.removed_ms(&standing.authorization.member, as_of.known_ms),
             own: OwnStanding::behind(status, &standing),
+            withheld_by: withheld::by_partners(removals, &standing, as_of.times()),
             authorization: standing.authorization.into(),
             standing: status.into(),
             in_force: status == Standing::Valid.name(),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::{Json, extract::State};
+use axum::{Json, extract::State, http::StatusCode};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
@@ -38,6 +38,7 @@ pub(crate) struct BatchForm {
 /// unless every row is valid, and `skip-bad` submits the valid rows.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
+#[schema(default = "strict")]
 pub(crate) enum BatchMode {
     /// Submit nothing, only report bad rows.
     Check,
@@ -53,6 +54,10 @@ pub(crate) enum BatchMode {
 pub(crate) struct BatchAnswer {
     /// Number of rows whose transaction was accepted (and, with `wait`, not refused).
     accepted: usize,
+    /// Number of accepted rows whose transaction is not committed yet, and may never be. The batch is done only if this
+    /// is 0.
+    #[schema(required = false)]
+    pending: usize,
     /// Number of rows that were refused before or after submission.
     refused: usize,
     /// One result for each row, in the order of the request; null for a valid row that was not
@@ -66,14 +71,17 @@ pub(crate) struct BatchAnswer {
 /// rows.
 #[utoipa::path(
     post, path = "/v1/aeo/authorizations/batch", operation_id = "authorization_batch", tag = "aeo", params(WaitParams), request_body = BatchForm,
-    responses((status = 200, description = "The result of each row", body = BatchAnswer)),
+    responses(
+        (status = 200, description = "The result of each row", body = BatchAnswer),
+        (status = 202, description = "The requested wait has ended, but some rows are still pending", body = BatchAnswer),
+    ),
 )]
 pub(crate) async fn run(
     State(node): State<Arc<dyn NodePort>>,
     caller: Caller,
     ApiQuery(wait): ApiQuery<WaitParams>,
     ApiJson(form): ApiJson<BatchForm>,
-) -> Result<Json<BatchAnswer>, ApiError> {
+) -> Result<(StatusCode, Json<BatchAnswer>), ApiError> {
     let officer = caller.acting_as(ROLE, &node.channel())?;
     let limit = wait.limit()?;
     check_count(form.rows.len())?;
@@ -95,7 +103,9 @@ pub(crate) async fn run(
         });
         settled.map(|row| Some(row.map(TransactionAnswer::from).into())).collect()
     };
-    Ok(Json(BatchAnswer::new(results)))
+    let answer = BatchAnswer::new(results);
+    let is_late = limit.is_some() && answer.pending > 0;
+    Ok((if is_late { StatusCode::ACCEPTED } else { StatusCode::OK }, Json(answer)))
 }
 
 impl BatchAnswer {
@@ -105,6 +115,7 @@ impl BatchAnswer {
         };
         BatchAnswer {
             accepted: count(|row| matches!(row, ItemAnswer::Transaction(_))),
+            pending: count(|row| matches!(row, ItemAnswer::Transaction(it) if !it.is_final())),
             refused: count(|row| matches!(row, ItemAnswer::Refused { .. })),
             results,
         }

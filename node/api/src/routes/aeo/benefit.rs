@@ -172,7 +172,7 @@ pub(crate) async fn benefit(
     });
     // An arrangement can refuse before any authorization is examined, and the proof still names the operator.
     let of_issuer = reached.iter().filter(|it| it.authorization.member == query.partner);
-    let keys: Vec<_> = of_issuer.map(|it| key(&it.authorization)).collect();
+    let keys: Vec<_> = of_issuer.clone().map(|it| key(&it.authorization)).collect();
     let has_names = params.names && params.proof.is_some_and(|it| it != ProofParam::Bare);
     let names = Names::read(&state, &caller, has_names, keys.clone()).await;
     reading.record(names.audited(asked), at.height, usize::from(answer.authorization.is_some()))?;
@@ -197,7 +197,8 @@ pub(crate) async fn benefit(
     }
     let as_of = AsKnown::new(at, answer.as_of);
     let left_ms = |member| removals.removed_ms(member, as_of.times().recorded_ms);
-    let withheld = |it| withheld::in_force(&removals, it, &query.member, answer.as_of);
+    let tags = of_issuer.map(|it| it.authorization.operator).chain([query.tag]);
+    let withheld = |it| withheld::in_force(&removals, it, tags, &query.member, answer.as_of);
     let answer = BenefitAnswer {
         withheld: answer.authorization.as_ref().and_then(withheld),
         due: answer.is_due(),

@@ -117,7 +117,7 @@ pub(crate) async fn eligibility(
     let arrangements = shared.iter().filter_map(evaluate).map(Into::into).collect();
     reading.record(asked, at.height, 1)?;
     let issuer_left_ms = removals.removed_ms(issuer, as_of.recorded_ms);
-    let withheld = withheld::in_force(&removals, &standing, &party, as_of);
+    let withheld = withheld::in_force(&removals, &standing, [], &party, as_of);
     Ok(Json(EligibilityAnswer {
         arrangements,
         withheld,

@@ -19,6 +19,7 @@ use super::{forms::call, versions::History};
 use crate::{
     codes,
     error::ApiError,
+    idempotency::is_keyed,
     model::ConsistencyParam,
     ports::port::{NodePort, OfficerCall},
     routes::common::calls::ask,
@@ -99,7 +100,8 @@ pub(super) async fn status_change(
 }
 
 fn guarded<T: Encode<()>>(action: Action, args: T, guard: Guard) -> OfficerCall {
-    if guard == Guard::default() {
+    // The node adds the version to a keyed change.
+    if guard == Guard::default() && !is_keyed() {
         call(action.name(), &args)
     } else {
         call(action.name(), &(args, guard))

@@ -1,13 +1,15 @@
 //! Filing (`POST /v1/records/{type}`) and withdrawing records.
 //!
-//! The handler passes the documents through `idempotency` to `RecordsPort::file`, and can wait for the transactions.
+//! The handler passes the documents through `idempotency` to `RecordsPort::file`, and waits for the transactions.
 //! The server's `services::records` validates each document, stores it in the vault and notarizes it. A partner's node
 //! sees the version on the ledger, fetches it under an agreement (`services::exchange`), and lists it in its `feed`.
 
 use std::sync::Arc;
 
 use axum::{Json, extract::State};
-use precinto_protocol::{identity::Role, records::WithdrawalReason};
+use precinto_protocol::{
+    identity::Role, outcome::Status, records::WithdrawalReason, transaction::TransactionId,
+};
 use precinto_records::{Problem as Fault, RecordType};
 use serde::{Deserialize, Serialize};
 use serde_json::{json, value::RawValue};
@@ -19,7 +21,10 @@ use crate::{
     clock::now_rfc3339,
     codes,
     error::{ApiError, Problem},
-    http::extract::{ApiJson, ApiPath, ApiQuery},
+    http::{
+        extract::{ApiJson, ApiPath, ApiQuery},
+        limits::DEFAULT_WAIT,
+    },
     idempotency::{change_record, change_records},
     model::{TransactionAnswer, WaitFor, WaitParams},
     ports::{
@@ -72,8 +77,7 @@ pub(crate) struct RecordsForm {
 /// The results of a filing request.
 #[derive(Serialize, ToSchema)]
 pub(crate) struct FiledAnswer {
-    /// Number of valid documents. Unless `mode` is `check`, these documents are on the ledger or on
-    /// their way there.
+    /// Number of valid documents. Unless `mode` is `check`, these documents are on the ledger, or await approval.
     good: usize,
     /// Number of documents that were refused.
     refused: usize,
@@ -85,7 +89,7 @@ pub(crate) struct FiledAnswer {
 #[derive(Default, Serialize, ToSchema)]
 pub(crate) struct FilingAnswer {
     /// Outcome: `good` (valid, only checked), `unchanged` (the ledger already has the same content),
-    /// `filed`, `proposed` (awaits four-eyes approval) or `refused`.
+    /// `filed` (its transaction is committed), `proposed` (awaits four-eyes approval) or `refused`.
     outcome: &'static str,
     /// Id of the record.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -145,7 +149,7 @@ impl FilingAnswer {
         }
     }
 
-    /// Of what is on its way to the ledger or there already, or waits for approval.
+    /// Describes a change that is on the ledger, or awaits approval.
     fn taken(filed: &Filed, sent: Option<TransactionView>) -> FilingAnswer {
         FilingAnswer {
             outcome: match (&sent, &filed.proposal) {
@@ -174,8 +178,10 @@ impl FiledAnswer {
 /// The node stores the documents and writes their commitments to the ledger. A document with a known
 /// reference becomes a new version of that record. Filing is idempotent: a document with the same
 /// content as the newest version changes nothing, and one that is still pending gets the first transaction, so a
-/// request can be repeated. A document that repeats a
-/// replaced version is refused with `earlier-version`, unless `follows` names the newest version.
+/// request can be repeated. A document that repeats a replaced version is refused with `earlier-version`, unless
+/// `follows` names the newest version.
+///
+/// The node always waits for the commit. If the time runs out first, the request fails with `request-timeout`: repeat it.
 #[utoipa::path(
     post, path = "/v1/records/{type}", operation_id = "file_records", tag = "records",
     params(("type" = String, Path, description = "Record type: `control-result`, `reference-data`, `reference-table`, `document`, `aeo` or `model`"), FileParams),
@@ -246,14 +252,37 @@ pub(crate) async fn file(
     Ok(Json(FiledAnswer::new(results)))
 }
 
-/// What became of changes after the wait that was asked for.
+/// Waits for the transactions of changes, also if the client has not asked for that.
+///
+/// # Errors
+/// `request-timeout` while one is not final: a successful response must not pass for a filing that the ledger may never get.
+async fn await_final(
+    node: &dyn NodePort,
+    ids: Vec<TransactionId>,
+    limit: Option<Wait>,
+) -> Result<Vec<TransactionView>, ApiError> {
+    let limit = limit.unwrap_or(Wait { attested: false, within: DEFAULT_WAIT });
+    let views = settle_each(node, ids.into_iter().map(Ok).collect(), Some(limit)).await;
+    let views: Vec<_> = views.into_iter().collect::<Result<_, _>>()?;
+    let open = views.iter().filter(|it| matches!(it.status, Status::Pending | Status::Unknown));
+    let (open, all) = (open.count(), views.len());
+    if open == 0 {
+        return Ok(views);
+    }
+    let detail =
+        format!("{open} of {all} changes of records are not committed yet, and may never be");
+    let hint = "Repeat the same request until it succeeds; a repetition files nothing twice.";
+    Err(ApiError::new(codes::REQUEST_TIMEOUT, detail).with_hint(hint).retryable())
+}
+
+/// Returns the final results of changes.
 pub(super) async fn settle(
     node: &dyn NodePort,
     filed: Vec<Result<Filed, Unfiled>>,
     limit: Option<Wait>,
 ) -> Result<Vec<FilingAnswer>, ApiError> {
     let sent = filed.iter().filter_map(|it| it.as_ref().ok()?.transaction);
-    let mut settled = settle_each(node, sent.map(Ok).collect(), limit).await.into_iter();
+    let mut settled = await_final(node, sent.collect(), limit).await?.into_iter();
     let mut results = Vec::with_capacity(filed.len());
     for filed in filed {
         results.push(match filed {
@@ -261,7 +290,7 @@ pub(super) async fn settle(
             Err(unfiled) => FilingAnswer::refused(&unfiled.into()),
             Ok(filed) => {
                 let sent = filed.transaction.map(|_| settled.next().ok_or_else(miscounted));
-                let sent = sent.transpose()?.transpose()?;
+                let sent = sent.transpose()?;
                 match sent.as_ref().and_then(ApiError::of_transaction) {
                     Some(error) => FilingAnswer::refused(&error),
                     None => FilingAnswer::taken(&filed, sent),
@@ -331,14 +360,13 @@ pub(crate) async fn withdraw(
     settle_one(&*node, &filed, limit).await.map(Json)
 }
 
-/// Waits for one change as requested. A refusal by the ledger is an error.
+/// Waits for one change. A refusal by the ledger is an error.
 pub(in crate::routes) async fn settle_one(
     node: &dyn NodePort,
     filed: &Filed,
     limit: Option<Wait>,
 ) -> Result<FilingAnswer, ApiError> {
-    let sent = filed.transaction.map(Ok).into_iter().collect();
-    let sent = settle_each(node, sent, limit).await.pop().transpose()?;
+    let sent = await_final(node, Vec::from_iter(filed.transaction), limit).await?.pop();
     match sent.as_ref().and_then(ApiError::of_transaction) {
         Some(refused) => Err(refused),
         None => Ok(FilingAnswer::taken(filed, sent)),

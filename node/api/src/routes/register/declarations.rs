@@ -2,7 +2,7 @@
 
 use axum::{Json, extract::State};
 use precinto_protocol::aeo::{self, SupplyChainRole, verdict::Inquiry};
-use precinto_records::{Problem as Fault, RecordType, parse_time, read_declaration};
+use precinto_records::{MAX_PROBLEMS, Problem as Fault, RecordType, parse_time, read_declaration};
 use precinto_register::{Checked, Checker, Matching, Shipment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, value::RawValue};
@@ -87,6 +87,10 @@ struct DeclarationEligibility {
     /// The validation errors of a refused declaration.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     faults: Vec<FaultAnswer>,
+    /// The invalid values of a declaration that was checked nevertheless. An invalid identifier matches nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(required = false)]
+    warnings: Vec<FaultAnswer>,
 }
 
 /// The result for one operator of a declaration.
@@ -94,7 +98,8 @@ struct DeclarationEligibility {
 struct OperatorEligibility {
     /// The operator's role in the declaration.
     role: String,
-    /// The supply chain role that was checked. Absent for a seller or a buyer, whom no authorization covers as such.
+    /// The supply chain role that was checked. Absent for a seller, buyer, consignor or consignee, whom no
+    /// authorization covers as such.
     #[serde(skip_serializing_if = "Option::is_none")]
     checked_as: Option<&'static str>,
     /// The result; absent if the operator was not checked.
@@ -109,8 +114,8 @@ struct Declared(String, u64, Vec<(String, Option<(SupplyChainRole, Checked)>)>);
 ///
 /// The body is that of `/v1/analytics/score`, and no model is needed. The scheme `tin` also takes a national tax number
 /// with its country in front, and the scheme `aeo` an authorization number. A declarant is checked as a broker, and a
-/// courier as a parcel operator. An invalid declaration in a list gets `faults`; an invalid single declaration is
-/// refused with `invalid-field`. The node stores no declaration.
+/// courier as a parcel operator. An invalid identifier or code gives only `warnings`. Any other invalid declaration
+/// gets `faults` in a list, and is refused with `invalid-field` alone. The node stores no declaration.
 #[utoipa::path(
     post, path = "/v1/aeo/eligibility", operation_id = "check_declarations", tag = "aeo", params(DeclarationsParams), request_body = ScoreForm,
     responses((status = 200, description = "The results", body = DeclarationsEligibility)),
@@ -126,7 +131,7 @@ pub(crate) async fn check(
     let is_single = list.is_none();
     let texts = list.unwrap_or_else(|| vec![body]);
     check_count(texts.len())?;
-    let read: Vec<_> = texts.iter().map(|it| read_declaration(it.get().as_bytes())).collect();
+    let (read, warnings): (Vec<_>, Vec<_>) = texts.iter().map(|it| read(it.get())).unzip();
     if let (true, Some(Err(faults))) = (is_single, read.first()) {
         let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
         return Err(ApiError::new(codes::INVALID_FIELD, faults.join("; ")));
@@ -181,6 +186,9 @@ pub(crate) async fn check(
         }
     };
     let mut declarations: Vec<_> = declared.into_iter().map(answer).collect();
+    for (declaration, warnings) in declarations.iter_mut().zip(warnings) {
+        declaration.warnings = warnings.into_iter().map(Into::into).collect();
+    }
     let pairs = declarations.iter_mut().zip(matches.into_iter().flatten());
     for (declaration, (total, found)) in pairs.filter(|it| it.0.faults.is_empty()) {
         let answer = |Matching { finding, matched }| MatchedFinding {
@@ -196,6 +204,24 @@ pub(crate) async fn check(
         unpermitted: state.feed.findings.unpermitted(params.findings).await?,
         as_of: AsOf::new(&*state.node, height, time_ms),
     }))
+}
+
+/// Reads a declaration, and returns it with the invalid values on which no other operator's result depends.
+fn read(text: &str) -> (Result<Value, Vec<Fault>>, Vec<Fault>) {
+    use precinto_records::Fault::{CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm};
+    let is_local = |it: &Fault| {
+        [CheckDigit, EntryTwice, TooLong, UnknownCode, WrongForm].contains(&it.code)
+            && !["", "/accepted", "/operators"].contains(&it.pointer.as_str())
+    };
+    match read_declaration(text.as_bytes()) {
+        Err(faults) if faults.len() < MAX_PROBLEMS && faults.iter().all(is_local) => {
+            match serde_json::from_str(text) {
+                Ok(declaration) => (Ok(declaration), faults),
+                Err(_) => (Err(faults), Vec::new()),
+            }
+        }
+        read => (read, Vec::new()),
+    }
 }
 
 /// Returns the number of each declaration's findings, and the first of them.

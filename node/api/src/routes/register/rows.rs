@@ -158,12 +158,13 @@ impl Rows {
     pub(crate) fn verdict(&self, verdict: Verdict) -> (AuthorizationRow, DecisionAnswer) {
         let (eligible, reason) = (verdict.is_due(), verdict.reason());
         let (of, party) = (&verdict.authorization, verdict.arrangements.first());
-        let withheld = party
-            .and_then(|it| withheld::in_force(&self.removals, of, &it.query.member, self.as_of));
-        let all = self.removals.withholdings().in_force(of.authorization.operator, self.as_of);
-        let partners =
-            all.filter(|it| verdict.is_own && it.decision.party != of.authorization.member);
-        let withheld_by = partners.map(withheld::answer).collect();
+        let withheld = party.and_then(|it| {
+            withheld::in_force(&self.removals, of, [it.query.tag], &it.query.member, self.as_of)
+        });
+        let withheld_by = match verdict.is_own {
+            true => withheld::by_partners(&self.removals, of, self.as_of),
+            false => Vec::new(),
+        };
         let arrangements = verdict.arrangements.into_iter().map(Into::into).collect();
         (
             self.authorization(verdict.authorization),

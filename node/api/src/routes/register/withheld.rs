@@ -5,6 +5,7 @@ use precinto_protocol::{
     aeo::{
         AsOf, Standing, StandingAuthorization, verdict::Inquiry, withholding::RecordedWithholding,
     },
+    hash::Hash,
     proof::Removals,
 };
 use precinto_register::Checker;
@@ -109,15 +110,27 @@ pub fn answer(entry: &RecordedWithholding) -> WithholdingAnswer {
     }
 }
 
-/// Returns the withholding in force at `party` for the holder of an authorization.
+/// Returns the withholding in force at `party` for the holder of an authorization, or for the question's `other` tags.
 pub(in crate::routes) fn in_force(
     removals: &Removals,
     of: &StandingAuthorization,
+    other: impl IntoIterator<Item = Hash>,
     party: &str,
     as_of: AsOf,
 ) -> Option<WithholdingAnswer> {
-    let deciding = removals.withholdings().deciding(&of.authorization.operator, party, as_of);
-    deciding.filter(|it| it.decision.is_withheld && of.authorization.member != party).map(answer)
+    let governing =
+        removals.withholdings().governing(of.authorization.operator, other, party, as_of);
+    governing.filter(|_| of.authorization.member != party).map(answer)
+}
+
+/// Returns the withholdings in force for the holder of an authorization, by all parties except its issuer.
+pub(in crate::routes) fn by_partners(
+    removals: &Removals,
+    of: &StandingAuthorization,
+    as_of: AsOf,
+) -> Vec<WithholdingAnswer> {
+    let all = removals.withholdings().in_force(of.authorization.operator, as_of);
+    all.filter(|it| it.decision.party != of.authorization.member).map(answer).collect()
 }
 
 /// Lists the withholdings of operators' benefits by all members.

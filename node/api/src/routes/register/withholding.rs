@@ -98,7 +98,8 @@ async fn decide(
     let register = state.search.register().await?;
     let (operator, mra) = operator(&register, &node.member(), form.member.as_deref(), &number)?;
     drop(register);
-    let args = ChangeWithholding { operator, mra, effective_ms, class, reference, result };
+    let args =
+        ChangeWithholding { operator, mra, effective_ms, class, reference, result, follows: None };
     let call =
         OfficerCall { contract: CONTRACT.into(), method: method.into(), args: cbor::encode(&args) };
     run(node, supervisor, wait, call).await

@@ -90,7 +90,8 @@ pub(super) fn warn_of_unpermitted(response: &Value) {
     if let Some(partners) = unpermitted(response) {
         output::notice(format_args!(
             "warning: no agreement permits alerts from the results of {partners}, so the findings leave them out. Alerts \
-             need the purpose mutual-recognition or joint-operation"
+             need an agreement in force for mutual-recognition or joint-operation that shares /operators. No agreement that \
+             withholds fewer fields, or as many, may withhold /operators"
         ));
     }
 }

@@ -7,6 +7,7 @@ use precinto_client::{
     types::{CheckedDeclaration, Fault},
 };
 use precinto_records::{Problem, read_declaration};
+use serde::Deserialize;
 use serde_json::{json, value::RawValue};
 
 use super::{changes::finding_cells, check::cells};
@@ -65,6 +66,13 @@ pub(super) async fn run(
                 document.place,
                 output::plain(hint)
             ));
+        }
+    }
+    for (at, document) in documents.iter().enumerate() {
+        let warnings = Option::<Vec<Fault>>::deserialize(&checked.json[at]["warnings"])?;
+        for Fault { pointer, code, hint } in warnings.unwrap_or_default() {
+            let (line, hint) = (&document.place, output::plain(&hint));
+            output::notice(format_args!("warning: line {line}: {pointer:?} {hint} [{code}]"));
         }
     }
     let is_unanswered = |it: &CheckedDeclaration| it.faults.is_empty() && it.findings.is_none();

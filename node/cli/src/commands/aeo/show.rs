@@ -1,5 +1,7 @@
 //! `aeo show`: one operator and its authorizations.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use precinto_client::{
     Client, ClientError, Consistency, ProofOf,
@@ -16,6 +18,7 @@ use super::{
         wrong_arguments,
     },
     scheduled::{Schedule, describe},
+    withholding,
 };
 use crate::{
     commands::network::print_as_of,
@@ -103,6 +106,8 @@ impl Shown<'_> {
             output::json(&answer);
         } else {
             print_found(&answer, &schedules);
+            let operators = answer.json["operators"].as_array().into_iter().flatten();
+            operators.for_each(|it| print_withholdings(&it["authorizations"]));
             print_former(
                 self.client,
                 authorizations(&answer).map(|it| &it.public.authorization.member).collect(),
@@ -165,6 +170,7 @@ impl Shown<'_> {
                 output::table(&standings(found.iter()));
                 schedules.iter().for_each(Schedule::print);
                 print_as_known(as_of);
+                print_withholdings(&found.json);
                 print_former(
                     self.client,
                     found.iter().map(|it| &it.public.authorization.member).collect(),
@@ -226,6 +232,14 @@ fn print_found(answer: &DetailedFound, schedules: &[Schedule]) {
         }
     }
     print_as_known(&answer.as_of);
+}
+
+/// Prints each withholding that a JSON array of authorizations names, once.
+fn print_withholdings(authorizations: &serde_json::Value) {
+    let all = authorizations.as_array().into_iter().flatten().flat_map(withholding::describe_in);
+    for it in BTreeSet::from_iter(all) {
+        output::line(format_args!("{it}"));
+    }
 }
 
 /// Authorizations as a table.

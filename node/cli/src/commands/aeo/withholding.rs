@@ -2,7 +2,7 @@
 
 use clap::Args;
 use precinto_client::{Client, Request, types::TransactionAnswer};
-use precinto_protocol::aeo::ReasonClass;
+use precinto_protocol::aeo::{Date, ReasonClass};
 use precinto_wire::withholdings::{
     WithheldAuthorization, WithholdingAnswer, WithholdingForm, WithholdingRow, WithholdingsAnswer,
 };
@@ -158,11 +158,12 @@ fn warn_of_uncovered(row: &WithholdingRow) {
     for it in &row.uncovered {
         output::notice(format_args!(
             "warning: the holder of {withheld} stays eligible through {}, which has another identifier. To withhold that \
-             too, run: precinto aeo withhold {} --issuer {} --reason {}",
+             too, run: precinto aeo withhold {} --issuer {} --reason {} --effective {}",
             title(it),
             it.number,
             it.member,
-            row.last.class
+            row.last.class,
+            Date::of_ms(row.last.effective_ms)
         ));
     }
 }

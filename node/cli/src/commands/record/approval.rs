@@ -68,6 +68,15 @@ impl Decision {
             let answer = client.approve_records(kind, &proposals, Some(WAIT)).received().await?;
             results.gather(answer, "results", |it| &mut it.results);
         }
+        if results.iter().any(super::file::is_pending) {
+            let hint = "check the records with `precinto record list` after five minutes";
+            return Err(Failure::retry(
+                "not-final",
+                "the approved records are not final yet",
+                hint,
+            )
+            .into());
+        }
         let refused = results.iter().any(|it| it.outcome == "refused");
         if json {
             output::json(&results);

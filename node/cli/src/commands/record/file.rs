@@ -301,6 +301,11 @@ pub(crate) fn is_fit(text: &str) -> bool {
     text.len() <= MAX_RECORD_BYTES && serde_json::from_str::<&RawValue>(text).is_ok()
 }
 
+/// Whether a node before release 0.5 reports a change as filed, although its transaction is not committed.
+pub(super) fn is_pending(filing: &Filing) -> bool {
+    filing.outcome == "filed" && filing.transaction.as_ref().is_some_and(|it| it.height.is_none())
+}
+
 impl Refused {
     /// If that is what became of a document.
     fn of(place: Place, Filing { outcome, faults, error, .. }: Filing) -> Option<Refused> {
@@ -311,9 +316,7 @@ impl Refused {
 impl Report {
     fn add(&mut self, place: Place, filing: Filing, only: bool) {
         match filing.outcome.as_str() {
-            "filed" if filing.transaction.as_ref().is_some_and(|it| it.height.is_none()) => {
-                self.pending += 1;
-            }
+            _ if is_pending(&filing) => return self.pending += 1,
             "filed" => self.filed += 1,
             "unchanged" => self.unchanged += 1,
             "proposed" => self.proposed += 1,

@@ -1,6 +1,6 @@
 //! Signing with the node's identity: for itself, and for officers who are logged in.
 
-use precinto_api::{NodeError, OfficerCall};
+use precinto_api::{NodeError, OfficerCall, keyed::Nonce};
 use precinto_execution::{Registry, StateView};
 use precinto_protocol::{
     hash::Hash,
@@ -36,6 +36,16 @@ impl NodeSigner {
         call: OfficerCall,
         state: &dyn StateView,
     ) -> Result<Vec<u8>, NodeError> {
+        self.sign_with(officer, (keyfile::random(), call), state)
+    }
+
+    /// Like [`NodeSigner::sign`], with the call's nonce.
+    pub(in crate::node) fn sign_with(
+        &self,
+        officer: Option<OnBehalf>,
+        (nonce, call): (Nonce, OfficerCall),
+        state: &dyn StateView,
+    ) -> Result<Vec<u8>, NodeError> {
         let contract = Registry::new(state).contract(&call.contract);
         let contract = contract
             .map_err(|error| NodeError::new(precinto_api::codes::INTERNAL, error.to_string()))?;
@@ -49,7 +59,7 @@ impl NodeSigner {
             contract_version: contract.version,
             method: call.method,
             args: call.args,
-            nonce: keyfile::random(),
+            nonce,
             expires_ms: wall_clock_ms() + EXPIRES_AFTER_MS,
             on_behalf: officer,
         };

@@ -3,7 +3,7 @@
 
 use std::time::Instant;
 
-use precinto_api::{NodeError, OfficerCall, codes};
+use precinto_api::{NodeError, OfficerCall, codes, keyed::Nonce};
 use precinto_core::{StatePort, intake::IntakeError};
 use precinto_protocol::{statement::OnBehalf, transaction::TransactionId};
 use tokio::sync::oneshot;
@@ -171,15 +171,19 @@ impl SharedPort {
     pub(super) async fn sign(
         &self,
         officer: OnBehalf,
-        calls: Vec<OfficerCall>,
+        calls: Vec<(Nonce, OfficerCall)>,
     ) -> Vec<Result<Vec<u8>, NodeError>> {
         let (port, count) = (self.0.clone(), calls.len());
         let sign = move || {
             let state = StatePort(port.ledger.view());
-            calls.into_iter().map(|call| port.signer.sign(Some(officer), call, &state)).collect()
+            calls.into_iter().map(|it| port.signer.sign_with(Some(officer), it, &state)).collect()
         };
         for_each_of(count, sign).await
     }
+}
+
+pub(super) fn with_random_nonces(calls: Vec<OfficerCall>) -> Vec<(Nonce, OfficerCall)> {
+    calls.into_iter().map(|call| (crate::keyfile::random(), call)).collect()
 }
 
 /// Returns a client's own transactions in the form of [`SharedPort::sign`].

@@ -48,7 +48,6 @@ impl Shared {
         (exchange, tlog): (Arc<Exchange>, Arc<Tlog>),
     ) -> anyhow::Result<Router> {
         let port = Port {
-            withholdings: Default::default(),
             genesis: self.genesis.clone(),
             origin: self.origin,
             node: self.node.clone(),
@@ -78,6 +77,8 @@ impl Shared {
             link: self.link.clone(),
             metrics: self.metrics.clone(),
             history: self.history.clone(),
+            withholdings: Default::default(),
+            keyed: Default::default(),
             lookup_key: keyfile::read(&config.keys.join("lookup.key"))?,
         };
         let lookup_key = port.lookup_key.clone();

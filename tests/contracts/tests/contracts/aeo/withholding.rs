@@ -45,6 +45,7 @@ fn args(tag: u8, effective_ms: Option<u64>) -> ChangeWithholding {
         class: ReasonClass::Security,
         reference: "RES-7".into(),
         result: None,
+        follows: None,
     }
 }
 
@@ -87,6 +88,19 @@ fn a_withholding_holds_at_one_border_whatever_the_issuer_does(ledger: MockLedger
     ledger.call(&officer("br-rfb"), "certify", &certify(operator(1), "BR-0")).expect("granted");
     declare(&mut ledger, ("br-rfb", AliasMode::Common), 1);
     assert_eq!([1, 99].map(|it| reason(&ledger, "uy-dna", it, None)), ["withheld"; 2]);
+    // The alias gets an authorization of its own, and the withheld identifier becomes an alias of another operator.
+    for (tag, number) in [(99, "BR-99"), (2, "BR-2")] {
+        ledger
+            .call(&officer("br-rfb"), "certify", &certify(operator(tag), number))
+            .expect("granted");
+    }
+    let (alias, mode) = (operator(1), AliasMode::Sender);
+    let alias = DeclareAlias { alias, operator: operator(2), mode, identifier: None };
+    ledger.call(&officer("br-rfb"), "declare-alias", &alias).expect("declared");
+    assert_eq!(
+        [1, 99, 2].map(|it| reason(&ledger, "uy-dna", it, None)),
+        ["withheld", "withheld", "due"]
+    );
 
     decide(&mut ledger, "lift", None).expect("lifted");
     assert_eq!(ledger.events().last().expect("an event").0, "aeo.lifted");
@@ -138,6 +152,8 @@ fn a_decision_that_changes_nothing_or_has_no_basis_is_refused(ledger: MockLedger
     decide(&mut ledger, "withhold", None).expect("withheld");
     assert_eq!(code_of(decide(&mut ledger, "withhold", None)), code::ALREADY_WITHHELD);
     assert_eq!(code_of(decide(&mut ledger, "lift", Some(now_ms - DAY_MS))), code::NOT_WITHHELD);
+    let stale = ChangeWithholding { follows: Some(0), ..args(1, None) };
+    assert_eq!(code_of(ledger.call(&supervisor("uy-dna"), "lift", &stale)), code::NOT_NEWEST);
     let by_another = ledger.call(&supervisor("cl-sna"), "lift", &args(1, None));
     assert_eq!(code_of(by_another), code::NOT_WITHHELD);
 }

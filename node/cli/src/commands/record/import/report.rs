@@ -141,9 +141,7 @@ impl Report {
                     });
                 }
             }
-            "filed" if filing.transaction.as_ref().is_some_and(|it| it.height.is_none()) => {
-                self.pending += 1
-            }
+            _ if crate::commands::record::file::is_pending(&filing) => self.pending += 1,
             "filed" => {
                 self.filed += 1;
                 self.corrected += usize::from(filing.version > Some(1));

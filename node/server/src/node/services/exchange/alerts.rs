@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use precinto_api::NodeError;
 use precinto_protocol::{
     agreements::{
-        Grant, Purpose,
-        grant::{Asked, covering},
+        Grant, Obstacle, Purpose,
+        grant::{Asked, covering, granted},
     },
     identity::MemberId,
     records::Version,
@@ -31,7 +31,8 @@ impl Exchange {
         Ok(one?.into_iter().chain(other?).min_by_key(|it| it.withheld().len()))
     }
 
-    /// Returns the partners that share control results now, but for no purpose that permits alerts.
+    /// Returns the partners whose control results can raise no alert on a firm: their sharing is suspended, has no purpose that
+    /// permits alerts, or withholds the operators.
     pub(in crate::node) fn without_alerts(&self, agreed: &Agreed) -> Vec<MemberId> {
         let permits = |grant: &Grant<'_>| {
             ALERT_PURPOSES.iter().any(|it| grant.agreement.terms.purposes.contains(it))
@@ -39,10 +40,27 @@ impl Exchange {
         let is_without = |owner: &&MemberId| {
             let (receiver, record_type) = (&*self.member, RecordType::ControlResult);
             let asked = Asked { owner, receiver, record_type, facts: None };
-            let grants = covering(&agreed.agreements, &asked, wall_clock_ms());
-            **owner != self.member && !grants.is_empty() && !grants.iter().any(permits)
+            let now_ms = wall_clock_ms();
+            let delivering = match granted(&agreed.agreements, &asked, now_ms) {
+                Ok(grant) => grant,
+                Err(obstacle) => return obstacle == Obstacle::Suspended,
+            };
+            let permitting =
+                covering(&agreed.agreements, &asked, now_ms).into_iter().filter(permits);
+            let permitting = permitting.min_by_key(|it| it.share.withheld.len());
+            permitting.is_none_or(|it| hides_operators(&it)) || hides_operators(&delivering)
         };
         let parties = agreed.agreements.iter().flat_map(|it| &it.parties).map(|it| &it.member);
-        BTreeSet::from_iter(parties).into_iter().filter(is_without).cloned().collect()
+        BTreeSet::from_iter(parties)
+            .into_iter()
+            .filter(|it| **it != self.member)
+            .filter(is_without)
+            .cloned()
+            .collect()
     }
+}
+
+/// Whether an agreement withholds the operators, or a field without which a finding counts against none.
+fn hides_operators(grant: &Grant<'_>) -> bool {
+    grant.share.withheld.iter().any(|it| it.split('/').nth(1) == Some("operators"))
 }

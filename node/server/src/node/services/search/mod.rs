@@ -24,7 +24,7 @@ use tokio::{
 };
 
 use self::register::{LiveRegister, REGISTER};
-pub(in crate::node) use self::summary::Counters;
+pub(in crate::node) use self::{summary::Counters, transactions::last_height};
 use super::{
     controls::Controls,
     cursor::RecordKey,

@@ -96,7 +96,11 @@ fn events_of(view: &LedgerView, block: &BlockSummary, item: u32) -> anyhow::Resu
 }
 
 /// Returns the height of the last block up to a ledger time, or a height below `first` if there is none.
-fn last_height(view: &LedgerView, first: u64, until_ms: u64) -> anyhow::Result<u64> {
+pub(in crate::node) fn last_height(
+    view: &LedgerView,
+    first: u64,
+    until_ms: u64,
+) -> anyhow::Result<u64> {
     let (mut low, mut high) = (first - 1, view.head()?.map_or(0, |head| head.block.height));
     while low < high {
         let middle = high - (high - low) / 2;

@@ -1,0 +1,54 @@
+//! Copies of an application's account at the member's other nodes, which then accept the same tokens.
+//!
+//! A copy has the seed of the account's pseudonyms. Without the seed, one token would count as two persons in a four-eyes
+//! approval, and the nodes would not recognize each other's idempotency keys.
+
+use super::{Account, AccountError, Accounts};
+
+impl Accounts {
+    /// Returns an account without its password and its restore tokens.
+    pub(crate) fn export(&self, name: &str) -> Result<Account, AccountError> {
+        self.require_local(name)?;
+        let mut copy = Account::clone(&*self.get(name)?);
+        copy.password = None;
+        copy.tokens.retain(|it| !it.is_for_restore());
+        Ok(copy)
+    }
+
+    /// Adds a copy, or gives an earlier copy of the same account its roles, tokens and status.
+    pub(crate) async fn import(&self, copy: Account) -> Result<(), AccountError> {
+        let name = copy.name.clone();
+        let invalid = |detail: String| Err(AccountError::Invalid(detail));
+        if copy.uses_sso() || copy.has_password() {
+            return invalid(
+                "the copy has a password or uses single sign-on: export it again".into(),
+            );
+        }
+        let end = copy.disabled.then_some(super::End { account: &name, kept: None });
+        self.change(end, move |book| {
+            for other in book.iter() {
+                let has_token = |it: &super::ApiToken| copy.tokens.iter().any(|own| own.sha256 == it.sha256);
+                if other.name == copy.name && other.pseudonym_seed != copy.pseudonym_seed {
+                    return invalid(format!(
+                        "this node has another account named {:?}: give the application an account with a new name",
+                        copy.name
+                    ));
+                }
+                if other.name != copy.name
+                    && (other.pseudonym_seed == copy.pseudonym_seed || other.tokens.iter().any(has_token))
+                {
+                    return invalid(format!("this is a copy of the account {:?}", other.name));
+                }
+            }
+            if book.get(&copy.name).is_none() {
+                book.add(copy.clone())?;
+            }
+            book.change(&copy.name.clone(), |account| {
+                (account.roles, account.disabled) = (copy.roles, copy.disabled);
+                account.tokens = copy.tokens;
+                Ok(())
+            })
+        })
+        .await
+    }
+}

@@ -1,0 +1,112 @@
+//! The calls of which the `aeo` contract commits at most one attempt, because each names the version that it follows.
+
+use std::ops::RangeInclusive;
+
+use precinto_protocol::{
+    aeo::{
+        Amend, CONTRACT, Certify, ChangeStatus, HISTORY, Transition,
+        schedule::{Guard, Guarded},
+        withholding::{ChangeWithholding, WITHHELD, Withholding},
+    },
+    cbor,
+    hash::Hash,
+    statement::OnBehalf,
+};
+
+use crate::{
+    codes,
+    error::ApiError,
+    ports::port::{NodePort, OfficerCall},
+};
+
+/// A change of one record log of the `aeo` contract.
+pub(super) enum Change {
+    /// A grant, which needs no version: a member uses a number once.
+    Grant(Certify),
+    Status(Guarded<ChangeStatus>),
+    Amendment(Guarded<Amend>),
+    Withholding(ChangeWithholding),
+}
+
+impl Change {
+    /// Reads a call. A change of an authorization must have the guarded form, which early modules do not accept.
+    pub(super) fn of(call: &OfficerCall) -> Option<Change> {
+        let args = &call.args;
+        match (call.contract.as_str(), call.method.as_str()) {
+            (CONTRACT, "certify") => cbor::decode(args).ok().map(Change::Grant),
+            (CONTRACT, "amend") => cbor::decode(args).ok().map(Change::Amendment),
+            (CONTRACT, "suspend" | "reinstate" | "withdraw" | "revoke" | "annul") => {
+                cbor::decode(args).ok().map(Change::Status)
+            }
+            (CONTRACT, "withhold" | "lift") => cbor::decode(args).ok().map(Change::Withholding),
+            _ => None,
+        }
+    }
+
+    /// Returns the operator, and the last component of the log's key.
+    pub(super) fn log(&self) -> (Hash, &[u8]) {
+        match self {
+            Change::Grant(it) => (it.operator, it.number.as_bytes()),
+            Change::Status((it, _)) => (it.operator, it.number.as_bytes()),
+            Change::Amendment((it, _)) => (it.operator, it.number.as_bytes()),
+            Change::Withholding(it) => (it.operator, WITHHELD),
+        }
+    }
+
+    /// Whether the client has left the version to the node.
+    pub(super) fn lacks_version(&self) -> bool {
+        match self {
+            Change::Grant(_) => false,
+            Change::Status((_, guard)) | Change::Amendment((_, guard)) => guard.follows.is_none(),
+            Change::Withholding(it) => it.follows.is_none(),
+        }
+    }
+
+    fn key(&self, node: &dyn NodePort) -> Vec<Vec<u8>> {
+        let ((operator, last), member) = (self.log(), node.member());
+        [HISTORY, operator.as_bytes(), member.as_bytes(), last].map(<[u8]>::to_vec).into()
+    }
+
+    /// Returns the arguments with the version that the node has now.
+    pub(super) async fn with_version(&self, node: &dyn NodePort) -> Result<Vec<u8>, ApiError> {
+        let (length, _) = node.record_log(CONTRACT, self.key(node), u64::MAX).await?;
+        let follows = Some(u32::try_from(length).unwrap_or(u32::MAX));
+        let following = |guard: &Guard| {
+            let mut guard = guard.clone();
+            guard.follows = follows;
+            guard
+        };
+        Ok(match self {
+            Change::Grant(it) => cbor::encode(it),
+            Change::Status((it, guard)) => cbor::encode(&(it, following(guard))),
+            Change::Amendment((it, guard)) => cbor::encode(&(it, following(guard))),
+            Change::Withholding(it) => cbor::encode(&ChangeWithholding { follows, ..it.clone() }),
+        })
+    }
+
+    /// Refuses the call if it may repeat a change in the `unseen` blocks: one of the same officer with the same method.
+    pub(super) async fn check_unseen(
+        &self,
+        node: &dyn NodePort,
+        (officer, method): (OnBehalf, &str),
+        unseen: &RangeInclusive<u64>,
+    ) -> Result<(), ApiError> {
+        let (_, entries) = node.record_log(CONTRACT, self.key(node), *unseen.start()).await?;
+        let act = |payload: &[u8]| match cbor::decode::<Withholding>(payload) {
+            Ok(it) => Some((it.by, if it.is_withheld { "withhold" } else { "lift" })),
+            Err(_) => cbor::decode::<Transition>(payload).ok().map(|it| (it.by, it.action.name())),
+        };
+        let mut acts = entries
+            .iter()
+            .filter(|it| unseen.contains(&it.time_ms))
+            .filter_map(|it| act(&it.payload));
+        if !acts.any(|(by, action)| by.pseudonym == Some(officer.pseudonym) && action == method) {
+            return Ok(());
+        }
+        let detail = "this account made such a change in the last 24 hours, and the node has not fetched those blocks \
+                      yet, so it cannot tell whether the request is a repetition";
+        let hint = "Repeat the request later, or at another node. To make a new change now, send it with `follows`, \
+                    or from another account.";
+        Err(ApiError::new(codes::NOT_CAUGHT_UP, detail).with_hint(hint).retryable())
+    }
+}

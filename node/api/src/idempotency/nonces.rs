@@ -1,0 +1,67 @@
+//! The nonces of keyed calls, with which the ledger remembers a key for all nodes of the member.
+//!
+//! ```text
+//! nonce = key (7 bytes) | request (3) | position (2) | MARKER (4)
+//! ```
+//! The first two parts are digests under the account's secret seed, so that other members cannot test a guess of either.
+
+use std::collections::BTreeMap;
+
+use precinto_protocol::{hash::Hash, transaction::TransactionId};
+
+use crate::{
+    access::accounts::Account,
+    error::ApiError,
+    ports::{
+        keyed::{KEY_BYTES, MARKER, Nonce},
+        port::NodePort,
+    },
+};
+
+/// Bytes of the two digests.
+const DIGESTS: usize = 10;
+
+/// The position of the only call of a route that responds with that call's transaction.
+pub(super) const COMMAND: u16 = u16::MAX;
+
+/// The nonces of one request.
+#[derive(Clone, Copy)]
+pub(super) struct Nonces([u8; DIGESTS]);
+
+/// What the ledger has of a request.
+pub(super) struct Executed {
+    /// The transactions, by the positions of their calls.
+    pub(super) calls: BTreeMap<u16, TransactionId>,
+    /// See [`crate::ports::keyed::KeyedCalls::unseen`].
+    pub(super) unseen: Option<std::ops::RangeInclusive<u64>>,
+}
+
+impl Nonces {
+    /// Derives the nonces from the hashes of a request's key and content.
+    pub(super) fn new(account: &Account, channel: &Hash, key: &Hash, request: &Hash) -> Nonces {
+        let [key, request] = [key, request].map(|it| account.keyed_digest(channel, it).0);
+        Nonces(std::array::from_fn(|at| if at < KEY_BYTES { key[at] } else { request[at] }))
+    }
+
+    /// Returns the nonce of the call at a position.
+    pub(super) fn at(&self, position: u16) -> Nonce {
+        let nonce = [&self.0[..], &position.to_be_bytes(), &MARKER].concat();
+        nonce.try_into().expect("the parts have 16 bytes")
+    }
+
+    /// Looks the key up in the blocks that the node has executed.
+    ///
+    /// # Errors
+    /// `idempotency-key-reused` if the key's transactions belong to another request.
+    pub(super) async fn executed(&self, node: &dyn NodePort) -> Result<Executed, ApiError> {
+        let found = node.keyed_calls(std::array::from_fn(|at| self.0[at])).await?;
+        let mut calls = BTreeMap::new();
+        for (nonce, id) in found.calls {
+            if nonce[..DIGESTS] != self.0 {
+                return Err(super::reused());
+            }
+            calls.insert(u16::from_be_bytes([nonce[DIGESTS], nonce[DIGESTS + 1]]), id);
+        }
+        Ok(Executed { calls, unseen: found.unseen })
+    }
+}

@@ -1,0 +1,154 @@
+//! Indexes the keyed calls of this node's member in the last day's blocks, so that a key protects a write at each of the
+//! member's nodes. The index is in memory, and follows the ledger when a request looks a key up.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use anyhow::Context;
+use precinto_api::{
+    codes,
+    keyed::{KEY_BYTES, KeyedCalls, MARKER, Nonce},
+    limits::KEY_RETENTION,
+};
+use precinto_protocol::{
+    block::Block,
+    cbor,
+    outcome::{Outcome, OutcomeRecord},
+    transaction::{Transaction, TransactionId},
+};
+use precinto_storage::{BlockSummary, LedgerView};
+
+use crate::node::services::search::last_height;
+
+/// Calls that the index holds at most, in about 30 MB.
+const MAX_CALLS: usize = 250_000;
+
+/// Blocks and transactions that one step examines, so that other requests run while the index loads.
+const STEP: u32 = 5_000;
+
+const RETENTION_MS: u64 = KEY_RETENTION.as_millis() as u64;
+
+/// See the module.
+#[derive(Default)]
+pub(in crate::node) struct KeyIndex {
+    /// The height and the time of the snapshot after which the ledger had every block; `None` before the first request.
+    base: Option<(u64, u64)>,
+    /// The last block that was examined, and its time.
+    reached: (u64, u64),
+    /// Each nonce's transaction, and whether it was committed.
+    calls: BTreeMap<Nonce, (TransactionId, bool)>,
+    /// The nonces with their ledger times, oldest first.
+    order: VecDeque<(u64, Nonce)>,
+    /// The time of the last call that was dropped for lack of space.
+    dropped_ms: u64,
+}
+
+impl KeyIndex {
+    /// Examines further blocks, and returns whether the index now has all blocks of the view.
+    pub(super) fn step(&mut self, view: &LedgerView, member: &str) -> anyhow::Result<bool> {
+        let Some(head) = view.head()?.map(|it| it.block) else { return Ok(true) };
+        if head.height <= self.reached.0 && self.base.is_some_and(|it| it.0 == 0) {
+            return Ok(true);
+        }
+        // A snapshot leaves a gap, and the fetched history closes it.
+        let base = view.base()?;
+        if self.base.is_none_or(|it| it.0 != base) {
+            let base_ms = view.summary(base)?.filter(|_| base > 0).map_or(0, |it| it.time_ms);
+            let before = last_height(view, base + 1, head.time_ms.saturating_sub(RETENTION_MS))?;
+            let (base, reached) = (Some((base, base_ms)), (before, head.time_ms));
+            *self = KeyIndex { base, reached, ..KeyIndex::default() };
+        }
+        let mut examined = 0;
+        while self.reached.0 < head.height && examined < STEP {
+            let summary = view.summary(self.reached.0 + 1)?.context("a block is missing")?;
+            if summary.outcomes > 0 {
+                self.read(view, &summary, member)?;
+            }
+            examined += 1 + summary.outcomes;
+            self.reached = (summary.height, summary.time_ms);
+        }
+        Ok(self.reached.0 >= head.height)
+    }
+
+    fn read(&mut self, view: &LedgerView, of: &BlockSummary, member: &str) -> anyhow::Result<()> {
+        let has_marker = |bytes: &[u8]| memchr::memmem::find(bytes, &MARKER).is_some();
+        let block = view.shared_block(of.height)?.context("a block is missing")?;
+        if !has_marker(&block) {
+            return Ok(());
+        }
+        let items = Block::decode(&block)?.content().items;
+        for stored in view.outcomes(of.height, 0, of.outcomes as usize)? {
+            let record: OutcomeRecord = cbor::decode(&stored.bytes)?;
+            let item = items.get(record.index as usize).context("a block lacks an item")?;
+            let is_stale =
+                matches!(&record.outcome, Outcome::Rejected { code } if code == codes::NOT_NEWEST);
+            if record.member != member || is_stale || !has_marker(item) {
+                continue;
+            }
+            let nonce = Transaction::decode(item)?.statement.call().nonce;
+            if nonce.ends_with(&MARKER) {
+                let call = (TransactionId(stored.id), record.outcome == Outcome::Committed);
+                self.add(of.time_ms, nonce, call);
+            }
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, time_ms: u64, nonce: Nonce, call: (TransactionId, bool)) {
+        while let Some(&(oldest_ms, oldest)) = self.order.front()
+            && (oldest_ms + RETENTION_MS < time_ms || self.order.len() >= MAX_CALLS)
+        {
+            self.order.pop_front();
+            self.calls.remove(&oldest);
+            self.dropped_ms = oldest_ms;
+        }
+        let known = self.calls.entry(nonce).or_insert_with(|| {
+            self.order.push_back((time_ms, nonce));
+            call
+        });
+        if !known.1 {
+            *known = call;
+        }
+    }
+
+    /// Returns the calls whose nonces start with a key.
+    pub(super) fn find(&self, key: [u8; KEY_BYTES]) -> KeyedCalls {
+        let first: Nonce = std::array::from_fn(|at| key.get(at).copied().unwrap_or(0));
+        let calls = self.calls.range(first..).take_while(|it| it.0.starts_with(&key));
+        let (start_ms, base_ms) =
+            (self.reached.1.saturating_sub(RETENTION_MS), self.base.map_or(0, |it| it.1));
+        KeyedCalls {
+            calls: calls.map(|(nonce, call)| (*nonce, call.0)).collect(),
+            since_ms: start_ms.max(base_ms).max(self.dropped_ms),
+            unseen: (base_ms > start_ms).then_some(start_ms..=base_ms),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use precinto_protocol::hash::Hash;
+
+    use super::*;
+
+    fn id(number: u8) -> TransactionId {
+        TransactionId(Hash([number; 32]))
+    }
+
+    #[test]
+    fn a_key_has_its_committed_transaction_for_a_day() {
+        let mut index = KeyIndex::default();
+        for (time_ms, key, call) in [
+            (5, 1, (id(1), false)),
+            (6, 1, (id(2), true)),
+            (7, 1, (id(3), false)),
+            (8, 2, (id(4), true)),
+        ] {
+            index.add(time_ms, [key; 16], call);
+        }
+        index.add(5 + RETENTION_MS, [3; 16], (id(5), true));
+        assert_eq!(index.find([1; KEY_BYTES]).calls, [([1; 16], id(2))]);
+        index.add(6 + RETENTION_MS, [4; 16], (id(6), true));
+        let found = [1, 2].map(|key| index.find([key; KEY_BYTES]));
+        assert_eq!((found[0].calls.len(), found[1].calls.len(), found[1].since_ms), (0, 1, 5));
+    }
+}

@@ -1,0 +1,70 @@
+//! A national system that moves between two nodes of its member. The scenario runs on the network of another test.
+
+use precinto_cluster_tests::{Network, PATIENCE, eventually};
+use serde_json::{Value, json};
+
+use crate::commands::json as cli;
+
+/// Nodes 1 and 6 belong to Brazil.
+pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
+    let admin = |words: &str| {
+        cli(
+            network,
+            &Vec::from_iter(
+                ["--at", "1", "--account", "admin", "user"].into_iter().chain(words.split(' ')),
+            ),
+        )
+    };
+    let copy = network.root().join("risk.json");
+    admin("add risk --roles officer --no-password");
+    let token = admin("token add risk engine --roles officer")["token"].take();
+    admin(&format!("export risk --output {}", copy.display()));
+    let mut import = network.program().command(["--url", &network.node(6).url(), "--token-file"]);
+    import
+        .arg(network.node(6).directory().join("tokens/admin"))
+        .args(["user", "import"])
+        .arg(&copy);
+    let imported = import.output().unwrap();
+    assert!(String::from_utf8_lossy(&imported.stderr).contains("other nodes: 1"), "{imported:?}");
+
+    let (http, urls) = (reqwest::Client::new(), [1, 6].map(|it| network.node(it).url()));
+    let send = async |request: reqwest::RequestBuilder| -> Option<Value> {
+        request.bearer_auth(token.as_str().unwrap()).send().await.ok()?.json().await.ok()
+    };
+    let write = async |node: usize, key: &str, action: &str| {
+        let mut body = json!({ "scheme": "duns", "identifier": "150000011", "number": "F-1", "class": "security" });
+        if action.is_empty() {
+            body.as_object_mut().unwrap().remove("class");
+            (body["types"], body["roles"]) = (json!(["AEOS"]), json!(["exporter"]));
+            body["valid_from"] = "2026-01-01".into();
+        }
+        let url = format!("{}/v1/aeo/authorizations{action}?wait=committed", urls[node]);
+        let answer = send(http.post(url).header("idempotency-key", key).json(&body)).await.unwrap();
+        assert_eq!(answer["status"], "committed", "{answer}");
+        answer["id"].clone()
+    };
+    write(0, "grant", "").await;
+    let (one, other) = tokio::join!(write(0, "a", "/suspend"), write(1, "a", "/suspend"));
+    assert_eq!(one, other, "both nodes report the attempt that came first");
+    let reinstated = write(0, "b", "/reinstate").await;
+    write(0, "c", "/suspend").await;
+    assert_eq!(write(1, "b", "/reinstate").await, reinstated);
+    let history = send(http.get(format!("{}/v1/aeo/numbers/br-rfb/F-1/history", urls[1]))).await;
+    assert_eq!(history.unwrap()["next"], 4);
+
+    let feed = async |node: usize, after: &str| {
+        send(http.get(format!("{}/v1/feed?types=authorization{after}", urls[node]))).await.unwrap()
+    };
+    let cursor = feed(0, "").await["next"].take();
+    let cursor = cursor.as_str().unwrap();
+    let resets =
+        async || (feed(1, &format!("&after={cursor}")).await["more"] == false).then_some(());
+    eventually("the feed at the second node", PATIENCE, resets).await;
+    // The cursor of a node that is far ahead: the last two numbers are the height and the time of a scheduled change.
+    let mut place: Place = precinto_protocol::cbor::decode(&hex::decode(cursor).unwrap()).unwrap();
+    place.6.2 += 1_000_000;
+    let ahead = hex::encode(precinto_protocol::cbor::encode(&place));
+    assert_eq!(feed(1, &format!("&after={ahead}")).await["code"], "not-caught-up");
+}
+
+type Place = (u64, bool, u64, u64, u64, Option<u64>, (u32, u32, u64, u64));
