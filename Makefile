@@ -1,5 +1,5 @@
 # Thin: scripts/ does the work.
-.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing clients fuzz bench bench-long clean-network
+.PHONY: help setup contracts reproducible verify-proposal build run package deployment-test test check lint simulate mutations properties chaos ageing clients failover fuzz bench bench-long clean-network
 .DEFAULT_GOAL := help
 
 help: ## list the targets
@@ -61,6 +61,9 @@ ageing: ## replace every node and key of a real network, then audit it (TRANSACT
 
 clients: ## generate Java and C# clients, and run them on a real network (BINARY=path skips the build)
 	@tests/clients/run.sh $(BINARY)
+
+failover: ## kill, cut off and restore a member's two nodes behind HAProxy, as root (FAULTS=n)
+	@tests/failover/run.sh --faults $(or $(FAULTS),20)
 
 fuzz: ## fuzz one target: make fuzz TARGET=transaction MINUTES=5
 	@scripts/fuzz.sh $(TARGET) $(MINUTES)

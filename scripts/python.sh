@@ -47,10 +47,11 @@ test_training() {
 
 # Runs in sdk/python.
 lint() {
-  local paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror} ../../tests/{ageing,compat,deployment,security} ../../scripts)
+  local paths=(. ../../examples/{directory-drop,distributed-training,korean-declarations,postgres-mirror} ../../tests/{ageing,compat,deployment,failover,security} ../../scripts)
   "$venv/bin/ruff" format --quiet --check "${paths[@]}"
   "$venv/bin/ruff" check --quiet "${paths[@]}"
   "$venv/bin/mypy" --cache-dir "$venv/mypy"
+  "$venv/bin/mypy" --strict --cache-dir "$venv/mypy" ../../tests/failover
   # The package as it would be published: whole, and with its types.
   built="$(mktemp -d)"
   trap 'rm -rf "$built"' EXIT

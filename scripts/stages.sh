@@ -12,9 +12,9 @@ stage_cluster() { RUST_TEST_THREADS=$(($(nproc) + 1)) cargo test --quiet --works
 stage_chaos() { cargo test --quiet --workspace --test rounds; }
 stage_simulation() { cargo test --quiet --workspace --test worlds; }
 stage_house() {
-  cargo test --quiet --workspace --test house
-  npm --prefix explorer run --silent test:manual
-  python3 -B tests/clients/test_document.py
+  cargo test --quiet --workspace --test house &&
+    npm --prefix explorer run --silent test:manual &&
+    python3 -B tests/clients/test_document.py
 }
 stage_rust() {
   local targets
