@@ -51,7 +51,7 @@ lint() {
   "$venv/bin/ruff" format --quiet --check "${paths[@]}"
   "$venv/bin/ruff" check --quiet "${paths[@]}"
   "$venv/bin/mypy" --cache-dir "$venv/mypy"
-  "$venv/bin/mypy" --strict --cache-dir "$venv/mypy" ../../tests/failover
+  "$venv/bin/mypy" --strict --cache-dir "$venv/mypy" ../../tests/failover/*.py
   # The package as it would be published: whole, and with its types.
   built="$(mktemp -d)"
   trap 'rm -rf "$built"' EXIT

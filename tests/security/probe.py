@@ -117,6 +117,9 @@ class Node:
                     case "plan_authorizations":
                         terms = {"types": ["AEOC"], "roles": ["exporter"], "valid_from": "2026-01-01"}
                         body["rows"] = [{"line": 1, "number": "probe", "operator": HASH, **terms}]
+                    case "import_user":
+                        body = self.ok("admin", "POST", "/v1/users/auditor/export")
+                        variants = [("", values, body)]
                     case "decline_record":
                         body.update(id=HASH[:32], proposal=HASH)
                 for name in sorted(set(re.findall("{(.+?)}", route)) - NAMES):

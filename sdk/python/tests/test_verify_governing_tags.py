@@ -58,11 +58,10 @@ def test_a_withholding_under_a_governing_tag_decides(
     assert (found.yes, found.withheld) == (False, decisions[deciding[-1]])
 
 
-def test_only_a_lifting_under_the_own_tag_moves_the_start() -> None:
-    before = aliased(VALID, [SILENT]).decide("open", MRA, VALID).results
+def test_a_lifting_under_any_governing_tag_moves_the_start() -> None:
     lifting = decision(SILENT, "lift", 1)
     after = aliased(VALID, [SILENT], decision(SILENT), lifting).decide("open", MRA, VALID).results
-    assert [(it.reason, it.since) for it in after] == [("due", before[0].since), ("due", lifting.effective)]
+    assert [(it.reason, it.since) for it in after] == [("due", lifting.effective)] * 2
 
 
 def test_a_lifting_under_the_own_tag_leaves_another_withholding() -> None:

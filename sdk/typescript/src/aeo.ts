@@ -104,7 +104,7 @@ export interface Withholding {
 }
 
 /**
- * Returns the withholding in force under the holder's tag, else the first in `governing`, else the holder's lifting.
+ * Returns the withholding in force under the holder's tag, else the first in `governing`, else the latest lifting.
  * Under each tag, the party's last decision counts that was recorded and effective by the two times.
  *
  * @param governing the decisions under each governing tag, by ascending tag
@@ -120,7 +120,10 @@ export function decidingWithholding(
       .filter((it) => it.party === party && it.recordedMs <= knownMs && it.effectiveMs <= effectiveMs)
       .at(-1),
   );
-  return last.find((it) => it?.action === "withhold") ?? last[0];
+  const latest = last
+    .filter((it) => it !== undefined)
+    .sort((a, b) => Number(b.effectiveMs - a.effectiveMs));
+  return last.find((it) => it?.action === "withhold") ?? latest[0];
 }
 
 export class Authorization {

@@ -84,10 +84,10 @@ for (const [name, tag, targets, withheld, deciding] of [
   });
 }
 
-test("only a lifting under the own tag moves the start", () => {
+test("a lifting under any governing tag moves the start", () => {
   const lifting = decision(SILENT, "lift", 1n);
   assert.deepEqual(results(aliased(VALID, [SILENT], [decision(SILENT), lifting])), [
-    ["due", results(aliased(VALID, [SILENT], []))?.[0]?.[1]],
+    ["due", lifting.effectiveMs],
     ["due", lifting.effectiveMs],
   ]);
 });

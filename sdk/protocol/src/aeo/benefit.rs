@@ -129,19 +129,18 @@ impl BenefitAnswer {
         (self.reason, self.is_withheld())
     }
 
-    /// Applies the party's decisions on the operator, and on the question's other `tags`, to a benefit that is otherwise due.
+    /// Applies the member's decisions on the operator, and on the question's other `tags`, to a benefit that is otherwise due.
     fn after_withholdings(
         self,
-        party: &str,
+        query: &BenefitQuery,
         tags: impl Iterator<Item = Hash>,
         all: &Withholdings,
     ) -> BenefitAnswer {
         let due = self.authorization.as_ref().filter(|_| self.is_due());
-        let deciding = due.map(|it| it.authorization.operator).and_then(|own| {
-            let governing = all.governing(own, tags, party, self.as_of);
-            governing.or_else(|| all.deciding(&own, party, self.as_of))
+        let governing = due.and_then(|it| {
+            all.governing(it.authorization.operator, tags, &query.member, self.as_of)
         });
-        let Some(decision) = deciding.map(|it| &it.decision) else { return self };
+        let Some(decision) = governing.map(|it| &it.decision) else { return self };
         let since_ms = Some(decision.effective_ms);
         match decision.is_withheld {
             true => BenefitAnswer { reason: BenefitReason::Suspended, since_ms, ..self },
@@ -207,7 +206,7 @@ pub fn benefit_with(
     let tags = issued.clone().map(|it| it.authorization.operator).chain([query.tag]);
     issued
         .map(|it| answer(judge(query, mra, it, in_force_ms), Some(it.clone())))
-        .map(|it| it.after_withholdings(&query.member, tags.clone(), withholdings))
+        .map(|it| it.after_withholdings(query, tags.clone(), withholdings))
         .max_by_key(BenefitAnswer::rank)
         .unwrap_or_else(|| answer((BenefitReason::UnknownOperator, None), None))
 }

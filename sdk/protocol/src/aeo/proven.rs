@@ -138,10 +138,6 @@ impl ProvenOperators {
         histories.filter_map(|history| standing(history, as_of)).filter(is_reached).collect()
     }
 
-    fn is_withheld(&self, tag: Hash, party: &str, as_of: AsOf) -> bool {
-        self.removals.withholdings().governing(tag, [], party, as_of).is_some()
-    }
-
     /// Evaluates a query under an arrangement. Pass `None` for an arrangement that is proven absent.
     pub fn decide(&self, mra: Option<&Mra>, question: &Question) -> Decision {
         let Question { tag, as_of, .. } = *question;
@@ -161,16 +157,24 @@ impl ProvenOperators {
             let reached = self.authorizations(tag, Some(party), as_of);
             for &issuer in issuers.iter().filter(|it| is_exact || **it != party) {
                 let issued = reached.iter().filter(|it| it.authorization.member == *issuer);
-                // The question about a withheld tag has the same results, except that none is due.
                 let tags = issued.clone().map(|it| it.authorization.operator).chain([tag]);
-                let withheld = tags.filter(|it| self.is_withheld(*it, party, as_of)).min();
-                let question = Question { tag: withheld.unwrap_or(tag), ..question.clone() };
                 let mut issued: Vec<_> = issued.cloned().map(Some).collect();
                 if issued.is_empty() {
                     issued.push(None);
                 }
-                let evaluate =
-                    |it| question.evaluate_with(mra, (party, issuer), it, &self.removals);
+                let evaluate = |it: Option<StandingAuthorization>| {
+                    // One authorization is evaluated at a time, so the question must name the tag whose decision governs.
+                    let own = it.as_ref().map_or(tag, |it| it.authorization.operator);
+                    let governing =
+                        self.removals.withholdings().governing(own, tags.clone(), party, as_of);
+                    let tag = governing.map_or(tag, |it| it.decision.operator);
+                    Question { tag, ..question.clone() }.evaluate_with(
+                        mra,
+                        (party, issuer),
+                        it,
+                        &self.removals,
+                    )
+                };
                 results.extend(issued.into_iter().filter_map(evaluate));
             }
         }

@@ -74,9 +74,9 @@ impl Inquiry {
         let tags = authorizations.iter().map(|it| it.authorization.operator);
         let verdicts = authorizations.iter().map(|it| {
             let own = it.authorization.operator;
-            let withheld =
+            let governing =
                 removals.withholdings().governing(own, tags.clone(), &self.party, self.as_of);
-            self.of_one(it, withheld.map_or(own, |it| it.decision.operator), mras, removals)
+            self.of_one(it, governing.map_or(own, |it| it.decision.operator), mras, removals)
         });
         verdicts.max_by_key(|verdict| {
             let (reason, it) = (verdict.closest().map(BenefitAnswer::rank), &verdict.authorization);

@@ -154,8 +154,9 @@ impl Withholdings {
         self.logs.get(operator)?.get(party)?.iter().rfind(|it| it.applies(as_of))
     }
 
-    /// Returns the party's withholding in force for an authorization of the operator `own`, to which a question has led. The
-    /// `others` are the further tags of that question: an alias must not make a withheld identifier eligible.
+    /// Returns the party's decision that governs an authorization of the operator `own`: a withholding in force, or else the
+    /// latest lifting. The `others` are the question's further tags, because an alias must not make a withheld identifier
+    /// eligible.
     pub fn governing(
         &self,
         own: Hash,
@@ -163,9 +164,12 @@ impl Withholdings {
         party: &str,
         as_of: AsOf,
     ) -> Option<&RecordedWithholding> {
-        let withheld = |tag| self.deciding(&tag, party, as_of).filter(|it| it.decision.is_withheld);
-        let others = others.into_iter().filter_map(withheld);
-        withheld(own).or_else(|| others.min_by_key(|it| it.decision.operator))
+        let all = others.into_iter().chain([own]).filter_map(|it| self.deciding(&it, party, as_of));
+        let (withheld, lifted): (Vec<_>, Vec<_>) = all.partition(|it| it.decision.is_withheld);
+        let first = withheld
+            .into_iter()
+            .min_by_key(|it| (it.decision.operator != own, it.decision.operator));
+        first.or_else(|| lifted.into_iter().max_by_key(|it| it.decision.effective_ms))
     }
 
     /// Returns the withholdings in force for an operator, by party.

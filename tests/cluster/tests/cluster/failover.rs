@@ -3,7 +3,10 @@
 use precinto_cluster_tests::{Network, PATIENCE, eventually};
 use serde_json::{Value, json};
 
-use crate::commands::json as cli;
+use crate::{
+    commands::json as cli,
+    exchange::{TYPE, finding},
+};
 
 /// Nodes 1 and 6 belong to Brazil.
 pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
@@ -51,6 +54,25 @@ pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
     assert_eq!(write(1, "b", "/reinstate").await, reinstated);
     let history = send(http.get(format!("{}/v1/aeo/numbers/br-rfb/F-1/history", urls[1]))).await;
     assert_eq!(history.unwrap()["next"], 4);
+
+    // The second node has the block before it has the documents.
+    let records = Vec::from_iter((0..20).map(|it| finding(&format!("F-{it}"), "Once.")));
+    let file = async |node: usize| {
+        let url = format!("{}/v1/records/{TYPE}", urls[node]);
+        send(http.post(url).json(&json!({ "records": records }))).await.unwrap()["results"].take()
+    };
+    assert_eq!(file(0).await[19]["outcome"], "filed");
+    let is_unchanged = async || {
+        let results = file(1).await;
+        let mut others =
+            results.as_array().unwrap().iter().filter(|it| it["outcome"] != "unchanged");
+        assert!(
+            others.clone().all(|it| it["error"]["code"] == "not-caught-up" || it["version"] == 1),
+            "{results}"
+        );
+        others.next().is_none().then_some(())
+    };
+    eventually("the repetition at the second node", PATIENCE, is_unchanged).await;
 
     let feed = async |node: usize, after: &str| {
         send(http.get(format!("{}/v1/feed?types=authorization{after}", urls[node]))).await.unwrap()

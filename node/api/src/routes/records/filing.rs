@@ -239,8 +239,12 @@ pub(crate) async fn file(
             for (at, filed) in
                 overtaken.into_iter().zip(keeper.file(officer, record_type, again, false).await)
             {
-                if let Ok(unchanged) = filed {
-                    results[at] = FilingAnswer::taken(&unchanged, None);
+                match filed {
+                    Ok(unchanged) => results[at] = FilingAnswer::taken(&unchanged, None),
+                    Err(Unfiled::Refused(error)) if error.retryable => {
+                        results[at] = FilingAnswer::refused(&error.into());
+                    }
+                    Err(_) => {}
                 }
             }
         }

@@ -120,7 +120,7 @@ pub(in crate::routes) fn in_force(
 ) -> Option<WithholdingAnswer> {
     let governing =
         removals.withholdings().governing(of.authorization.operator, other, party, as_of);
-    governing.filter(|_| of.authorization.member != party).map(answer)
+    governing.filter(|it| it.decision.is_withheld && of.authorization.member != party).map(answer)
 }
 
 /// Returns the withholdings in force for the holder of an authorization, by all parties except its issuer.

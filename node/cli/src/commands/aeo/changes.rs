@@ -90,8 +90,8 @@ pub(super) fn warn_of_unpermitted(response: &Value) {
     if let Some(partners) = unpermitted(response) {
         output::notice(format_args!(
             "warning: no agreement permits alerts from the results of {partners}, so the findings leave them out. Alerts \
-             need an agreement in force for mutual-recognition or joint-operation that shares /operators. No agreement that \
-             withholds fewer fields, or as many, may withhold /operators"
+             need an agreement in force for mutual-recognition or joint-operation that shares /operators. Of several \
+             agreements, the one that withholds the fewest fields must share /operators too"
         ));
     }
 }

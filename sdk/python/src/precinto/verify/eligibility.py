@@ -263,9 +263,10 @@ class Inputs:
     def deciding(
         self, stood: StandingAuthorization, party: str, governing: Collection[str]
     ) -> Withholding | None:
-        """Returns the holder's withholding, else the first under `governing`, else the holder's lifting."""
+        """Returns the holder's withholding, else the first under `governing`, else the latest lifting."""
         last = [self._last_decision(it, party) for it in (stood.operator, *sorted(governing))]
-        return next((it for it in last if it and it.action == "withhold"), last[0])
+        latest = max(filter(None, last), key=lambda it: it.effective, default=None)
+        return next((it for it in last if it and it.action == "withhold"), latest)
 
     def _last_decision(self, tag: str, party: str) -> Withholding | None:
         """Returns the party's last decision under a tag that was recorded and effective by then."""

@@ -102,9 +102,13 @@ fn a_withholding_holds_at_one_border_whatever_the_issuer_does(ledger: MockLedger
         ["withheld", "withheld", "due"]
     );
 
-    decide(&mut ledger, "lift", None).expect("lifted");
+    ledger.time_ms += DAY_MS;
+    let lifted_ms = ledger.time_ms;
+    decide(&mut ledger, "lift", Some(lifted_ms)).expect("lifted");
     assert_eq!(ledger.events().last().expect("an event").0, "aeo.lifted");
     assert_eq!([1, 99].map(|it| reason(&ledger, "uy-dna", it, None)), ["due"; 2]);
+    let lifted: BenefitAnswer = ask(&ledger, "benefit", &query("uy-dna", 99, None));
+    assert_eq!(lifted.since_ms, Some(lifted_ms));
 }
 
 fn a_backdated_decision_changes_the_past_only_as_known_afterwards(ledger: MockLedger) {

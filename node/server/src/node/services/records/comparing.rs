@@ -7,10 +7,16 @@ use precinto_records::{Change, Facts, Record, RecordType};
 use serde_json::Value;
 
 use super::Parts;
-use crate::node::services::{exchange::Located, ledger_state::Notarized};
+use crate::node::{
+    health::clock::wall_clock_ms,
+    services::{exchange::Located, ledger_state::Notarized},
+};
 
 /// Earlier versions with which a document is compared. A longer history needs `follows`.
 const MAX_COMPARED: u32 = 1000;
+
+/// Time for which a node awaits a version that another node of its member has filed.
+const ARRIVES_WITHIN_MS: u64 = 5 * 60 * 1000;
 
 /// Differences that a comparison lists.
 const MAX_CHANGES: usize = 20;
@@ -77,10 +83,10 @@ impl Parts {
         if changes.as_ref().is_some_and(Vec::is_empty) {
             return Ok(plain(RecordVerdict::Unchanged));
         }
-        check_follows(submitted.follows, present.number)?;
+        // The document may repeat the missing version, unless its author has named a version that exists.
         if changes.is_none()
-            && submitted.follows.is_none()
-            && self.exchange.may_return(record.record_type, present)
+            && submitted.follows.is_none_or(|it| it > present.number)
+            && self.may_arrive(record.record_type, present)
         {
             let message = "this node is still fetching the record's newest version, and cannot compare the document with it";
             let hint = "`precinto exchange status` shows the progress. To replace that version unseen, name it in `follows`.";
@@ -89,6 +95,7 @@ impl Parts {
                 ..NodeError::new(codes::NOT_CAUGHT_UP, message).retryable()
             });
         }
+        check_follows(submitted.follows, present.number)?;
         let mut changes = changes.unwrap_or_default();
         // A list states only the name, so the other fields do not show whether the list is outdated.
         let name = match (record.record_type, &changes[..]) {
@@ -104,6 +111,14 @@ impl Parts {
         changes.retain(is_small);
         changes.truncate(MAX_CHANGES);
         Ok(Comparison { repeats, more_changes: count - changes.len(), changes, ..plain(verdict) })
+    }
+
+    /// Whether an own version that the vault lacks may still come from a recovery, or from the node that has just filed it.
+    fn may_arrive(&self, record_type: RecordType, version: &Version<Facts>) -> bool {
+        let since_ms =
+            self.exchange.started_ms.max(wall_clock_ms().saturating_sub(ARRIVES_WITHIN_MS));
+        self.exchange.may_return(record_type, version)
+            || (version.recorded_ms >= since_ms && !self.exchange.is_lost(record_type, version))
     }
 
     /// Looks for the newest replaced version that matches. A version that this node lacks may match too.

@@ -9,6 +9,7 @@
 //!    one. The in-memory cache [`Recent`] recognizes the equal change, and returns the first transaction.
 //! 3. *The first transaction was executed.* `comparing` finds the same content in the newest version, and nothing is
 //!    sent. The content of a replaced version is refused with `earlier-version`, unless `follows` names the newest one.
+//!    A node that still awaits the newest version from the member's other node refuses with `not-caught-up`.
 //! 4. *The first transaction was pending, but not in the cache*, as after a restart or at another node of the member.
 //!    The contract rejects the second one. If the HTTP handler waited for that outcome, it files the document again
 //!    as following a version that no record has (`NO_VERSION`). That never writes: it reports `unchanged` if the vault
