@@ -51,6 +51,8 @@ pub(crate) const DUPLICATE: &str = "DUP";
 pub(crate) const QUEUE_FULL: &str = "FULL";
 pub(crate) const NEVER_FINAL: &str = "SLOW";
 
+type Interlude = Box<dyn FnOnce(&FakeNode) + Send>;
+
 #[derive(Default)]
 pub(crate) struct Seen {
     pub(crate) submitted: Vec<Vec<u8>>,
@@ -71,7 +73,7 @@ pub(crate) struct Seen {
     /// The times of the blocks that it lacks.
     pub(crate) unseen: Option<std::ops::RangeInclusive<u64>>,
     /// What happens on the ledger just before the next keyed calls.
-    pub(crate) before_keyed: Option<Box<dyn FnOnce(&FakeNode) + Send>>,
+    pub(crate) before_keyed: Option<Interlude>,
     events: Vec<EventView>,
 }
 

@@ -22,7 +22,7 @@ pub(crate) async fn a_key_and_a_cursor_hold_at_both_nodes(network: &Network) {
     admin("add risk --roles officer --no-password");
     let token = admin("token add risk engine --roles officer")["token"].take();
     admin(&format!("export risk --output {}", copy.display()));
-    let mut import = network.program().command(["--url", &network.node(6).url(), "--token-file"]);
+    let mut import = network.program().command(["--url", network.node(6).url(), "--token-file"]);
     import
         .arg(network.node(6).directory().join("tokens/admin"))
         .args(["user", "import"])
