@@ -173,8 +173,10 @@ async fn a_list_is_checked_whole_and_then_approved_by_a_second_person() {
     let filed = file(&officer, &other.to_string()).await;
     let (id, proposal) = (filed.id.unwrap(), filed.proposal.unwrap());
     [2, 3].iter().for_each(|&node| network.kill(node));
-    let a_moment = Some(Duration::from_secs(1));
-    chief.approve_records(TYPE, &[(&id, &proposal)], a_moment).await.unwrap();
+    let named = [(id.as_str(), proposal.as_str())];
+    let approval = chief.approve_records(TYPE, &named, Some(Duration::from_secs(1)));
+    let ended = tokio::time::timeout(Duration::from_secs(2), approval).await;
+    assert!(!matches!(ended, Ok(Ok(_))), "an approval that is not committed must not succeed");
     let declined = chief.decline_record(TYPE, (&id, &proposal)).await.unwrap_err();
     assert_eq!(declined.code(), Some("already-approved"));
     other["author"]["remarks"] = "Weighed again.".into();
