@@ -128,7 +128,8 @@ LEFT JOIN LATERAL (
     FROM (
         SELECT 'unknown' AS standing, t.effective_at AS since FROM aeo_transition t
         WHERE t.member = a.member AND t.number = a.number
-            AND t.effective_at > greatest(n.as_of, (SELECT aeo_as_of FROM mirror_state))
+            -- An answer is never older than its last transition, although its page's time can be.
+            AND t.effective_at > greatest(n.as_of, a.recorded_at, (SELECT aeo_as_of FROM mirror_state))
         UNION ALL
         SELECT 'expired', (n.valid_until + 1)::timestamp AT TIME ZONE 'UTC'
     ) due
