@@ -489,7 +489,9 @@ def test_three_members_train_and_register_one_model(network, tmp_path, monkeypat
     cards = {it: json.loads(members.cli("model register {0}/model --json", it)) for it in MEMBERS}
     check_card(cards["uy-dna"]["card"])
     assert training(["predict", "pe-sunat/model", f"uy-dna/scans/{BAR}/0.png"]) == 0
-    assert f".png: {BAR} 0.9" in capsys.readouterr().out
+    # The records' random ids order the batches, so the probabilities vary between runs.
+    scores = dict(it.split() for it in capsys.readouterr().out.split(".png: ")[1].split(", "))
+    assert float(scores[BAR]) > 0.5 > float(scores[BLOCK])
 
     own = {it["images"][0]["labels"][0]: it["id"] for it in sets["uy-dna"] if it["split"] == "train"}
     trace = "model trace images/1 --proof trace.precinto"
