@@ -158,6 +158,9 @@ def main() -> int:
         for it in ("withholding", "benefit", "question", "list")
     )
     withheld = list(cases("withheld", withholding["proofs"], withholding["answers"], withholding["list"]))
+    for it in withholding["joined"]:
+        if it["reason"] != "due":
+            withheld += relabelled(it["bundle"], (it["effective_ms"], it["known_ms"]))
     # The positive control: files without a withholding, relabelled and read by the same code.
     due = cases("due", benefit["proofs"][:1], question["accepted"], lists["accepted"][0])
     controls = {it.label: it for it in due if it.label in LABELS}

@@ -5,7 +5,7 @@ use alloc::{vec, vec::Vec};
 use precinto_contract::{Host, Key, Rejection, Result, author, decode_args, encode_result};
 use precinto_protocol::aeo::{Alias, AliasMode, DeclareAlias, Period, RetireAlias};
 
-use crate::{code, fields, keys};
+use crate::{code, fields, keys, withholding};
 
 /// Aliases of one operator that one member may declare over time: more than an operator has
 /// identifiers. Bounds the answer to the query `aliases`.
@@ -53,12 +53,10 @@ pub(crate) fn declare(host: &mut dyn Host, args: &[u8]) -> Result<Vec<u8>> {
     periods.push(Period { from_ms: context.time_ms, until_ms: None, mode: args.mode });
     host.set(&keys::alias_of(&args.operator, &member, &args.alias), &[]);
     let DeclareAlias { alias, operator, mode, identifier } = args;
-    write(
-        host,
-        &key,
-        "aeo.alias-declared",
-        &Alias { alias, operator, member, mode, identifier, periods },
-    )
+    let declared = Alias { alias, operator, member, mode, identifier, periods };
+    let result = write(host, &key, "aeo.alias-declared", &declared)?;
+    withholding::mark_joined(host, alias)?;
+    Ok(result)
 }
 
 /// `retire-alias`: the author's member no longer says so.

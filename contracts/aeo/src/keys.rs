@@ -4,7 +4,7 @@ use precinto_contract::Key;
 use precinto_protocol::{
     aeo::{
         ALIAS, ALIAS_OF, AUTHORIZATION, Authorization, HISTORY, MRA, NUMBER, PENDING, TIME_LINE,
-        withholding::{WITHHELD, WITHHOLDINGS},
+        withholding::{JOINED, WITHHELD, WITHHOLDINGS},
     },
     hash::Hash,
 };
@@ -112,4 +112,14 @@ pub(crate) fn withheld(operator: &Hash, party: &str) -> Key {
 /// The record log of all such decisions.
 pub(crate) fn withholdings() -> Key {
     Key::new(WITHHOLDINGS)
+}
+
+/// The empty value which says that a party has ever withheld an operator's benefits.
+pub(crate) fn ever_withheld(operator: &Hash) -> Key {
+    withholdings().with(operator.as_bytes())
+}
+
+/// The record log which marks that an alias joins an operator with a withheld one.
+pub(crate) fn joined(operator: &Hash) -> Key {
+    Key::new(HISTORY).with(operator.as_bytes()).with("-").with(JOINED)
 }

@@ -1,11 +1,13 @@
 //! The methods `withhold` and `lift`: a party stops a partner operator's benefits at its own border, or restores them.
 
-use alloc::{format, vec::Vec};
+use alloc::{collections::BTreeSet, format, vec::Vec};
 
-use precinto_contract::{Host, Key, Rejection, Result, author, decode_args, encode_result};
+use precinto_contract::{
+    Host, Key, Rejection, Result, author, decode_args, decode_stored, encode_result, scan,
+};
 use precinto_protocol::{
     aeo::{
-        AsOf, Date, Person,
+        Alias, AsOf, Date, Person,
         withholding::{ChangeWithholding, RecordedWithholding, Withholding},
     },
     hash::Hash,
@@ -23,14 +25,16 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
         decode_args(args)?;
     fields::check_reference(&reference)?;
     let context = host.context();
-    let (signer, now_ms) = (author(&context)?, context.time_ms);
+    let signer = author(&context)?;
+    let now_ms = context.time_ms;
     let effective_ms = effective_ms.unwrap_or(now_ms);
     fields::check_distance(now_ms, effective_ms)?;
     if effective_ms > now_ms {
         let message = "a withholding or its lifting cannot be scheduled: omit the effective time";
         return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
     }
-    let (party, by) = (signer.member.clone(), Person::of(signer));
+    let party = signer.member.clone();
+    let by = Person::of(signer);
     let key = keys::withheld(&operator, &party);
     if follows.is_some_and(|seen| u64::from(seen) != host.log_len(&key)) {
         let message = format!("{party} has made another decision on this operator meanwhile");
@@ -56,7 +60,41 @@ pub(crate) fn change(host: &mut dyn Host, is_withheld: bool, args: &[u8]) -> Res
     host.append(&key, &decision);
     host.append(&keys::withholdings(), &decision);
     host.publish(if is_withheld { "aeo.withheld" } else { "aeo.lifted" }, &decision);
+    if host.get(&keys::ever_withheld(&operator)).is_none() {
+        host.set(&keys::ever_withheld(&operator), &[]);
+        for identifier in identifiers(host, operator) {
+            mark_joined(host, identifier)?;
+        }
+    }
     encode_result(&())
+}
+
+/// Returns an operator's own tag, and those that were ever declared as its aliases.
+fn identifiers(host: &dyn Host, operator: Hash) -> BTreeSet<Hash> {
+    let declared = scan::all(host, &keys::aliases_of(&operator));
+    let aliases = declared.iter().filter_map(|it| it.0.components().last()?.try_into().ok());
+    aliases.map(Hash).chain([operator]).collect()
+}
+
+/// Marks each operator to which an identifier leads, if the identifier also leads to another one that was ever withheld.
+pub(crate) fn mark_joined(host: &mut dyn Host, identifier: Hash) -> Result<()> {
+    let mut operators = BTreeSet::from([identifier]);
+    for (_, value) in scan::all(host, &keys::meanings(&identifier)) {
+        let alias: Alias = decode_stored(&value)?;
+        if alias.is_open() {
+            operators.insert(alias.operator);
+        }
+    }
+    let is_withheld = |it: &&Hash| host.get(&keys::ever_withheld(it)).is_some();
+    let withheld = Vec::from_iter(operators.iter().filter(is_withheld));
+    for operator in &operators {
+        let key = keys::joined(operator);
+        let other = withheld.iter().find(|it| **it != operator);
+        if let Some(other) = other.filter(|_| host.log_len(&key) == 0) {
+            host.append(&key, *other);
+        }
+    }
+    Ok(())
 }
 
 /// Returns the last decision in the log under `key` that was recorded and effective by the two times.
@@ -99,7 +137,7 @@ fn check_partner(host: &dyn Host, party: &str, operator: &Hash, mra: Option<&str
 fn check_lift(host: &dyn Host, key: &Key, since: Date, effective_ms: u64) -> Result<()> {
     if effective_ms < since.start_ms() {
         let message = format!("the withholding began on {since}, so it cannot end before that day");
-        return Err(Rejection::new(code::NOT_WITHHELD, message));
+        return Err(Rejection::new(code::EFFECTIVE_TIME_OUT_OF_RANGE, message));
     }
     if host.log_len(key) >= MAX_DECISIONS {
         let message = "your administration has reached the limit of 64 decisions on this operator";

@@ -74,8 +74,9 @@ const otherAuthorizations: Concerns = (event, query) => {
 /** The rows show the status of their operators' authorizations. A grant or an alias can add an uncovered one. */
 const withholdings: Concerns = (event, query) => {
   const rows = (query.state.data as Schemas["WithholdingRow"][] | undefined) ?? [];
-  const { party, operator } = query.queryKey[1] as { party?: string; operator?: string };
+  const { party, operator, same_firm } = query.queryKey[1] as Record<string, string | undefined>;
   const { withholding: decision, transition } = event;
+  if (same_firm && !transition) return events("aeo")(event, query);
   if (decision)
     return decision.party === party || decision.operator === operator || rows.some((it) => it.uncovered.length > 0);
   if (!transition || transition.action === "certify") return rows.length > 0 && events("aeo")(event, query);

@@ -15,6 +15,7 @@ export type Withholding = Schemas["WithholdingRow"];
 export function useWithholdings(filters: {
   party?: string;
   operator?: string;
+  same_firm?: string;
   lifted?: boolean;
 }): UseQueryResult<Withholding[]> {
   return useQuery({
@@ -36,7 +37,10 @@ export function useGrounds(): (of: Decision) => string {
 
 /** Returns a function that says who decided what, from which day, and why. */
 export function useDecisionText(): (of: Decision) => string {
-  const [t, format, members, { member }] = [useText("withholding"), useFormat(), useMembers(), useSession()];
+  const t = useText("withholding");
+  const format = useFormat();
+  const members = useMembers();
+  const { member } = useSession();
   const grounds = useGrounds();
   return (it) =>
     t(it.action === "lift" ? "liftedBy" : it.party === member ? "byUs" : "by", {
@@ -46,9 +50,17 @@ export function useDecisionText(): (of: Decision) => string {
     });
 }
 
+/** Returns a function that names a withholding of the same firm under another identifier. */
+export function useFirmWithheldText(): (of: Decision) => string {
+  const t = useText("withholding");
+  const text = useDecisionText();
+  return (it) => `${t("otherIdentifier")} ${text(it)}`;
+}
+
 /** Returns a function that says why an operator is not eligible. A withholding is named beside any other reason. */
 export function useRefusalText(): (of: { reason: string; withheld?: Decision | null }) => string {
-  const [t, text] = [useText("listCheck", "operators"), useDecisionText()];
+  const t = useText("listCheck", "operators");
+  const text = useDecisionText();
   return ({ reason, withheld }) =>
     [!(withheld && reason === "withheld") && t.code("reason", reason), withheld && text(withheld)]
       .filter(Boolean)
@@ -57,7 +69,8 @@ export function useRefusalText(): (of: { reason: string; withheld?: Decision | n
 
 /** The link to the control result on which a decision rests, if the account may open it. */
 export function ResultLink({ of: { party, result } }: { of: Decision }): ReactElement | null {
-  const [t, session] = [useText("withholding"), useSession()];
+  const t = useText("withholding");
+  const session = useSession();
   const href = result && recordPath(session, { type: "control-result", member: party, id: result });
   return href ? <Link href={href}>{t("result")}</Link> : null;
 }

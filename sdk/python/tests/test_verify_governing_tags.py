@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from precinto.verify import Trust, Withholding, verify
+from precinto.verify import BenefitQuestion, Trust, Withholding, benefits, verify
 from precinto.verify.answers import answer, benefit_question
 from precinto.verify.eligibility import Inputs, arrangements
 from precinto.verify.lists import _Part, _Row
@@ -92,8 +92,9 @@ def test_the_authorizations_of_a_row_govern_each_other() -> None:
     assert part.decide(replace(row, only=("uy-dna", "UY-SILENT"))).reason == "due"
 
 
-def test_no_benefit_is_due_without_the_listing_of_the_asked_tag() -> None:
-    assert answer(PROOF, ASKED).yes
-    listings = tuple(it for it in PROOF.listings if it.components != (b"h", bytes.fromhex(BARE)))
-    found = answer(replace(PROOF, listings=listings), ASKED)
-    assert (found.yes, found.reason) == (None, "unproven")
+@pytest.mark.parametrize("vector", VECTORS["joined"], ids=lambda it: it["name"])
+def test_a_marked_operator_is_eligible_only_with_every_listing(vector: dict) -> None:
+    proof = verify(b64decode(vector["bundle"]), Trust.from_json(json.dumps(VECTORS["trust"])))
+    [found] = benefits(proof, BenefitQuestion(party="br-rfb"))
+    assert (found.reason if found.results else None) == vector["reason"]
+    assert found.complete == (vector["reason"] is not None)

@@ -11,6 +11,8 @@ export const DAY_MS = 86_400_000n;
 const HISTORY = "h";
 /** The last component of the key of a party's withholdings, in the place of an authorization's number. */
 const WITHHELD = "withheld";
+/** The last component of the key of the mark that an alias joins an operator with a withheld one. */
+const JOINED = "joined";
 export const TYPES = ["AEOC", "AEOS"] as const;
 export const SUPPLY_CHAIN_ROLES = [
   "manufacturer",
@@ -193,6 +195,8 @@ export interface Authorizations {
   found: Authorization[];
   /** Set if the listing has decisions to withhold or to lift: by operator and party, oldest first. */
   withholdings?: Withholding[];
+  /** Set if an alias joins a listed operator with a withheld one. */
+  joined?: true;
 }
 
 /**
@@ -219,6 +223,7 @@ export function authorizations(
     number: number ? text(number) : null,
     found,
     ...(withholdings.length > 0 && { withholdings }),
+    ...(records.some(isJoinedMark) && { joined: true }),
   };
 }
 
@@ -226,10 +231,15 @@ function text(bytes: Uint8Array): string {
   return new TextDecoder().decode(bytes);
 }
 
+function isJoinedMark({ key }: StateRecord): boolean {
+  const [kind, , , last] = parseKey(key)?.components ?? [];
+  return !!kind && !!last && text(kind) === HISTORY && text(last) === JOINED;
+}
+
 function authorization({ key, entries }: StateRecord): Authorization | null {
   const [kind, operator, member, number] = parseKey(key)?.components ?? [];
   if (!entries?.length || !kind || text(kind) !== HISTORY || !operator || !member || !number) return null;
-  if (text(number) === WITHHELD) return null;
+  if ([WITHHELD, JOINED].includes(text(number))) return null;
   const history = entries.map(readTransition);
   const { validFrom } = history[0] as { validFrom: number };
   return new Authorization(toHex(operator), text(member), text(number), validFrom, history);

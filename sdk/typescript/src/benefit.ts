@@ -101,6 +101,7 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
   const listings = claims.filter((it) => it.kind === "listing");
   const inputs = inputsOf(listings);
   const { histories, aliases } = inputs;
+  const isJoined = listings.some((it) => it.authorizations?.joined);
   if (asked.tag !== undefined && !histories.has(asked.tag)) return [];
   const tags = only(asked.tag, [...(aliases.size > 0 ? aliases : histories).keys()]);
   return listings.flatMap(({ arrangement }) => {
@@ -111,19 +112,18 @@ export function benefits({ claims, timeMs, removals }: Proven, question: Benefit
         return { mra: id, tag, reason: "unknown-mra", complete: true, results: [] };
       }
       const declared = aliases.get(tag) ?? [];
-      // An omitted listing of the tag may hold a withholding.
-      const all = decide(mra, asked, inputs, tag).filter((it) => it.reason !== "due" || histories.has(tag));
+      const needed = declared.filter((it) => mra.parties.includes(it.member)).map((it) => it.operator);
+      const isListed = aliases.has(tag) && [tag, ...needed].every((it) => histories.has(it));
+      // An omitted listing may hold the withholding.
+      const mayBeDue = isListed || !isJoined;
+      const all = decide(mra, asked, inputs, tag).filter((it) => it.reason !== "due" || mayBeDue);
       const unproven = mra.parties.filter((it) => removals.get(it) === "unproven");
       const results = all.filter(
         (it) =>
           REASONS.indexOf(it.reason) <= REASONS.indexOf("mra-ended") ||
           (!unproven.includes(it.party) && !unproven.includes(it.issuer)),
       );
-      const needed = declared.filter((it) => mra.parties.includes(it.member)).map((it) => it.operator);
-      const complete =
-        aliases.has(tag) &&
-        [tag, ...needed].every((it) => histories.has(it)) &&
-        results.length === all.length;
+      const complete = isListed && results.length === all.length;
       return { mra: id, tag, reason: closest(results)?.reason ?? "unknown-operator", complete, results };
     });
   });

@@ -109,14 +109,9 @@ test("the authorizations of a row govern each other", () => {
   assert.deepEqual(rowOf(proven, ["uy-dna", "UY-SILENT"]), ["due", undefined]);
 });
 
-test("no benefit is due without the listing of the asked tag", () => {
-  const whole = aliased(BARE, [SILENT], []);
-  const claims = whole.claims.filter((it) => it.kind !== "listing" || it.authorizations?.operator !== BARE);
-  const omitted = { ...whole, claims };
-  assert.deepEqual(
-    [whole.answer?.result, answerOf(omitted, whole.question as Question).result],
-    ["due", "unproven"],
-  );
-  assert.deepEqual(results(omitted), []);
-  assert.equal(benefits(omitted)[0]?.complete, false);
-});
+for (const { name, bundle, reason } of withholding.joined) {
+  test(`a marked operator is eligible only with every listing: ${name}`, () => {
+    const [found] = benefits(verify(fileOf({ file: bundle }), trust), { party: "br-rfb" });
+    assert.deepEqual([found?.results.at(-1)?.reason ?? null, found?.complete], [reason, reason !== null]);
+  });
+}

@@ -40,7 +40,8 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         as_of: resolved(host, query.as_of),
     };
     let mra: Option<Mra> = host.read(&keys::mra(&query.mra))?;
-    let (found, mut decisions) = (lookup.operators(host)?, Withholdings::default());
+    let found = lookup.operators(host)?;
+    let mut decisions = Withholdings::default();
     for tag in found.iter().map(|it| it.operator).filter(|it| *it != query.tag).chain([query.tag]) {
         let key = keys::withheld(&tag, &query.member);
         if let Some(deciding) = withholding::deciding(host, &key, lookup.as_of)? {
@@ -48,8 +49,9 @@ pub(crate) fn benefit(host: &dyn Host, args: &[u8]) -> Result<Vec<u8>> {
         }
     }
     let authorizations: Vec<_> = found.into_iter().flat_map(|it| it.authorizations).collect();
-    let (as_of, mra) = (lookup.as_of, mra.as_ref());
-    encode_result(&answer::benefit_with(&query, as_of, mra, &authorizations, &decisions))
+    let answer =
+        answer::benefit_with(&query, lookup.as_of, mra.as_ref(), &authorizations, &decisions);
+    encode_result(&answer)
 }
 
 /// A look-up of an identifier.

@@ -5,7 +5,14 @@ import { refresh } from "../../api/live";
 import { useSession } from "../../api/session";
 import { useFoundText } from "../../shared/findings";
 import { UncoveredLink } from "../../shared/operators";
-import { type Decision, ResultLink, useDecisionText, useGrounds, useWithholdings } from "../../shared/withholdings";
+import {
+  type Decision,
+  ResultLink,
+  useDecisionText,
+  useFirmWithheldText,
+  useGrounds,
+  useWithholdings,
+} from "../../shared/withholdings";
 import { isoDay, useFormat, useText } from "../../text";
 import { announce, ErrorNote, Note } from "../../ui/feedback";
 import { Button, Input, Select } from "../../ui/fields";
@@ -29,9 +36,15 @@ interface Props {
 
 /** What stands beside the verdict: the findings, the open withholdings, and the supervisor's next decision. */
 export function Concerns({ authorization, name, isToday, offered }: Props): ReactElement {
-  const [t, { member, can }, text] = [useText("withholding"), useSession(), useDecisionText()];
+  const t = useText("withholding");
+  const { member, can } = useSession();
+  const text = useDecisionText();
+  const firmText = useFirmWithheldText();
   const { operator } = authorization;
-  const [findings, query] = [useFindings(operator), useWithholdings({ operator, lifted: true })];
+  const findings = useFindings(operator);
+  const query = useWithholdings({ operator, lifted: true });
+  const ofFirm = useWithholdings({ same_firm: operator });
+  const relatives = ofFirm.data?.filter((it) => isToday && it.uncovered.some((other) => other.operator === operator));
   const [form, setForm] = useState<{ action: Action; result?: string }>();
   const action = isToday && can("supervisor") ? offered : undefined;
   const open = query.data?.filter((it) => isToday && it.action === "withhold") ?? [];
@@ -43,6 +56,12 @@ export function Concerns({ authorization, name, isToday, offered }: Props): Reac
         onWithhold={action === "withhold" ? (result) => setForm({ action, result }) : undefined}
       />
       {query.error && <ErrorNote error={query.error} retry={() => query.refetch()} />}
+      {ofFirm.error && !query.error && <ErrorNote error={ofFirm.error} retry={() => ofFirm.refetch()} />}
+      {relatives?.map((it) => (
+        <Note key={it.operator} tone="suspended">
+          {firmText(it)} {it.authorizations[0]?.number}
+        </Note>
+      ))}
       {authorization.member === member &&
         open.map((it) => (
           <Note key={it.party} tone="suspended">
@@ -90,7 +109,9 @@ interface DecideProps extends Pick<Props, "authorization" | "name"> {
 }
 
 function Decide({ action, result = "", authorization, name, findings, onClose }: DecideProps): ReactElement {
-  const [t, format, found] = [useText("withholding", "operators", "common"), useFormat(), useFoundText()];
+  const t = useText("withholding", "operators", "common");
+  const format = useFormat();
+  const found = useFoundText();
   const { member, number } = authorization;
   const { withhold_from = "" } = useFilters("withhold_from").value;
   const draft = useDraft(`${action}:${member}/${number}:${result}`, {
@@ -142,7 +163,8 @@ function Decide({ action, result = "", authorization, name, findings, onClose }:
 
 /** All parties' decisions on an operator, newest first. */
 export function Decisions({ operator }: { operator: string }): ReactElement | false {
-  const [t, grounds] = [useText("withholding", "operators", "common"), useGrounds()];
+  const t = useText("withholding", "operators", "common");
+  const grounds = useGrounds();
   const { data = [] } = useWithholdings({ operator, lifted: true });
   const rows = data.flatMap((it): Decision[] => [it, ...it.earlier.toReversed()]);
   return (

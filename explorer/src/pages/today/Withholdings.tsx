@@ -15,7 +15,8 @@ import css from "./today.module.css";
 
 /** With `dismiss`, the rows are the issuer's notices, and show only its own authorizations. */
 export function WithholdingTable({ rows, dismiss }: { rows: Withholding[]; dismiss?: Dismiss }): ReactElement {
-  const [t, { member }] = [useText("withholding", "watch", "operators", "common"), useSession()];
+  const t = useText("withholding", "watch", "operators", "common");
+  const { member } = useSession();
   const text = useDecisionText();
   const shown = rows.flatMap((row) =>
     row.authorizations
@@ -71,7 +72,8 @@ export function WithholdingTable({ rows, dismiss }: { rows: Withholding[]; dismi
 
 /** These rows cannot be dismissed, so that no withholding is forgotten. */
 export function OpenWithholdings(): ReactElement | null {
-  const [t, query] = [useText("withholding"), useWithholdings({ party: useSession().member })];
+  const t = useText("withholding");
+  const query = useWithholdings({ party: useSession().member });
   if (!query.error && !query.data?.length) return null;
   return (
     <Section title={t("open")}>

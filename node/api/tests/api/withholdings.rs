@@ -159,6 +159,17 @@ async fn the_list_names_the_firms_authorizations_that_stay_eligible() {
     let row = &second["withholdings"][0];
     assert_eq!((&row["operator"], &row["uncovered"]), (&json!(tag(4).to_hex()), &json!([])));
     assert_eq!((&second["total"], second.get("next")), (&json!(2), None));
+
+    let of_firm = api.get(&format!("{PATH}?same_firm={}", tag(3).to_hex())).await.json();
+    assert_eq!(of_firm["total"], 1);
+    assert_eq!(of_firm["withholdings"][0]["operator"], tag(1).to_hex());
+    let checked = api.post("/v1/aeo/check", json!({ "entries": ["BR-3", "BR-1"] })).await.json();
+    assert_eq!(checked["rows"][0]["eligible"], true);
+    assert_eq!(checked["rows"][0]["firm_withheld"]["operator"], tag(1).to_hex());
+    assert_eq!(checked["rows"][1].get("firm_withheld"), None);
+    decide(&api, "/lift", json!({ "number": "BR-1" })).await.json();
+    let checked = api.post("/v1/aeo/check", json!({ "entries": ["BR-3"] })).await.json();
+    assert_eq!(checked["rows"][0].get("firm_withheld"), None);
 }
 
 #[tokio::test]

@@ -16,6 +16,7 @@
 //! | ([`ALIAS_OF`], operator tag, member, alias tag) | empty: index of aliases by operator |
 //! | ([`MRA`], id) | [`Mra`] |
 //! | ([`HISTORY`], tag, party, `withheld`) | record log of a party's decisions to withhold the operator's benefits |
+//! | ([`HISTORY`], tag, `-`, `joined`) | record log that marks an operator whom an alias joins with a withheld one |
 //! | (`w`) | record log of all those decisions |
 //!
 //! # Effective time and recorded time

@@ -11,7 +11,7 @@ use super::{
     eligibility::{Eligibility, Question},
     standing,
     standing::Recorded,
-    withholding::read_log,
+    withholding::{concerns_withholding, is_joined_mark, read_log},
 };
 use crate::{
     cbor,
@@ -27,6 +27,8 @@ pub struct ProvenOperators {
     histories: BTreeMap<Hash, Vec<Vec<Recorded>>>,
     aliases: BTreeMap<Hash, Vec<Alias>>,
     removals: Removals,
+    /// Whether an alias joins a listed operator with a withheld one.
+    is_joined: bool,
 }
 
 /// The result of a [`Question`] under one arrangement.
@@ -62,7 +64,8 @@ impl ProvenOperators {
         let listings = || bundle.listings().filter(|it| it.prefix.contract() == contract);
         let decisions = listings().flat_map(Listing::records).filter_map(read_log).flatten();
         let removals = Removals::listed(bundle).with_withholdings(Arc::new(decisions.collect()));
-        let mut proven = ProvenOperators { removals, ..ProvenOperators::default() };
+        let is_joined = listings().flat_map(Listing::records).any(is_joined_mark);
+        let mut proven = ProvenOperators { removals, is_joined, ..ProvenOperators::default() };
         for listing in listings() {
             proven.add(listing);
         }
@@ -85,7 +88,7 @@ impl ProvenOperators {
         let components: Vec<_> = listing.prefix.components().collect();
         let [kind, tag] = &components[..] else { return None };
         let tag = Hash(tag[..].try_into().ok()?);
-        let records = listing.records().iter().filter(|it| read_log(it).is_none());
+        let records = listing.records().iter().filter(|it| !concerns_withholding(it));
         let values = records.map(|record| &record.value);
         if kind == HISTORY {
             self.histories.insert(tag, values.map(read_history).collect::<Option<_>>()?);
@@ -180,20 +183,17 @@ impl ProvenOperators {
         }
         results.iter_mut().for_each(|it| it.query.tag = tag);
         let evaluated = results.len();
-        // The omitted listing may hold a withholding.
-        results.retain(|it| !it.answer.is_due() || self.histories.contains_key(&tag));
+        let is_listed = self.aliases.get(&tag).is_some_and(|aliases| {
+            let targets = aliases.iter().filter(|it| parties.contains(&it.member));
+            targets.map(|it| it.operator).chain([tag]).all(|it| self.histories.contains_key(&it))
+        });
+        // An omitted listing may hold the withholding.
+        results.retain(|it| !it.answer.is_due() || is_listed || !self.is_joined);
         results.retain(|Eligibility { query, answer, .. }| {
             answer.reason <= BenefitReason::MraEnded
                 || ![&query.member, &query.partner].iter().any(|it| self.removals.is_unproven(it))
         });
-        let complete = results.len() == evaluated
-            && self.aliases.get(&tag).is_some_and(|aliases| {
-                let targets = aliases.iter().filter(|it| parties.contains(&it.member));
-                targets
-                    .map(|it| it.operator)
-                    .chain([tag])
-                    .all(|it| self.histories.contains_key(&it))
-            });
+        let complete = is_listed && results.len() == evaluated;
         let reason = results.iter().map(|it| it.answer.reason).max();
         Decision { reason: reason.unwrap_or(BenefitReason::UnknownOperator), complete, results }
     }

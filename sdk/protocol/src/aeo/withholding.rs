@@ -4,6 +4,9 @@
 //! A party's decisions on an operator are a record log among the operator's histories. Every proof of a benefit lists those
 //! histories completely, so its holder cannot omit a withholding. A verifier before release 0.5 cannot decode the log, and
 //! therefore never derives eligibility from such a listing.
+//!
+//! A withholding also governs other operators that an alias joins with the withheld one. Their histories get a [`JOINED`]
+//! mark, which earlier verifiers cannot decode either, and which makes later ones require every listing of the question.
 
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
@@ -21,6 +24,9 @@ use crate::{
 
 /// Last component of the key ([`HISTORY`], tag, party, `withheld`). No authorization number has lower-case letters.
 pub const WITHHELD: &[u8] = b"withheld";
+
+/// Last component of the key ([`HISTORY`], tag, `-`, `joined`): a record log with one entry, a withheld operator's tag.
+pub const JOINED: &[u8] = b"joined";
 
 /// Key of the record log of all parties' decisions, which nodes follow.
 pub const WITHHOLDINGS: &[u8] = b"w";
@@ -116,6 +122,17 @@ pub fn read_log(record: &Record) -> Option<Vec<RecordedWithholding>> {
             .filter(|it| it.decision.operator.0 == tag[..] && it.decision.party.as_bytes() == party)
     };
     (kind == HISTORY && last == WITHHELD).then(|| entries.iter().map(read).collect())?
+}
+
+/// Whether a listed record is the mark that an alias joins its operator with a withheld one.
+pub fn is_joined_mark(record: &Record) -> bool {
+    let components: Vec<_> = record.key.components().collect();
+    matches!(&components[..], [kind, _, _, last] if kind == HISTORY && last == JOINED)
+}
+
+/// Whether a listed record is a party's log or a mark, which lie among an operator's histories.
+pub fn concerns_withholding(record: &Record) -> bool {
+    is_joined_mark(record) || read_log(record).is_some()
 }
 
 /// Decisions by operator and party.

@@ -255,7 +255,7 @@ impl ProofBundle {
 
     fn lists_withholding(&self) -> bool {
         let mut records = self.listings().flat_map(Listing::records);
-        records.any(|it| crate::aeo::withholding::read_log(it).is_some())
+        records.any(crate::aeo::withholding::concerns_withholding)
     }
 
     fn corrects_first_day(&self) -> bool {

@@ -7,7 +7,7 @@ use precinto_protocol::{
         SupplyChainRole, Transition,
         proven::ProvenOperators,
         verdict::Inquiry,
-        withholding::{WITHHELD, Withholding},
+        withholding::{JOINED, WITHHELD, Withholding},
     },
     cbor,
     outcome::Outcome,
@@ -206,8 +206,8 @@ fn list(world: &World, verifier: &Verifier) -> Value {
     json!({ "file": Base64::encode_string(&list.encode()), "rows": rows })
 }
 
-#[test]
-fn an_alias_does_not_make_a_withheld_identifier_eligible() {
+/// Returns the world in which `valid` and `silent` are aliases of each other, with the contract's marks.
+fn joined() -> World {
     let (mut world, mode) = (world(), aeo::AliasMode::Sender);
     for (from, to) in [("valid", "silent"), ("silent", "valid")] {
         let (alias, operator) = (operator(from), operator(to));
@@ -220,11 +220,55 @@ fn an_alias_does_not_make_a_withheld_identifier_eligible() {
             identifier: None,
             periods,
         };
-        let key = key(&format!("i/{from}")).component(b"uy-dna").unwrap();
+        let declaration = key(&format!("i/{from}")).component(b"uy-dna").unwrap();
         let value = precinto_protocol::proof::RecordValue::Plain(cbor::encode(&value).into());
-        world.state.insert(key.component(operator.as_bytes()).unwrap(), value);
+        world.state.insert(declaration.component(operator.as_bytes()).unwrap(), value);
+        mark(&mut world, from, to);
     }
+    world.certify("twin");
+    mark(&mut world, "twin", "valid");
     world.close();
+    world
+}
+
+fn mark(world: &mut World, name: &str, withheld: &str) {
+    let transaction = world.execute(aeo::CONTRACT, "declare-alias", Outcome::Committed);
+    let mark = key(&format!("h/{name}")).component(b"-").unwrap().component(JOINED).unwrap();
+    world.log_append(mark, transaction, cbor::encode(&operator(withheld)));
+}
+
+/// Returns proofs of marked operators, with the reason at Brazil; `None` where a listing is omitted that might withhold.
+fn joined_proofs() -> Vec<Value> {
+    let world = joined();
+    let open = arrangements().into_iter().find(|it| it.id == "open");
+    let cases = [
+        ("twin", "h/twin i/twin m/open", Some("due")),
+        ("twin", "h/twin m/open", None),
+        ("silent", "h/silent i/silent h/valid m/open", Some("withheld")),
+        ("silent", "h/silent i/silent m/open", None),
+        ("valid", "i/valid h/silent m/open", None),
+    ];
+    let vector = |(name, listings, reason): (&str, &str, Option<&str>)| {
+        let listed = bundle(&world, listings.split(' ').map(key));
+        let file = listed.encode();
+        assert_eq!(&file[2..18], b"precinto/proof/3");
+        let mut asked = question(name, "known=40 effective=40 party=br-rfb");
+        asked.as_of.recorded_ms = world.now_ms();
+        let decision = ProvenOperators::read(&listed, AEO).decide(open.as_ref(), &asked);
+        let reasons = Vec::from_iter(decision.results.iter().map(|it| it.answer.reason_name()));
+        assert_eq!(reasons.last().copied(), reason, "{listings}");
+        assert_eq!(decision.complete, reason.is_some(), "{listings}");
+        json!({
+            "name": listings, "bundle": Base64::encode_string(&file), "reason": reason,
+            "effective_ms": asked.as_of.effective_ms, "known_ms": asked.as_of.recorded_ms,
+        })
+    };
+    cases.map(vector).into()
+}
+
+#[test]
+fn an_alias_does_not_make_a_withheld_identifier_eligible() {
+    let world = joined();
     let read =
         |listings: &str| ProvenOperators::read(&bundle(&world, listings.split(' ').map(key)), AEO);
     let open = arrangements().into_iter().find(|it| it.id == "open");
@@ -244,9 +288,6 @@ fn an_alias_does_not_make_a_withheld_identifier_eligible() {
             assert_eq!(verdict.unwrap().reason(), reason, "{name} {known}");
         }
     }
-    let asked = question("valid", "known=40 effective=40 party=br-rfb");
-    let omitted = read("i/valid h/silent").decide(open.as_ref(), &asked);
-    assert!(!omitted.complete && omitted.reason_name() != "due");
 }
 
 #[test]
@@ -259,6 +300,7 @@ fn every_kind_of_proof_shows_a_withholding_at_its_party_alone() {
         &json!({
             "trust": trusted(&trust), "proofs": bundles(&world),
             "answers": answers(&world, &verifier), "list": list(&world, &verifier),
+            "joined": joined_proofs(),
         }),
     );
 }

@@ -217,6 +217,7 @@ pub(crate) async fn check(
     }
     let (has_names, unnamed) =
         (reader.names.is_some(), reader.register.unnamed(reader.name_index()));
+    let relatives = reader.relatives();
     let (names, removals) = reader.finish(results.iter().flat_map(shown));
     reading.record(names.audited(asked), height, results.len())?;
     let counts = match params.findings {
@@ -228,7 +229,7 @@ pub(crate) async fn check(
         results.iter().filter(|it| it.verdict.as_ref().is_some_and(|it| it.is_due())).count();
     let row = |(((entry, checked), findings), confirmed): (((_, Checked), _), _)| {
         let spelling = checked.open_name.map(|it| it.spelling.to_hex());
-        CheckRow { entry, result: rows.checked(checked), findings, spelling, confirmed }
+        CheckRow { entry, result: rows.checked(checked, &relatives), findings, spelling, confirmed }
     };
     let rows = texts.into_iter().zip(results).zip(counts).zip(decisions).map(row).collect();
     let role = inquiry.role.map(|it| it.name());

@@ -151,6 +151,7 @@ pub(crate) async fn check(
         let results = declared.iter().flatten().flat_map(|it| &it.2).filter_map(|it| it.1.as_ref());
         results.flat_map(|it| shown(&it.1))
     };
+    let relatives = reader.relatives();
     let (names, removals) = reader.finish(all_shown());
     let refused = declared.iter().filter(|it| it.is_err()).count();
     let matched = matches.iter().flatten().flat_map(|it| &it.1).map(|it| it.finding.clone());
@@ -173,7 +174,7 @@ pub(crate) async fn check(
             rows.as_of.effective_ms = effective_ms;
             let operator = |(role, checked): (String, Option<(SupplyChainRole, Checked)>)| {
                 let (checked_as, result) =
-                    checked.map(|it| (it.0.name(), rows.checked(it.1))).unzip();
+                    checked.map(|it| (it.0.name(), rows.checked(it.1, &relatives))).unzip();
                 OperatorEligibility { role, checked_as, result }
             };
             let operators = operators.into_iter().map(operator).collect();

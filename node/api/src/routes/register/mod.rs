@@ -121,6 +121,10 @@ impl Reader {
         work(&Checker { register, names, removals, members, countries, tag: &tag, country })
     }
 
+    fn relatives(&self) -> withheld::Relatives {
+        self.with_checker(|checker| withheld::Relatives::of(&self.node.member(), checker))
+    }
+
     /// Runs `check` on each item, and returns the results with the reader of a possibly later state. `check` must therefore
     /// query a fixed recorded time.
     ///

@@ -11,7 +11,7 @@ use precinto_wire::withholdings::{WithheldAuthorization, WithholdingAnswer};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::withheld;
+use super::withheld::{self, Relatives};
 use crate::routes::aeo::{
     IdentifierAnswer, OwnStanding, eligibility::ArrangementEligibility, names::Names,
 };
@@ -98,6 +98,10 @@ pub(crate) struct CheckedAnswer {
     matched: &'static str,
     #[serde(flatten)]
     decision: DecisionAnswer,
+    /// For an eligible entry: this member's withholding of the same firm's benefits under another identifier, which does not
+    /// cover this authorization.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    firm_withheld: Option<WithholdingAnswer>,
     /// With a decision, the parts of the entry that fit the operator: `identifier`, `branch` (the identifier of a branch,
     /// which led to the head office), `number`, `name` and `country`. A part that the node cannot compare is absent.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -178,13 +182,20 @@ impl Rows {
         WithheldAuthorization { member, number, operator, standing: standing.into(), name }
     }
 
-    pub(super) fn checked(&self, checked: Checked) -> CheckedAnswer {
+    pub(super) fn checked(&self, checked: Checked, relatives: &Relatives) -> CheckedAnswer {
+        let firm_withheld = checked.verdict.as_ref().filter(|it| it.is_due()).and_then(|it| {
+            let of = &it.authorization;
+            let others = relatives.decided(&of.authorization.operator).iter().copied();
+            let party = &it.arrangements.first()?.query.member;
+            withheld::in_force(&self.removals, of, others, party, self.as_of)
+        });
         let undecided = DecisionAnswer { reason: checked.reason(), ..DecisionAnswer::default() };
         let (authorization, decision) = checked.verdict.map(|it| self.verdict(it)).unzip();
         let read_as = checked.subjects.into_iter().find_map(|it| it.1);
         CheckedAnswer {
             matched: checked.matched.name(),
             decision: decision.unwrap_or(undecided),
+            firm_withheld,
             evidence: checked.evidence.iter().map(|it| it.name()).collect(),
             unreadable_country: checked.unreadable_country,
             read_as: read_as.map(|it| public(it).into()),

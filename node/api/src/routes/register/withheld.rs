@@ -1,5 +1,7 @@
 //! The list of withholdings, with the authorizations that each concerns.
 
+use std::collections::BTreeMap;
+
 use axum::{Json, extract::State};
 use precinto_protocol::{
     aeo::{
@@ -38,6 +40,8 @@ pub(crate) struct WithholdingsParams {
     party: Option<String>,
     /// Only the decisions on the operator with this lookup tag.
     operator: Option<String>,
+    /// Only this member's decisions on other identifiers of the firm that has this lookup tag.
+    same_firm: Option<String>,
     /// `true`: also the withholdings that were lifted.
     #[serde(default)]
     lifted: bool,
@@ -92,6 +96,27 @@ impl Case {
             authorizations: self.authorizations.iter().map(|it| rows.withheld(it)).collect(),
             uncovered: self.uncovered.iter().map(|it| rows.withheld(it)).collect(),
         }
+    }
+}
+
+/// The operators on which a party has decided, by the other operators of the same firm.
+#[derive(Default)]
+pub(crate) struct Relatives(BTreeMap<Hash, Vec<Hash>>);
+
+impl Relatives {
+    pub(super) fn of(party: &str, checker: &Checker<'_>) -> Relatives {
+        let mut all = Relatives::default();
+        let decided = checker.removals.withholdings().logs().map(|log| &log[0].decision);
+        for operator in decided.filter(|it| it.party == party).map(|it| it.operator) {
+            for relative in checker.related(operator, party) {
+                all.0.entry(relative).or_default().push(operator);
+            }
+        }
+        all
+    }
+
+    pub(super) fn decided(&self, relative: &Hash) -> &[Hash] {
+        self.0.get(relative).map_or(&[], Vec::as_slice)
     }
 }
 
@@ -152,6 +177,8 @@ pub(crate) async fn list(
     }
     let operator = params.operator.as_deref().map(|it| fields::hash("operator", it));
     let operator = operator.transpose().map_err(Wrong::parameter)?;
+    let same_firm = params.same_firm.as_deref().map(|it| fields::hash("same_firm", it));
+    let same_firm = same_firm.transpose().map_err(Wrong::parameter)?;
     check_member(&*state.node, "party", params.party.as_deref()).await?;
     let reader = Reader::new(&state, &caller, Unnamed::Continue).await?;
     let (own, now) = (state.node.member(), reader.as_of(None).times());
@@ -165,11 +192,13 @@ pub(crate) async fn list(
             logs.iter().position(|log| key(&log[0]) == *after).ok_or_else(bad)? + 1
         }
     };
+    let of_firm = same_firm.map(|tag| reader.relatives().decided(&tag).to_vec());
     let matches = |log: &&&[RecordedWithholding]| {
         let last = &log[log.len() - 1].decision;
         (last.is_withheld || params.lifted)
             && params.party.as_ref().is_none_or(|it| *it == last.party)
             && operator.is_none_or(|it| it == last.operator)
+            && of_firm.as_ref().is_none_or(|it| last.party == own && it.contains(&last.operator))
     };
     let (total, rest) =
         (logs.iter().filter(matches).count(), Vec::from_iter(logs[start..].iter().filter(matches)));

@@ -183,5 +183,12 @@ pub(crate) fn describe(it: &WithholdingAnswer) -> String {
 pub(super) fn describe_in(decision: &Value) -> Vec<String> {
     let partners = decision["withheld_by"].as_array().into_iter().flatten();
     let all = [&decision["withheld"]].into_iter().chain(partners);
-    all.filter_map(|it| WithholdingAnswer::deserialize(it).ok()).map(|it| describe(&it)).collect()
+    let all = all.filter_map(|it| WithholdingAnswer::deserialize(it).ok());
+    all.map(|it| describe(&it)).chain(describe_of_firm(decision)).collect()
+}
+
+/// Describes the withholding of an eligible operator's firm under another identifier.
+pub(super) fn describe_of_firm(result: &Value) -> Option<String> {
+    let decision = WithholdingAnswer::deserialize(&result["firm_withheld"]).ok()?;
+    Some(format!("under another identifier of the same firm, {}", describe(&decision)))
 }

@@ -3,7 +3,12 @@
 use std::collections::BTreeMap;
 
 use precinto_protocol::{
-    aeo::{self, AsOf, proven::read_history, standing::Recorded, withholding::read_log},
+    aeo::{
+        self, AsOf,
+        proven::read_history,
+        standing::Recorded,
+        withholding::{concerns_withholding, read_log},
+    },
     cbor, documents,
     outcome::Outcome,
     proof::{
@@ -278,7 +283,8 @@ fn of_aeo(listing: &Listing, removals: &Removals, as_of: AsOf) -> Option<Shown> 
     // A longer prefix lists nothing, or only a part, so it proves no absence.
     let of = |kind: &[u8], most: usize| (2..=most).contains(&parts.len()) && parts[0] == kind;
     if of(aeo::HISTORY, 4) {
-        let records = Vec::from_iter(listing.records().iter().filter(|it| read_log(it).is_none()));
+        let records =
+            Vec::from_iter(listing.records().iter().filter(|it| !concerns_withholding(it)));
         let histories = records.iter().map(|record| history(&record.value, removals, as_of));
         let decisions = listing.records().iter().filter_map(read_log).flatten();
         return Some(Shown::Authorizations(ShownAuthorizations {

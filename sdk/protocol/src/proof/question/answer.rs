@@ -6,7 +6,7 @@ use crate::{
         self, AsOf, BenefitReason, HISTORY, MRA, Mra, Standing, StandingAuthorization, eligibility,
         identifier,
         proven::{ProvenOperators, read_history},
-        withholding::read_log,
+        withholding::concerns_withholding,
     },
     cbor,
     proof::{
@@ -121,7 +121,7 @@ impl ProofFile {
         match subject {
             Subject::Operator { operator, party } => {
                 let histories = listing(HISTORY, operator.tag.as_bytes())?.records();
-                let mut histories = histories.iter().filter(|it| read_log(it).is_none());
+                let mut histories = histories.iter().filter(|it| !concerns_withholding(it));
                 histories.try_for_each(|it| read_history(&it.value).map(drop))?;
                 let reached =
                     operators.authorizations(operator.tag, Some(party), as_of).into_iter();

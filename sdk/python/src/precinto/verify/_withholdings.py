@@ -39,6 +39,11 @@ def is_withholding(record: Record) -> bool:
     return record.key[:1] == (b"h",) and record.key[3:] == (b"withheld",)
 
 
+def is_joined_mark(record: Record) -> bool:
+    """Whether a record of the contract `aeo` marks that an alias joins its operator with a withheld one."""
+    return record.key[:1] == (b"h",) and record.key[3:] == (b"joined",)
+
+
 def read_withholdings(record: Record) -> tuple[Withholding, ...]:
     """Decodes a party's decisions on an operator, oldest first."""
     found = () if isinstance(record.value, bytes) else tuple(map(_read_entry, record.value))

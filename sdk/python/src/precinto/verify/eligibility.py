@@ -18,7 +18,7 @@ from precinto.aeo_types import (
     Standing,
     StandingAuthorization,
 )
-from precinto.verify._withholdings import Withholding, governing_tags
+from precinto.verify._withholdings import Withholding, governing_tags, is_joined_mark
 from precinto.verify.arrangements import read_alias, read_arrangement
 from precinto.verify.authorizations import ProvenAuthorization
 from precinto.verify.former import Membership
@@ -163,19 +163,23 @@ class Inputs:
     known: datetime
     membership: Membership
     withholdings: Mapping[str, tuple[Withholding, ...]] = field(default_factory=dict)
+    is_joined: bool = False
+    """Whether an alias joins a listed operator with a withheld one."""
 
     @classmethod
     def of(cls, proof: Proof, asked: BenefitQuestion, effective: datetime, known: datetime) -> Inputs:
         """Reads the listings of a proof."""
         histories, aliases, withholdings = {}, {}, {}
+        is_joined = False
         for listing in proof.listings:
             if tag := subject(listing, b"h"):
                 histories[tag.hex()] = listing.authorizations or ()
                 withholdings[tag.hex()] = listing.withholdings
+                is_joined |= any(map(is_joined_mark, listing.records))
             elif tag := subject(listing, b"i"):
                 aliases[tag.hex()] = tuple(map(read_alias, listing.records))
         membership = proof.membership or Membership(tuple(it.member for it in proof.signed_by), {})
-        return cls(histories, aliases, asked, effective, known, membership, withholdings)
+        return cls(histories, aliases, asked, effective, known, membership, withholdings, is_joined)
 
     def decide(self, name: str, mra: Mra | None, tag: str) -> ProvenBenefit:
         """Decides the question about one identifier under one arrangement."""
@@ -184,16 +188,18 @@ class Inputs:
                 mra=name, tag=tag, due=False, reason="unknown-mra", complete=True, results=()
             )
         unproven = set(filter(self.membership.is_unproven, mra.parties))
-        # An omitted listing of the tag may hold a withholding.
-        found = [it for it in self._results(mra, tag) if it.reason != "due" or tag in self.histories]
+        needed = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
+        is_listed = tag in self.aliases and needed <= self.histories.keys()
+        # An omitted listing may hold the withholding.
+        may_be_due = is_listed or not self.is_joined
+        found = [it for it in self._results(mra, tag) if it.reason != "due" or may_be_due]
         results = tuple(
             it
             for it in found
             if _rank(it.reason) <= _rank("mra-ended") or not unproven & {it.party, it.issuer}
         )
         reason = max((it.reason for it in results), key=_rank, default="unknown-operator")
-        needed = {tag, *(it.operator for it in self.aliases.get(tag, ()) if it.member in mra.parties)}
-        complete = tag in self.aliases and needed <= self.histories.keys() and len(results) == len(found)
+        complete = is_listed and len(results) == len(found)
         return ProvenBenefit(
             mra=name, tag=tag, due=reason == "due", reason=reason, complete=complete, results=results
         )

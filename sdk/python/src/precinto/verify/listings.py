@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from precinto.verify._withholdings import Withholding, is_withholding, read_withholdings
+from precinto.verify._withholdings import Withholding, is_joined_mark, is_withholding, read_withholdings
 from precinto.verify.authorizations import ProvenAuthorization, read_history
 from precinto.verify.former import Membership, removal_time
 from precinto.verify.head import Head
@@ -62,7 +62,7 @@ class Listing:
         if self.contract != "aeo" or self.components[:1] not in ((), (_HISTORIES,)) or self.components[4:]:
             return None
         records = (it for it in self.records if it.key[:1] == (_HISTORIES,) and not is_withholding(it))
-        found = tuple(read_history(it.value) for it in records)
+        found = tuple(read_history(it.value) for it in records if not is_joined_mark(it))
         if (known := self.membership) is None:
             return found
         return tuple(

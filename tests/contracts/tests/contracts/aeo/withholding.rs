@@ -1,7 +1,10 @@
 //! A party withholds a partner operator's benefits, and lifts that.
 
 use aeo::{MAX_DECISIONS, MAX_OPERATORS_PER_ALIAS, code};
-use precinto_contract::testing::{Failure, MockLedger};
+use precinto_contract::{
+    Host, Key,
+    testing::{Failure, MockLedger},
+};
 use precinto_contract_testing::Built;
 use precinto_protocol::{
     aeo::{
@@ -24,6 +27,7 @@ native_and_wasm![
     a_withholding_holds_at_one_border_whatever_the_issuer_does,
     a_backdated_decision_changes_the_past_only_as_known_afterwards,
     a_decision_that_changes_nothing_or_has_no_basis_is_refused,
+    an_operator_that_an_alias_joins_with_a_withheld_one_is_marked,
 ];
 
 /// Brazil has authorized operator 1, and has an arrangement with Chile and Uruguay.
@@ -155,11 +159,41 @@ fn a_decision_that_changes_nothing_or_has_no_basis_is_refused(ledger: MockLedger
     }
     decide(&mut ledger, "withhold", None).expect("withheld");
     assert_eq!(code_of(decide(&mut ledger, "withhold", None)), code::ALREADY_WITHHELD);
-    assert_eq!(code_of(decide(&mut ledger, "lift", Some(now_ms - DAY_MS))), code::NOT_WITHHELD);
+    let early = decide(&mut ledger, "lift", Some(now_ms - DAY_MS));
+    assert_eq!(code_of(early), code::EFFECTIVE_TIME_OUT_OF_RANGE);
     let stale = ChangeWithholding { follows: Some(0), ..args(1, None) };
     assert_eq!(code_of(ledger.call(&supervisor("uy-dna"), "lift", &stale)), code::NOT_NEWEST);
     let by_another = ledger.call(&supervisor("cl-sna"), "lift", &args(1, None));
     assert_eq!(code_of(by_another), code::NOT_WITHHELD);
+}
+
+fn an_operator_that_an_alias_joins_with_a_withheld_one_is_marked(ledger: MockLedger) {
+    let mut ledger = arranged(ledger);
+    let join = |ledger: &mut MockLedger, alias, target| {
+        let alias = DeclareAlias {
+            alias: operator(alias),
+            operator: operator(target),
+            mode: AliasMode::Receiver,
+            identifier: None,
+        };
+        ledger.call(&officer("uy-dna"), "declare-alias", &alias).expect("declared");
+    };
+    let marked = |ledger: &mut MockLedger| {
+        let host = &*ledger.host() as &dyn Host;
+        let key = |tag| Key::new(b"h").with(operator(tag).as_bytes()).with("-").with("joined");
+        Vec::from_iter((1..10).flat_map(|tag| (0..host.log_len(&key(tag))).map(move |_| tag)))
+    };
+    // No identifier leads to both 1 and 5.
+    for (alias, target) in [(1, 2), (3, 1), (3, 4), (5, 2)] {
+        join(&mut ledger, alias, target);
+    }
+    assert!(marked(&mut ledger).is_empty());
+    decide(&mut ledger, "withhold", None).expect("withheld");
+    assert_eq!(marked(&mut ledger), [2, 3, 4]);
+    for (alias, target) in [(1, 6), (3, 7), (8, 1), (9, 2)] {
+        join(&mut ledger, alias, target);
+    }
+    assert_eq!(marked(&mut ledger), [2, 3, 4, 6, 7, 8]);
 }
 
 #[test]
